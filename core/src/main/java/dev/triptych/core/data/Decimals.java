@@ -3,7 +3,7 @@ package dev.triptych.core.data;
 import java.nio.charset.StandardCharsets;
 
 /** Reads decimal numbers from bytes: exact, and without garbage for numbers of ordinary length. */
-final class Decimals {
+public final class Decimals {
   private static final long MAX_EXACT = 1L << 53;
   private static final int MAX_LENGTH = 18;
   private static final String CHARACTERS = "0123456789.+-eE";
@@ -22,7 +22,7 @@ final class Decimals {
    *
    * @return NaN when the text is no such number, an infinity when it is too large for a double
    */
-  static double parse(byte[] text, int from, int to) {
+  public static double parse(byte[] text, int from, int to) {
     boolean negative = from < to && text[from] == '-';
     int start = negative || (from < to && text[from] == '+') ? from + 1 : from;
     long digits = 0;

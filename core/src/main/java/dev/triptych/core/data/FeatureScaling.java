@@ -59,6 +59,14 @@ public final class FeatureScaling implements Serializable {
     return new FeatureScaling(factors, null);
   }
 
+  public double factorOf(int feature) {
+    return factors[feature];
+  }
+
+  public double shiftOf(int feature) {
+    return shifts == null ? 0 : shifts[feature];
+  }
+
   /** Features that get an entry in every row, ascending. */
   public int[] shiftedFeatures() {
     return shifted.clone();

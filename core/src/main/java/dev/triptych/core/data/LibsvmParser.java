@@ -6,9 +6,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * LIBSVM text: {@code label index:value index:value …}, indices 1-based and ascending, {@code #}
- * starts a comment, blank lines are skipped. Fields are counted from 1, the label being field 1.
- * Allocates nothing per line. Not thread-safe.
+ * LIBSVM text: {@code label index:value index:value …}, indices in any order, an optional {@code
+ * qid:N} after the label, {@code #} starts a comment, blank lines are skipped. Fields are counted
+ * from 1, the label being field 1. Allocates nothing for a sorted line. Not thread-safe.
  */
 public final class LibsvmParser {
   /** The largest absolute value of a feature: sums of larger squares are not finite. */
@@ -17,9 +17,12 @@ public final class LibsvmParser {
   /** The largest index, so that an array can hold all weights and an intercept. */
   private static final int MAX_INDEX = Integer.MAX_VALUE - 16;
 
+  private static final byte[] QUERY_ID = "qid:".getBytes(StandardCharsets.US_ASCII);
+
   private final LabelReader labels;
   private final int maxIndex;
   private final boolean ignoreAbove;
+  private final int indexBase;
   private int numFeatures;
   private int[] indices = new int[64];
   private double[] values = new double[64];
@@ -30,6 +33,13 @@ public final class LibsvmParser {
    *     set that were never seen in training have weight zero
    */
   public LibsvmParser(LabelRule rule, @Nullable Integer numFeatures, boolean ignoreAbove) {
+    this(rule, numFeatures, ignoreAbove, 1);
+  }
+
+  /** Reads files whose first feature has the index {@code indexBase}, 0 or 1. */
+  public LibsvmParser(
+      LabelRule rule, @Nullable Integer numFeatures, boolean ignoreAbove, int indexBase) {
+    this.indexBase = indexBase;
     this.labels = new LabelReader(rule);
     this.maxIndex = numFeatures == null ? MAX_INDEX : numFeatures;
     this.ignoreAbove = ignoreAbove;
@@ -65,12 +75,18 @@ public final class LibsvmParser {
       throw refuse(1, labels.expected(raw), text, p, end);
     }
     int field = 1;
-    int previous = 0;
+    boolean isSorted = true;
     int numEntries = 0;
     p = skipBlanks(text, end, length);
     while (!atEnd(text, p, length)) {
       field++;
       end = tokenEnd(text, p, length);
+      if (field == 2
+          && Arrays.equals(
+              text, p, Math.min(end, p + QUERY_ID.length), QUERY_ID, 0, QUERY_ID.length)) {
+        p = skipBlanks(text, end, length);
+        continue;
+      }
       int colon = p;
       long index = 0;
       while (colon < end && text[colon] >= '0' && text[colon] <= '9') {
@@ -85,34 +101,64 @@ public final class LibsvmParser {
         throw refuse(
             field, expected(value, "expected index:value with a finite value"), text, p, end);
       }
-      if (index <= previous) {
+      long feature = index - indexBase;
+      if (feature < 0) {
         throw refuse(
             field,
-            index == 0
-                ? "expected an index of at least 1"
-                : "expected an index above " + previous + " (indices ascend)",
+            "expected an index of at least 1 (train with --index-base 0 if the data is zero-based)",
             text,
             p,
             end);
       }
-      if (index > maxIndex && !(ignoreAbove && index <= Integer.MAX_VALUE)) {
-        throw refuse(field, "expected an index of at most " + maxIndex, text, p, end);
+      if (feature >= maxIndex && !(ignoreAbove && index <= MAX_INDEX)) {
+        throw refuse(
+            field,
+            "expected an index of at most " + (ignoreAbove ? MAX_INDEX : maxIndex - 1 + indexBase),
+            text,
+            p,
+            end);
       }
-      previous = (int) index;
-      if (value != 0 && index <= maxIndex) {
+      if (feature < maxIndex) {
+        isSorted &= numEntries == 0 || feature > indices[numEntries - 1];
         if (numEntries == indices.length) {
           indices = Arrays.copyOf(indices, numEntries * 2);
           values = Arrays.copyOf(values, numEntries * 2);
         }
-        indices[numEntries] = previous - 1;
+        indices[numEntries] = (int) feature;
         values[numEntries] = value;
         numEntries++;
       }
       p = skipBlanks(text, end, length);
     }
-    numFeatures = Math.max(numFeatures, Math.min(previous, maxIndex));
-    rows.addSparse(label, indices, values, numEntries);
+    if (!isSorted) {
+      sort(numEntries);
+    }
+    int numStored = 0;
+    for (int k = 0; k < numEntries; k++) {
+      numFeatures = Math.max(numFeatures, indices[k] + 1);
+      if (values[k] != 0) {
+        indices[numStored] = indices[k];
+        values[numStored++] = values[k];
+      }
+    }
+    rows.addSparse(label, indices, values, numStored);
     return true;
+  }
+
+  /** Sorts the entries of a line by index, and rejects a repeated index. */
+  private void sort(int numEntries) {
+    long[] order = new long[numEntries];
+    Arrays.setAll(order, k -> ((long) indices[k] << 32) | k);
+    Arrays.sort(order);
+    double[] unsorted = Arrays.copyOf(values, numEntries);
+    for (int k = 0; k < numEntries; k++) {
+      indices[k] = (int) (order[k] >> 32);
+      values[k] = unsorted[(int) order[k]];
+      if (k > 0 && indices[k] == indices[k - 1]) {
+        throw new InvalidInputException(
+            "expected each index once, got " + (indices[k] + indexBase) + " twice");
+      }
+    }
   }
 
   /** What to expect instead of a value that is not finite, or above {@link #MAX_VALUE}. */

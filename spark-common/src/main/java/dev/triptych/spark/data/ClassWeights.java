@@ -5,12 +5,15 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.table.ClassLabels;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.spark.api.java.JavaRDD;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Example weights by class: an example of class k counts c_k, so that F(w) = (1/Σ_i c_{y_i}) Σ_i
@@ -31,17 +34,35 @@ public record ClassWeights(Map<Double, Double> given) {
    * @throws InvalidInputException if it is neither, or such labels are no classes
    */
   public static ClassWeights parse(String text, LabelKind kind) {
-    if (kind != LabelKind.BINARY && kind != LabelKind.CLASS) {
-      throw new InvalidInputException(
-          "--class-weights: the labels of this problem are numbers, it has no classes");
-    }
+    return parse(text, kind, null);
+  }
+
+  /** Rejects class weights for a regression. */
+  public static void requireClasses(LabelKind kind) {
+    require(
+        kind == LabelKind.BINARY || kind == LabelKind.CLASS,
+        "--class-weights: the labels of this problem are numbers, it has no classes");
+  }
+
+  /** Reads weights whose classes are named by the data's own label values, if those are given. */
+  public static ClassWeights parse(String text, LabelKind kind, @Nullable ClassLabels classes) {
+    requireClasses(kind);
     if (text.equals("balanced")) {
       return new ClassWeights(Map.of());
     }
     Map<Double, Double> weights = new HashMap<>();
     for (String part : text.split(",", -1)) {
-      String[] pair = part.split("=", -1);
+      // A label may contain an equals sign, as in <=50K.
+      String[] pair = part.split("=(?=[^=]*$)", -1);
       double label = pair.length == 2 ? number(pair[0]) : Double.NaN;
+      if (classes != null && pair.length == 2) {
+        label = classes.indexOf(pair[0]);
+        require(
+            label >= 0,
+            "--class-weights: no example has the label %s; expected one of %s",
+            pair[0],
+            InputNotes.list(classes.names()));
+      }
       double weight = pair.length == 2 ? number(pair[1]) : Double.NaN;
       boolean isClass =
           kind == LabelKind.BINARY

@@ -52,28 +52,19 @@ public final class DataLoader {
    */
   public static TrainingData load(
       SparkSession spark, DataSource source, @Nullable DataSource test, LoadOptions options) {
-    return reportingBadInput(
-        () -> {
-          Input input = Input.open(spark, source, options, null);
-          if (test != null) {
-            // A missing test file is told before the training set is read.
-            Input.open(spark, test, options, null);
-          }
-          Loaded training = deal(input, options);
-          return test == null
-              ? training.data
-              : training.withTest(Input.open(spark, test, options, training.data.numFeatures()));
-        });
+    return InputLoader.withDefaults(spark, options, loader -> loader.load(source, test)).data();
   }
 
   /**
    * Loads any table that Spark can make: a column {@code label} (or the one that is asked for), and
-   * either a column {@code features} with vectors or arrays, or numbers in all other columns.
+   * either a column {@code features} with vectors or arrays, or other columns, which {@link
+   * InputLoader} encodes.
    *
    * @throws InvalidInputException as for files
    */
   public static TrainingData load(Dataset<Row> table, LoadOptions options) {
-    return reportingBadInput(() -> deal(TableInput.of("table", table, options), options).data);
+    return InputLoader.withDefaults(table.sparkSession(), options, loader -> loader.load(table))
+        .data();
   }
 
   /**
@@ -175,7 +166,7 @@ public final class DataLoader {
   }
 
   /** A training set, and how its rows came to the workers. */
-  private record Loaded(TrainingData data, WorkerShuffle shuffle) {
+  record Loaded(TrainingData data, WorkerShuffle shuffle) {
 
     /** Test rows stay in their order, and are treated as training rows were. */
     TrainingData withTest(Input input) {
@@ -201,7 +192,7 @@ public final class DataLoader {
     }
   }
 
-  private static Loaded deal(Input input, LoadOptions options) {
+  static Loaded deal(Input input, LoadOptions options) {
     JavaRDD<InputBlock> blocks = input.blocks().persist(StorageLevel.MEMORY_AND_DISK());
     try {
       DataDistribution distribution = options.distribution();
@@ -250,6 +241,10 @@ public final class DataLoader {
   private record Scaling(@Nullable FeatureScaling rule, long added) {}
 
   private static Scaling scaling(JavaRDD<ExampleBlock> blocks, int numFeatures, Scale scale) {
+    if (scale.kind() != Scale.Kind.NONE) {
+      HeapLimit.check(
+          "--scale", numFeatures, (scale.kind() == Scale.Kind.FACTOR ? 16.0 : 96.0) * numFeatures);
+    }
     return switch (scale.kind()) {
       case NONE -> new Scaling(null, 0);
       case FACTOR -> new Scaling(FeatureScaling.factor(numFeatures, scale.factor()), 0);

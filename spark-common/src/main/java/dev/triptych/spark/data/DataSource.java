@@ -8,9 +8,9 @@ import java.util.List;
  * Where examples are read from.
  *
  * @param paths files, folders or globs on any file system that Hadoop knows, all of one format,
- *     which their names tell: {@code .csv}, {@code .parquet}, {@code .orc}, {@code .json} (packed
- *     or not), everything else is LIBSVM. Or {@code table:NAME} alone, a table or view that Spark
- *     knows, such as one of a JDBC, Delta or Iceberg catalog.
+ *     which is detected from their content: CSV, JSON, LIBSVM, Parquet or ORC. Or {@code
+ *     table:NAME} alone, a table or view that Spark knows, such as one of a JDBC, Delta or Iceberg
+ *     catalog.
  */
 public record DataSource(List<String> paths) {
   static final String TABLE = "table:";

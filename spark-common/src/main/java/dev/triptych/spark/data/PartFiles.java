@@ -3,6 +3,7 @@ package dev.triptych.spark.data;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.read.DataFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -247,11 +248,11 @@ public final class PartFiles implements AutoCloseable {
   }
 
   private String target() {
-    return Input.shown(target.toUri());
+    return DataFiles.shown(target.toUri());
   }
 
   private static void requireNew(FileSystem files, Path target) throws IOException {
-    require(!files.exists(target), "%s: exists already", Input.shown(target.toUri()));
+    require(!files.exists(target), "%s: exists already", DataFiles.shown(target.toUri()));
   }
 
   /** Local files without Hadoop's checksum files beside them. */

@@ -5,15 +5,21 @@ import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.IndexPermutation;
+import dev.triptych.spark.read.RawTable;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
+import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.functions;
 import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
 
@@ -33,12 +39,9 @@ public final class RatingsLoader {
    */
   public static Ratings load(
       SparkSession spark, DataSource source, LoadOptions options, double testShare) {
-    return DataLoader.reportingBadInput(
-        () -> {
-          String column = options.labelColumn() == null ? "rating" : options.labelColumn();
-          LoadOptions reading = options.withNumFeatures(null).withLabelColumn(column);
-          return load(Input.open(spark, source, reading, null), null, options, testShare);
-        });
+    return Objects.requireNonNull(
+        InputLoader.withDefaults(spark, options, loader -> loader.loadRatings(source, testShare))
+            .ratings());
   }
 
   /**
@@ -49,8 +52,28 @@ public final class RatingsLoader {
   public static Ratings load(Dataset<Row> table, LoadOptions options) {
     return DataLoader.reportingBadInput(
         () -> {
-          LoadOptions reading = options.withLabelColumn("rating");
-          return load(TableInput.of("table", table, reading), null, options, 0);
+          RawTable raw = RawTable.of("table", table);
+          int rating = raw.indexOf("rating");
+          InvalidInputException.require(
+              rating >= 0, "table: expected a column \"rating\", got %s", raw.shownNames());
+          List<Column> columns = new ArrayList<>();
+          IntStream.concat(
+                  IntStream.of(rating),
+                  IntStream.range(0, raw.width()).filter(c -> c != rating).limit(2))
+              .forEach(
+                  c ->
+                      columns.add(
+                          functions
+                              .col(RawTable.column(c))
+                              .try_cast("double")
+                              .as(raw.shownName(c))));
+          columns.add(1, functions.lit(1.0));
+          return load(
+              TableRows.input(
+                  "table", raw.rows().select(columns.toArray(Column[]::new)), options.labels()),
+              null,
+              options,
+              0);
         });
   }
 
@@ -76,7 +99,7 @@ public final class RatingsLoader {
   }
 
   /** Without a test set of its own a share of the ratings is held out. */
-  private static Ratings load(
+  static Ratings load(
       Input input, @Nullable JavaRDD<ExampleBlock> testSet, LoadOptions options, double testShare) {
     JavaRDD<InputBlock> blocks = input.blocks().persist(StorageLevel.MEMORY_AND_DISK());
     try {

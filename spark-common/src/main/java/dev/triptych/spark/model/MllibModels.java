@@ -18,6 +18,7 @@ import org.apache.spark.ml.linalg.DenseMatrix;
 import org.apache.spark.ml.linalg.Matrix;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.Vectors;
+import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.regression.FMRegressionModel;
 import org.apache.spark.ml.regression.GeneralizedLinearRegressionModel;
@@ -64,6 +65,32 @@ public final class MllibModels {
       return Optional.of(multilayerPerceptron(uid, network, weights));
     }
     return Optional.empty();
+  }
+
+  /**
+   * Returns a linear model with dense coefficients, and other models unchanged. With sparse ones
+   * MLlib takes time proportional to the model's size for each sparse row.
+   */
+  public static org.apache.spark.ml.Model<?> dense(org.apache.spark.ml.Model<?> model) {
+    if (model instanceof LogisticRegressionModel m) {
+      return new LogisticRegressionModel(
+          m.uid(),
+          m.coefficientMatrix().toDenseRowMajor(),
+          m.interceptVector(),
+          m.numClasses(),
+          m.coefficientMatrix().numRows() > 1);
+    }
+    if (model instanceof LinearSVCModel m) {
+      return new LinearSVCModel(m.uid(), m.coefficients().toDense(), m.intercept());
+    }
+    if (model instanceof GeneralizedLinearRegressionModel m) {
+      return m.copyValues(
+          new GeneralizedLinearRegressionModel(m.uid(), m.coefficients().toDense(), m.intercept()),
+          ParamMap.empty());
+    }
+    return model instanceof LinearRegressionModel m
+        ? new LinearRegressionModel(m.uid(), m.coefficients().toDense(), m.intercept())
+        : model;
   }
 
   /** By the loss; a linear classifier thresholds at 0, whichever hinge it was trained with. */

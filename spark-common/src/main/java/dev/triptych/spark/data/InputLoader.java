@@ -1,0 +1,307 @@
+package dev.triptych.spark.data;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.data.ExampleGenerator;
+import dev.triptych.core.data.LabelRule;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.read.DataFiles;
+import dev.triptych.spark.read.Holdout;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.table.ClassLabels;
+import dev.triptych.spark.table.ColumnOptions;
+import dev.triptych.spark.table.InputSchema;
+import dev.triptych.spark.table.TableEncoder;
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Loads files or a table of any supported format: reads, encodes, and distributes to the workers.
+ * All methods throw {@link InvalidInputException} for input that cannot be used.
+ *
+ * @param holdout splits a test set off the training input, or null
+ * @param notes receives what was understood
+ */
+public record InputLoader(
+    SparkSession spark,
+    LoadOptions options,
+    ReadOptions reading,
+    ColumnOptions columns,
+    @Nullable Holdout holdout,
+    InputNotes notes) {
+  private static final Logger LOG = LoggerFactory.getLogger(InputLoader.class);
+
+  /** Loads with everything detected, and logs what was understood. */
+  static LoadedInput withDefaults(
+      SparkSession spark, LoadOptions options, Function<InputLoader, LoadedInput> load) {
+    InputNotes notes = new InputNotes();
+    LoadedInput loaded =
+        load.apply(
+            new InputLoader(
+                spark,
+                options,
+                ReadOptions.DETECT,
+                ColumnOptions.ofLabel(options.labelColumn()),
+                null,
+                notes));
+    notes.lines().forEach(LOG::info);
+    notes.warnings().forEach(warning -> LOG.warn(UrlPasswords.hidden(warning)));
+    return loaded;
+  }
+
+  public InputLoader withOptions(LoadOptions newOptions) {
+    return new InputLoader(spark, newOptions, reading, columns, holdout, notes);
+  }
+
+  /** Loads a training set, and a test set that is encoded and scaled in the same way. */
+  public LoadedInput load(DataSource source, @Nullable DataSource test) {
+    return DataLoader.reportingBadInput(
+        () -> {
+          OpenSource training = OpenSource.of(spark, source, reading);
+          // Opened now, so that a missing file is reported before the training set is read.
+          OpenSource testing = test == null ? null : OpenSource.of(spark, test, reading);
+          DataFiles libsvm = training.libsvm();
+          Fitted fitted =
+              libsvm == null ? fit(training.table(columns.expectedNames(), notes)) : fit(libsvm);
+          return fitted.withTest(testing == null ? fitted.heldOut : testInput(testing, fitted));
+        });
+  }
+
+  LoadedInput load(Dataset<Row> table) {
+    return DataLoader.reportingBadInput(
+        () -> {
+          Fitted fitted = fit(RawTable.of("table", table));
+          return fitted.withTest(fitted.heldOut);
+        });
+  }
+
+  /** Generates training rows, and then test rows. */
+  public LoadedInput generate(ExampleGenerator generator, long numRows, long numTestRows) {
+    requireNoColumnOptions("generated data");
+    require(
+        columns.positiveClass() == null && holdout == null,
+        "--holdout, --positive-class: not for generated data; test=ROWS in the spec sets its test set");
+    JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
+    return DataLoader.reportingBadInput(
+        () -> {
+          DataLoader.Loaded loaded =
+              DataLoader.deal(
+                  Input.of(DataLoader.generated(context, generator, 0, numRows)), options);
+          return new Fitted(
+                  loaded,
+                  InputSchema.ofVectors(loaded.data().numFeatures(), usualClasses(loaded), 1),
+                  options.labels(),
+                  null)
+              .withTest(
+                  numTestRows == 0
+                      ? null
+                      : Input.of(
+                          DataLoader.generated(
+                              context, generator, numRows, numRows + numTestRows)));
+        });
+  }
+
+  /** Loads a table of users, items and ratings, and holds out a share of them. */
+  public LoadedInput loadRatings(DataSource source, double testShare) {
+    return DataLoader.reportingBadInput(
+        () -> {
+          OpenSource opened = OpenSource.of(spark, source, reading);
+          DataFiles libsvm = opened.libsvm();
+          if (libsvm != null) {
+            Input input =
+                LibsvmInput.of(
+                    libsvm,
+                    options.labels(),
+                    null,
+                    false,
+                    Objects.requireNonNullElse(reading.indexBase(), 1));
+            return LoadedInput.of(
+                RatingsLoader.load(input, null, options, testShare), InputSchema.ofRatings());
+          }
+          RawTable raw = opened.table(columns.expectedNames(), notes);
+          TableEncoder.Encoded encoded = encoder().fitRatings(raw);
+          Input input = TableRows.input(raw.name(), encoded.training(), options.labels());
+          return LoadedInput.of(
+              RatingsLoader.load(input, null, options, testShare), encoded.schema());
+        });
+  }
+
+  /** Opens rows to predict. LIBSVM files become the columns {@code label} and {@code features}. */
+  public static RawTable openForPrediction(
+      SparkSession spark,
+      DataSource source,
+      ReadOptions reading,
+      InputSchema schema,
+      InputNotes notes) {
+    OpenSource opened = OpenSource.of(spark, source, reading);
+    DataFiles libsvm = opened.libsvm();
+    return libsvm == null
+        ? opened.table(schema.columns(), notes)
+        : LibsvmInput.table(
+            spark,
+            libsvm,
+            schema.numFeatures(),
+            Objects.requireNonNullElse(reading.indexBase(), schema.indexBase()));
+  }
+
+  /** A loaded training set, with the rule for the labels of a LIBSVM test set. */
+  private record Fitted(
+      DataLoader.Loaded loaded, InputSchema schema, LabelRule rule, @Nullable Input heldOut) {
+    LoadedInput withTest(@Nullable Input test) {
+      return new LoadedInput(
+          test == null ? loaded.data() : loaded.withTest(test),
+          schema,
+          loaded.shuffle().scaling(),
+          null);
+    }
+  }
+
+  private Fitted fit(RawTable raw) {
+    TableEncoder.Encoded encoded = encoder().fit(raw, holdout);
+    InputSchema schema = encoded.schema();
+    LabelRule rule = options.labels();
+    Dataset<Row> test = encoded.test();
+    return new Fitted(
+        DataLoader.deal(TableRows.input(raw.name(), encoded.training(), rule), options),
+        schema,
+        schema.classes().isEmpty() ? rule : new ClassLabels(schema.classes()).rule(rule.kind()),
+        test == null ? null : TableRows.input(raw.name(), test, rule));
+  }
+
+  /** Assumes the usual labels and indices from 1, and surveys the files only if that fails. */
+  private Fitted fit(DataFiles libsvm) {
+    requireNoColumnOptions("LIBSVM data");
+    LabelRule rule = options.labels();
+    int indexBase = Objects.requireNonNullElse(reading.indexBase(), 1);
+    InvalidInputException failure = null;
+    if (columns.positiveClass() == null) {
+      try {
+        return fit(libsvm, rule, null, indexBase);
+      } catch (InvalidInputException e) {
+        failure = e;
+      }
+    }
+    LibsvmInput.Survey survey = LibsvmInput.survey(libsvm);
+    indexBase = reading.indexBase() == null && survey.hasIndexZero() ? 0 : indexBase;
+    boolean mapsLabels =
+        failure == null
+            || (rule.map().isEmpty()
+                && (rule.kind() == LabelKind.CLASS
+                    || (rule.kind() == LabelKind.BINARY && survey.labels().size() == 2)));
+    ClassLabels classes =
+        mapsLabels
+            ? ClassLabels.of(libsvm.name(), survey.labels(), rule.kind(), columns.positiveClass())
+            : null;
+    LabelRule found = classes == null ? rule : classes.rule(rule.kind());
+    if (failure != null && found.equals(rule) && indexBase == 1) {
+      throw failure;
+    }
+    return fit(libsvm, found, classes, indexBase);
+  }
+
+  private Fitted fit(
+      DataFiles libsvm, LabelRule rule, @Nullable ClassLabels classes, int indexBase) {
+    Input all = LibsvmInput.of(libsvm, rule, options.numFeatures(), false, indexBase);
+    Holdout.Parts<Input> parts = holdout == null ? null : all.split(holdout);
+    DataLoader.Loaded loaded = DataLoader.deal(parts == null ? all : parts.training(), options);
+    List<String> names = classes == null ? usualClasses(loaded) : classes.names();
+    notes.add("Format", "LIBSVM, indices from " + indexBase);
+    notes.add(
+        "Label",
+        "first field"
+            + (names.isEmpty() ? "" : "; " + new ClassLabels(names).description(rule.kind())));
+    return new Fitted(
+        loaded,
+        InputSchema.ofVectors(loaded.data().numFeatures(), names, indexBase),
+        rule,
+        parts == null ? null : parts.test());
+  }
+
+  /** Returns the label values by class, where {@link LoadOptions#labels} was applied. */
+  private List<String> usualClasses(DataLoader.Loaded loaded) {
+    LabelRule rule = options.labels();
+    if (rule.kind() == LabelKind.REAL || rule.kind() == LabelKind.COUNT) {
+      return List.of();
+    }
+    if (!rule.map().isEmpty()) {
+      Map<Double, String> byClass = new TreeMap<>();
+      new TreeMap<>(rule.map())
+          .forEach(
+              (value, mapped) ->
+                  byClass.put(
+                      mapped, BigDecimal.valueOf(value).stripTrailingZeros().toPlainString()));
+      return List.copyOf(byClass.values());
+    }
+    if (rule.kind() == LabelKind.BINARY) {
+      boolean hasZeros =
+          loaded.shuffle().summaries().stream()
+              .flatMap(List::stream)
+              .anyMatch(block -> block.negativeLabel == 0);
+      return List.of(hasZeros ? "0" : "-1", "1");
+    }
+    int largest =
+        loaded
+            .data()
+            .blocks()
+            .map(
+                block ->
+                    IntStream.range(0, block.numRows())
+                        .map(r -> (int) block.label(r))
+                        .max()
+                        .orElse(0))
+            .reduce(Math::max);
+    return ClassLabels.numbered(Math.max(2, largest + 1)).names();
+  }
+
+  private Input testInput(OpenSource test, Fitted training) {
+    InputSchema schema = training.schema();
+    DataFiles libsvm = test.libsvm();
+    if (libsvm == null) {
+      RawTable raw = test.table(schema.columns(), notes);
+      return TableRows.input(
+          raw.name(),
+          encoder().encodeTest(raw, schema),
+          schema.classes().isEmpty() ? options.labels() : LabelRule.of(options.labels().kind()));
+    }
+    require(
+        schema.hasOnlyNumbers() && schema.classes().stream().allMatch(Cells::isNumber),
+        "%s: expected a table with the columns of the training data, got LIBSVM",
+        libsvm.name());
+    return LibsvmInput.of(
+        libsvm, training.rule(), training.loaded().data().numFeatures(), true, schema.indexBase());
+  }
+
+  private TableEncoder encoder() {
+    // An explicit label map takes the labels as numbers.
+    return new TableEncoder(
+        reading,
+        columns,
+        options.labels().map().isEmpty() ? options.labels().kind() : LabelKind.REAL,
+        notes);
+  }
+
+  private void requireNoColumnOptions(String what) {
+    require(
+        columns.otherColumns().isEmpty(),
+        "%s has no named columns; remove the options that name %s",
+        what,
+        InputNotes.list(columns.otherColumns()));
+  }
+}

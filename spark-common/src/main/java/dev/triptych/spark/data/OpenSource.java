@@ -1,0 +1,32 @@
+package dev.triptych.spark.data;
+
+import dev.triptych.spark.read.DataFiles;
+import dev.triptych.spark.read.FileFormat;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.read.ReadOptions;
+import java.util.Collection;
+import java.util.Objects;
+import org.apache.spark.sql.SparkSession;
+import org.jspecify.annotations.Nullable;
+
+/** A source that is known to exist: either files or a catalog table. */
+record OpenSource(@Nullable DataFiles files, @Nullable RawTable catalogTable) {
+  static OpenSource of(SparkSession spark, DataSource source, ReadOptions options) {
+    String name = source.name();
+    return name.startsWith(DataSource.TABLE)
+        ? new OpenSource(
+            null, RawTable.ofCatalog(spark, name, name.substring(DataSource.TABLE.length())))
+        : new OpenSource(DataFiles.open(spark, source.paths(), options), null);
+  }
+
+  /** Returns the files if they are LIBSVM, else null. */
+  @Nullable DataFiles libsvm() {
+    return files != null && files.format() == FileFormat.LIBSVM ? files : null;
+  }
+
+  /** Reads any other source; see {@link DataFiles#table}. */
+  RawTable table(Collection<String> expectedNames, InputNotes notes) {
+    return files == null ? Objects.requireNonNull(catalogTable) : files.table(expectedNames, notes);
+  }
+}

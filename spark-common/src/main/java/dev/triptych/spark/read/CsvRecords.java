@@ -1,0 +1,133 @@
+package dev.triptych.spark.read;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import java.io.Serializable;
+import java.net.URI;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.commons.lang3.StringUtils;
+import org.apache.hadoop.fs.Path;
+import org.apache.spark.api.java.function.FlatMapFunction;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
+import org.apache.spark.unsafe.types.UTF8String;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Puts the fields of parsed CSV records in a common order and sets their {@link RawTable#STATUS}.
+ * An input record has {@code width} strings and then, if it is malformed, its text.
+ *
+ * @param header column names, which concatenated files repeat; empty if there is no header
+ * @param layouts by {@link #key} of the file
+ */
+record CsvRecords(int width, List<String> header, String separator, Map<String, Layout> layouts)
+    implements FlatMapFunction<Iterator<InternalRow>, InternalRow> {
+
+  /**
+   * Where one file has its data.
+   *
+   * @param numSkipped records above the data, not counting empty ones
+   * @param order the field that holds each column; empty if they are in order
+   */
+  record Layout(long numSkipped, List<Integer> order) implements Serializable {
+    /** For data below the first {@code numRows} of these rows. */
+    static Layout below(List<List<String>> rows, int numRows, List<Integer> order) {
+      return new Layout(
+          rows.stream().limit(numRows).filter(row -> !String.join("", row).isEmpty()).count(),
+          order);
+    }
+  }
+
+  /** Normalizes a file's URI, which Spark spells differently when listing and when reading. */
+  static String key(String file) {
+    return new Path(URI.create(file)).toString();
+  }
+
+  @Override
+  public Iterator<InternalRow> call(Iterator<InternalRow> records) {
+    return new Iterator<>() {
+      private final RecordCursor cursor = new RecordCursor(true);
+      private List<Integer> order = List.of();
+      private long toSkip;
+
+      @Override
+      public boolean hasNext() {
+        return records.hasNext();
+      }
+
+      @Override
+      public InternalRow next() {
+        InternalRow record = records.next();
+        if (cursor.advance()) {
+          Layout layout = layouts.get(key(cursor.file()));
+          require(
+              layout != null,
+              "%s: appeared while the folder was being read; try again",
+              cursor.file());
+          order = Objects.requireNonNull(layout).order();
+          toSkip = cursor.isFirstSplit() ? layout.numSkipped() : 0;
+        }
+        Object[] fields = new Object[width + 1];
+        for (int c = 0; c < width; c++) {
+          fields[c] = record.getUTF8String(order.isEmpty() ? c : order.get(c));
+        }
+        String malformed = record.isNullAt(width) ? null : record.getString(width);
+        boolean isSkipped = isEmpty(fields, malformed) || toSkip-- > 0 || repeatsHeader(fields);
+        fields[width] = UTF8String.fromString(isSkipped ? "" : error(fields, malformed));
+        return new GenericInternalRow(fields);
+      }
+    };
+  }
+
+  private static String text(@Nullable Object field) {
+    return field == null ? "" : Cells.trim(field.toString());
+  }
+
+  private boolean isEmpty(Object[] fields, @Nullable String malformed) {
+    for (int c = 0; c < width; c++) {
+      if (!text(fields[c]).isEmpty()) {
+        return false;
+      }
+    }
+    return malformed == null || Cells.trim(malformed.replace(separator, "")).isEmpty();
+  }
+
+  private boolean repeatsHeader(Object[] fields) {
+    for (int c = 0; c < header.size(); c++) {
+      if (!header.get(c).equals(text(fields[c]))) {
+        return false;
+      }
+    }
+    return header.stream().anyMatch(name -> !name.isEmpty() && !Cells.isNumber(name));
+  }
+
+  private @Nullable String error(Object[] fields, @Nullable String malformed) {
+    if (malformed != null) {
+      return "expected %d columns, got %s; %s"
+          .formatted(
+              width,
+              InputNotes.quoted(malformed.strip()),
+              StringUtils.countMatches(malformed, '"') % 2 == 1
+                  ? "close the quote, or set --multiline if fields contain line breaks"
+                  : "repair the row, or check --separator and --skip-rows");
+    }
+    // An unclosed quote in the last column swallows whole rows without changing the field count.
+    String last = text(fields[width - 1]);
+    boolean holdsRows =
+        width > 1
+            && last.indexOf('\n') >= 0
+            && last.lines()
+                .skip(1)
+                .filter(line -> !line.isBlank())
+                .allMatch(line -> StringUtils.countMatches(line, separator) >= width - 1)
+            && (width > 3 || last.lines().count() > 5);
+    return holdsRows
+        ? "expected a closing quote after "
+            + InputNotes.quoted(last)
+            + "; the field contains the following rows"
+        : null;
+  }
+}

@@ -1,0 +1,175 @@
+package dev.triptych.spark.read;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import java.net.URI;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.sql.DataFrameReader;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Encoders;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.types.DataTypes;
+import org.apache.spark.sql.types.StructField;
+import org.apache.spark.sql.types.StructType;
+
+/** Reads delimited text with Spark's CSV reader, every column as a string. */
+final class CsvTable {
+  private static final String MALFORMED = "malformed";
+
+  private CsvTable() {}
+
+  static RawTable read(DataFiles files, Collection<String> expectedNames, InputNotes notes) {
+    files.checkLineLengths();
+    ReadOptions options = files.options();
+    FileSample sample = files.sample();
+    CsvDialect dialect = CsvDialect.detect(files.name(), sample.text(), options.separator());
+    List<List<String>> rows = dialect.parse(files.name(), sample.text(), Integer.MAX_VALUE);
+    CsvHeader header = CsvHeader.detect(files.name(), rows, options, expectedNames, notes);
+    boolean multiline =
+        options.multiline() != null
+            ? options.multiline()
+            : rows.stream().flatMap(List::stream).anyMatch(cell -> cell.contains("\n"));
+
+    StructType schema =
+        new StructType(
+            IntStream.range(0, header.width())
+                .mapToObj(
+                    c ->
+                        DataTypes.createStructField(RawTable.column(c), DataTypes.StringType, true))
+                .toArray(StructField[]::new));
+    DataFrameReader reader =
+        files
+            .reader()
+            .schema(schema.add(MALFORMED, DataTypes.StringType))
+            .option("columnNameOfCorruptRecord", MALFORMED)
+            .option("sep", dialect.separator())
+            .option("quote", String.valueOf(dialect.quote()))
+            .option("escape", String.valueOf(dialect.escape()))
+            .option("encoding", sample.encoding().name())
+            .option("multiLine", multiline || sample.hasWideEncoding())
+            .option("ignoreLeadingWhiteSpace", true)
+            .option("ignoreTrailingWhiteSpace", true)
+            .option("maxColumns", header.width() + 1000L);
+    if (multiline || sample.hasWideEncoding()) {
+      reader.option("maxCharsPerColumn", LineLimit.MAX_BYTES);
+    }
+    Dataset<Row> parsed =
+        dialect.isWhitespace() ? reader.csv(collapsedLines(files)) : reader.csv(files.paths());
+    List<String> partitionColumns =
+        Arrays.stream(parsed.columns()).skip(header.width() + 1L).toList();
+    if (!partitionColumns.isEmpty()) {
+      notes.warn(
+          "%s: partition columns of CSV folders are not read: %s; register the folder as a table to use them"
+              .formatted(files.name(), InputNotes.list(partitionColumns)));
+    }
+
+    Map<String, CsvRecords.Layout> layouts =
+        files.files().parallelStream()
+            .collect(
+                Collectors.toMap(
+                    CsvRecords::key,
+                    file -> layout(files, file, dialect, header, rows),
+                    (a, b) -> a));
+    Dataset<Row> records =
+        InternalRows.toTable(
+            files.spark(),
+            InternalRows.of(parsed)
+                .mapPartitions(
+                    new CsvRecords(header.width(), header.names(), dialect.separator(), layouts)),
+            schema.add(RawTable.STATUS, DataTypes.StringType));
+    boolean hasHeader = !header.names().isEmpty();
+    String description =
+        String.join(
+                ", ",
+                "CSV",
+                dialect.description(),
+                sample.encoding().name(),
+                hasHeader ? "header" : "no header (columns are numbered from 1)")
+            + (header.numTitleRows() == 0
+                ? ""
+                : ", " + InputNotes.count(header.numTitleRows(), "title row") + " skipped");
+    return new RawTable(
+        files.name(),
+        FileFormat.CSV,
+        description,
+        hasHeader ? header.names() : Collections.nCopies(header.width(), ""),
+        hasHeader,
+        records);
+  }
+
+  private static Dataset<String> collapsedLines(DataFiles files) {
+    String encoding = files.sample().encoding().name();
+    JavaRDD<String> lines =
+        InternalRows.of(files.lines())
+            .map(
+                row ->
+                    CsvDialect.collapseBlanks(
+                        new String(row.getUTF8String(0).getBytes(), encoding)));
+    return files.spark().createDataset(lines.rdd(), Encoders.STRING());
+  }
+
+  /** Finds the header of one file, which may order the columns differently or be absent. */
+  private static CsvRecords.Layout layout(
+      DataFiles files,
+      String file,
+      CsvDialect dialect,
+      CsvHeader header,
+      List<List<String>> sampled) {
+    List<Integer> unchanged = List.of();
+    if (header.numRows() == 0) {
+      return new CsvRecords.Layout(0, unchanged);
+    }
+    String shown = DataFiles.shown(URI.create(file));
+    List<List<String>> rows =
+        dialect.parse(shown, files.headOf(file).text(), header.numRows() + 10);
+    if (header.names().isEmpty()) {
+      int end =
+          files.options().skipRows() != null
+              ? header.numRows()
+              : (int)
+                  rows.stream()
+                      .limit(header.numRows())
+                      .takeWhile(row -> row.size() != header.width())
+                      .count();
+      return CsvRecords.Layout.below(rows, end, unchanged);
+    }
+    List<String> names = lowerCase(sampled.get(header.numTitleRows()));
+    Set<String> distinctNames = new HashSet<>(names);
+    for (int r = 0; r < rows.size() && (r == 0 || header.numTitleRows() > 0); r++) {
+      List<String> row = lowerCase(rows.get(r));
+      if (row.equals(names)) {
+        return CsvRecords.Layout.below(rows, r + 1, unchanged);
+      }
+      if (row.size() == header.width()
+          && distinctNames.size() == header.width()
+          && distinctNames.equals(new HashSet<>(row))) {
+        return CsvRecords.Layout.below(rows, r + 1, names.stream().map(row::indexOf).toList());
+      }
+    }
+    List<String> top =
+        rows.size() > header.numTitleRows() ? rows.get(header.numTitleRows()) : List.of();
+    require(
+        lowerCase(top).stream()
+            .noneMatch(
+                cell -> !cell.isEmpty() && !Cells.isNumber(cell) && distinctNames.contains(cell)),
+        "%s: the files differ: expected the columns %s, got %s; give all files the same columns",
+        shown,
+        InputNotes.list(header.names()),
+        InputNotes.list(top));
+    return new CsvRecords.Layout(0, unchanged);
+  }
+
+  private static List<String> lowerCase(List<String> cells) {
+    return cells.stream().map(cell -> cell.toLowerCase(Locale.ROOT)).toList();
+  }
+}

@@ -1,0 +1,212 @@
+package dev.triptych.spark.read;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.InvalidInputException;
+import java.io.File;
+import java.io.IOException;
+import java.net.URI;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.Path;
+import org.apache.spark.sql.AnalysisException;
+import org.apache.spark.sql.DataFrameReader;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
+
+/** The files behind some paths, and their detected format. */
+public final class DataFiles {
+  private static final int SAMPLE_BYTES = 1 << 20;
+  private static final int HEADER_SAMPLE_BYTES = 1 << 14;
+
+  private final SparkSession spark;
+  private final Configuration hadoop;
+  private final String[] paths;
+  private final boolean isGlob;
+  private final ReadOptions options;
+  private final Dataset<Row> lines;
+  private final List<String> files;
+  private final FileSample sample;
+  private final FileFormat format;
+
+  private DataFiles(SparkSession session, List<String> names, ReadOptions options)
+      throws IOException {
+    // These settings have no reader option, and must not leak into the user's session.
+    this.spark = ((org.apache.spark.sql.classic.SparkSession) session).cloneSession();
+    spark.conf().set("spark.sql.legacy.javaCharsets", true);
+    this.hadoop = spark.sessionState().newHadoopConf();
+    this.paths = names.toArray(String[]::new);
+    this.options = options;
+    this.isGlob = !allExist(names, hadoop);
+    this.lines = reader().text(paths);
+    this.files = Arrays.stream(lines.inputFiles()).sorted().toList();
+    require(!files.isEmpty(), "%s: expected data files, found none", name());
+
+    int first = 0;
+    FileSample head = FileSample.read(files.get(0), hadoop, options.encoding(), SAMPLE_BYTES);
+    // Spark writes empty and header-only parts, which do not show the dialect.
+    for (int f = 1; f < files.size() && f < 1000 && numLines(head) < 2; f++) {
+      FileSample next = FileSample.read(files.get(f), hadoop, options.encoding(), SAMPLE_BYTES);
+      if (numLines(next) > numLines(head)) {
+        head = next;
+        first = f;
+      }
+    }
+    this.sample = head;
+    if (options.format() == null) {
+      List<String> named =
+          files.stream()
+              .flatMap(file -> FileFormat.ofName(file).stream())
+              .map(FileFormat::optionName)
+              .distinct()
+              .toList();
+      require(
+          named.size() <= 1,
+          "%s: expected files of one format, got %s; select them with a glob",
+          name(),
+          String.join(" and ", named));
+      this.format = FileFormat.detect(files.get(first), head);
+    } else {
+      this.format = options.format();
+    }
+  }
+
+  /**
+   * Lists the files and reads a sample of the first.
+   *
+   * @param paths files, folders or globs on any Hadoop file system
+   * @throws InvalidInputException if there are no files or their format is not supported
+   */
+  public static DataFiles open(SparkSession spark, List<String> paths, ReadOptions options) {
+    return reading(String.join(", ", paths), () -> new DataFiles(spark, paths, options));
+  }
+
+  /** Runs a reader and reports its failure as bad input. */
+  static <T> T reading(String name, Callable<T> reader) {
+    try {
+      return reader.call();
+    } catch (InvalidInputException e) {
+      throw e;
+    } catch (Exception e) {
+      if (e instanceof AnalysisException a && "PATH_NOT_FOUND".equals(a.getCondition())) {
+        throw new InvalidInputException(name + ": no such file or folder", e);
+      }
+      throw InvalidInputException.because(name + ": cannot be read", e);
+    }
+  }
+
+  private static long numLines(FileSample sample) {
+    return sample.text().lines().filter(line -> !line.isBlank()).limit(2).count();
+  }
+
+  private static boolean allExist(List<String> names, Configuration hadoop) throws IOException {
+    boolean all = true;
+    for (String name : names) {
+      require(
+          !name.substring(name.lastIndexOf('/') + 1).contains(":") || !new File(name).isFile(),
+          "%s: Hadoop cannot read a file with a colon in its name; rename it",
+          name);
+      Path path = new Path(name);
+      FileSystem system = path.getFileSystem(hadoop);
+      boolean exists = system.exists(path);
+      require(
+          !(exists
+              && path.getName().matches("\\..*|_[^=]*")
+              && system.getFileStatus(path).isFile()),
+          "%s: Spark skips files whose name starts with an underscore or a dot; rename it",
+          name);
+      all &= exists;
+    }
+    return all;
+  }
+
+  /** Returns a file's name for messages, without the local scheme. */
+  public static String shown(URI file) {
+    return file.getScheme() == null || "file".equals(file.getScheme())
+        ? file.getPath()
+        : new Path(file).toString();
+  }
+
+  /** Returns the paths as the user gave them. */
+  public String name() {
+    return String.join(", ", paths);
+  }
+
+  public FileFormat format() {
+    return format;
+  }
+
+  /** Returns the lines of the files, in a column {@code value}. */
+  public Dataset<Row> lines() {
+    require(
+        !sample.hasWideEncoding(),
+        "%s: expected UTF-8 text, got %s; save it as UTF-8",
+        name(),
+        sample.encoding());
+    checkLineLengths();
+    return lines.select("value");
+  }
+
+  /**
+   * Reads the files as a table. The format must not be LIBSVM.
+   *
+   * @param expectedNames column names that identify a CSV header; {@code _c0} expects no header
+   */
+  public RawTable table(Collection<String> expectedNames, InputNotes notes) {
+    return reading(
+        name(),
+        () ->
+            switch (format) {
+              case CSV -> CsvTable.read(this, expectedNames, notes);
+              case JSON -> TypedTables.json(this);
+              case PARQUET, ORC -> TypedTables.columnar(this, notes);
+              case LIBSVM -> throw new IllegalStateException("LIBSVM has no columns");
+            });
+  }
+
+  void checkLineLengths() {
+    LineLimit.check(spark, files, hadoop);
+  }
+
+  DataFrameReader reader() {
+    // A name with brackets is not a glob if such a file exists.
+    return spark.read().option("__globPaths__", isGlob);
+  }
+
+  SparkSession spark() {
+    return spark;
+  }
+
+  Configuration hadoop() {
+    return hadoop;
+  }
+
+  String[] paths() {
+    return paths.clone();
+  }
+
+  /** Returns the URIs of all files, sorted. */
+  List<String> files() {
+    return files;
+  }
+
+  ReadOptions options() {
+    return options;
+  }
+
+  FileSample sample() {
+    return sample;
+  }
+
+  /** Reads just enough of one file to find its header. */
+  FileSample headOf(String file) {
+    return files.size() == 1
+        ? sample
+        : FileSample.read(file, hadoop, sample.encoding(), HEADER_SAMPLE_BYTES);
+  }
+}

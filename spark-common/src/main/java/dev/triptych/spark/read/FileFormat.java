@@ -1,0 +1,109 @@
+package dev.triptych.spark.read;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.OptionName;
+import java.net.URI;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.commons.lang3.StringUtils;
+
+/** The supported file formats. CSV stands for delimited text with any separator. */
+public enum FileFormat implements OptionName {
+  CSV,
+  JSON,
+  LIBSVM,
+  PARQUET,
+  ORC;
+
+  private static final Pattern EXTENSION =
+      Pattern.compile(
+          ".*\\.(csv|tsv|json|jsonl|libsvm|svm|parquet|orc)(\\.(gz|bz2|zst|lz4|snappy|deflate))?");
+  private static final Pattern LIBSVM_LINE =
+      Pattern.compile("\\s*+[-+.\\deE]++(?:\\s++\\w++:[^\\s:,;#]*+)++\\s*+(?:#.*)?");
+  private static final Pattern VOWPAL_WABBIT_LINE =
+      Pattern.compile("[-+.\\d ]+(?:'\\S*)? \\|\\w* [^|,;\t]*[a-zA-Z:][^,;\t]*");
+
+  private static final Map<String, String> UNSUPPORTED_BY_MAGIC =
+      Map.of(
+          "PK\3\4", "a ZIP archive or an Excel workbook; unpack it, or save the sheet as CSV",
+          "ÐÏ\21à", "an Excel workbook; save the sheet as CSV",
+          "\37\213", "gzip data; unpack it, or add .gz to its name",
+          "ý7zXZ", "an XZ archive; unpack it",
+          "Obj\1", "an Avro file; convert it to Parquet",
+          "ARROW1", "an Arrow file; convert it to Parquet");
+
+  /** Returns the format that a file's name suggests. */
+  static Optional<FileFormat> ofName(String file) {
+    Matcher name = EXTENSION.matcher(file.toLowerCase(Locale.ROOT));
+    if (!name.matches()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        switch (name.group(1)) {
+          case "tsv" -> CSV;
+          case "jsonl" -> JSON;
+          case "svm" -> LIBSVM;
+          default -> OptionName.parse(FileFormat.class, name.group(1));
+        });
+  }
+
+  /** Detects the format from the content. The name decides only for malformed content. */
+  static FileFormat detect(String file, FileSample sample) {
+    FileFormat named = ofName(file).orElse(null);
+    boolean isBinary = sample.text().chars().limit(1000).filter(c -> c < '\t').count() > 10;
+    if (isBinary && sample.magic().startsWith("PAR1")) {
+      return PARQUET;
+    }
+    if (isBinary && sample.magic().startsWith("ORC")) {
+      return ORC;
+    }
+    UNSUPPORTED_BY_MAGIC.forEach(
+        (magic, what) -> reject(sample.magic().startsWith(magic), file, what));
+    if (named == PARQUET || named == ORC) {
+      return named;
+    }
+    List<String> lines =
+        sample
+            .text()
+            .lines()
+            .filter(line -> !line.isBlank() && !line.stripLeading().startsWith("#"))
+            .limit(200)
+            .toList();
+    if (lines.isEmpty()) {
+      return named == null ? LIBSVM : named;
+    }
+    if (named == JSON
+        || Pattern.compile("\\s*+(\\[\\s*+)?\\{\\s*+\"").matcher(sample.text()).lookingAt()) {
+      return JSON;
+    }
+    if (lines.stream().anyMatch(line -> LIBSVM_LINE.matcher(line).matches())) {
+      return LIBSVM;
+    }
+    reject(isBinary && named == null, file, "binary data; convert it, or set --format");
+    reject(
+        VOWPAL_WABBIT_LINE.matcher(StringUtils.left(lines.get(0), 1000)).matches()
+            && lines.get(0).contains(":"),
+        file,
+        "Vowpal Wabbit's format; convert it to LIBSVM");
+    reject(
+        lines.stream().anyMatch(line -> line.regionMatches(true, 0, "@relation", 0, 9)),
+        file,
+        "Weka's ARFF format; save it as CSV");
+    boolean onlyLabels =
+        lines.stream().noneMatch(line -> line.contains(",") || !Cells.isNumber(line.strip()));
+    return named == LIBSVM || (named == null && onlyLabels) ? LIBSVM : CSV;
+  }
+
+  private static void reject(boolean isUnsupported, String file, String what) {
+    require(
+        !isUnsupported,
+        "%s: expected CSV, JSON, LIBSVM, Parquet or ORC, got %s",
+        DataFiles.shown(URI.create(file)),
+        what);
+  }
+}

@@ -1,0 +1,45 @@
+package dev.triptych.spark.read;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import java.nio.charset.Charset;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Overrides for what is otherwise detected from the content of a file. Null means "detect".
+ *
+ * @param separator between CSV fields; a space stands for any run of spaces and tabs
+ * @param header whether a CSV file has a row of column names
+ * @param skipRows number of non-blank rows above the header, or above the data if there is none
+ * @param multiline whether quoted CSV fields may contain line breaks
+ * @param missingValues markers of missing values, in addition to {@link Cells#MISSING}
+ * @param indexBase index of the first LIBSVM feature, 0 or 1
+ */
+public record ReadOptions(
+    @Nullable FileFormat format,
+    @Nullable String separator,
+    @Nullable Boolean header,
+    @Nullable Integer skipRows,
+    @Nullable Charset encoding,
+    @Nullable Boolean multiline,
+    @Nullable DecimalMark decimal,
+    List<String> missingValues,
+    @Nullable Integer indexBase) {
+  /** Detects everything. */
+  public static final ReadOptions DETECT =
+      new ReadOptions(null, null, null, null, null, null, null, List.of(), null);
+
+  public ReadOptions {
+    missingValues = List.copyOf(missingValues);
+    require(
+        separator == null || separator.matches("[^\"\\\\\\p{Alnum}\r\n]+"),
+        "--separator: expected tab, space or punctuation such as ';', got \"%s\"",
+        separator);
+    require(skipRows == null || skipRows >= 0, "--skip-rows: expected 0 or more, got %s", skipRows);
+    require(
+        indexBase == null || indexBase == 0 || indexBase == 1,
+        "--index-base: expected 0 or 1, got %s",
+        indexBase);
+  }
+}

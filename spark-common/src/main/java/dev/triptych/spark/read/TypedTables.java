@@ -1,0 +1,130 @@
+package dev.triptych.spark.read;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.commons.io.IOUtils;
+import org.apache.hadoop.fs.Path;
+import org.apache.parquet.hadoop.ParquetFileReader;
+import org.apache.parquet.hadoop.util.HadoopInputFile;
+import org.apache.parquet.schema.LogicalTypeAnnotation;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.DataFrameReader;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.functions;
+
+/** Reads the formats whose files name and type their own columns. */
+final class TypedTables {
+  private static final String CORRUPT = "_corrupt_record";
+  private static final String NANOS_AS_LONG = "spark.sql.legacy.parquet.nanosAsLong";
+
+  /** Spark holds all rows of a JSON document in memory, at several times the size of the text. */
+  private static final int HEAP_PER_DOCUMENT_BYTE = 16;
+
+  private TypedTables() {}
+
+  /** Reads JSON Lines, or one array of objects per file. */
+  static RawTable json(DataFiles files) throws IOException {
+    FileSample sample = files.sample();
+    String first = sample.text().stripLeading().lines().findFirst().orElse("").strip();
+    boolean isArrayPerLine = first.endsWith("]") && sample.text().strip().contains("\n");
+    boolean isDocument = first.startsWith("[") && !isArrayPerLine;
+    DataFrameReader reader =
+        files.reader().option("columnNameOfCorruptRecord", CORRUPT).option("multiLine", isDocument);
+    if (isDocument) {
+      checkDocumentSizes(files);
+    } else {
+      require(
+          !sample.hasWideEncoding(),
+          "%s: expected JSON Lines in UTF-8, got %s; save it as UTF-8",
+          files.name(),
+          sample.encoding());
+      files.checkLineLengths();
+    }
+    if (!sample.encoding().equals(StandardCharsets.UTF_8) && !sample.hasWideEncoding()) {
+      reader.option("encoding", sample.encoding().name()).option("lineSep", "\n");
+    }
+    Dataset<Row> table = reader.json(files.paths());
+    List<String> names = new ArrayList<>(List.of(table.columns()));
+    require(!names.isEmpty(), "%s: no examples (empty)", files.name());
+    if (!names.remove(CORRUPT)) {
+      return RawTable.of(files.name(), FileFormat.JSON, table);
+    }
+    require(
+        !names.isEmpty(),
+        "%s: expected one JSON object per line or one array of objects, got malformed JSON",
+        files.name());
+    Column status =
+        functions.when(
+            table.col(CORRUPT).isNotNull(),
+            "expected a complete JSON object; repair or remove the line");
+    return RawTable.withStatus(
+        files.name(), FileFormat.JSON, table.select(functions.col("*"), status).drop(CORRUPT));
+  }
+
+  private static void checkDocumentSizes(DataFiles files) throws IOException {
+    long limit = Runtime.getRuntime().maxMemory() / HEAP_PER_DOCUMENT_BYTE;
+    for (String file : files.files()) {
+      try (InputStream in = FileSample.open(file, files.hadoop())) {
+        require(
+            IOUtils.skip(in, limit) < limit,
+            "%s: expected a JSON array of less than %d MiB with this heap; write one object per line instead",
+            DataFiles.shown(URI.create(file)),
+            limit >> 20);
+      }
+    }
+  }
+
+  /** Reads Parquet or ORC, with the columns of all files. */
+  static RawTable columnar(DataFiles files, InputNotes notes) throws IOException {
+    Set<String> nanos = files.format() == FileFormat.PARQUET ? nanosecondColumns(files) : Set.of();
+    if (!nanos.isEmpty()) {
+      files.spark().conf().set(NANOS_AS_LONG, true);
+    }
+    DataFrameReader reader = files.reader().format(files.format().optionName());
+    Dataset<Row> table = reader.load(files.paths());
+    if (files.files().size() > 1) {
+      List<String> ofOneFile = List.of(table.columns());
+      table = reader.option("mergeSchema", true).load(files.paths());
+      List<String> added =
+          Arrays.stream(table.columns()).filter(name -> !ofOneFile.contains(name)).toList();
+      if (!added.isEmpty()) {
+        notes.warn(
+            "%s: the files differ: only some have the columns %s, which count as missing in the others; --ignore-columns leaves them out"
+                .formatted(files.name(), InputNotes.list(added)));
+      }
+    }
+    for (String name : nanos) {
+      Column micros =
+          functions.call_function(
+              "div", table.col("`" + name.replace("`", "``") + "`"), functions.lit(1000));
+      table = table.withColumn(name, functions.timestamp_micros(micros));
+    }
+    return RawTable.of(files.name(), files.format(), table);
+  }
+
+  /** Finds timestamps with nanosecond precision, which pandas writes and Spark reads as numbers. */
+  private static Set<String> nanosecondColumns(DataFiles files) throws IOException {
+    Path first = new Path(URI.create(files.files().get(0)));
+    try (ParquetFileReader footer =
+        ParquetFileReader.open(HadoopInputFile.fromPath(first, files.hadoop()))) {
+      return footer.getFileMetaData().getSchema().getFields().stream()
+          .filter(
+              field ->
+                  field.getLogicalTypeAnnotation()
+                          instanceof LogicalTypeAnnotation.TimestampLogicalTypeAnnotation time
+                      && time.getUnit() == LogicalTypeAnnotation.TimeUnit.NANOS)
+          .map(field -> field.getName())
+          .collect(Collectors.toSet());
+    }
+  }
+}

@@ -1,0 +1,161 @@
+package dev.triptych.spark.table;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.data.LabelRule;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.read.DecimalMark;
+import dev.triptych.spark.read.InputNotes;
+import java.io.Serializable;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.apache.commons.lang3.StringUtils;
+import org.jspecify.annotations.Nullable;
+
+/** Maps the values of a label to class indices. The values 1, 1.0 and true are the same label. */
+public final class ClassLabels implements Serializable {
+  private static final Pattern NEGATIVE =
+      Pattern.compile("(?i)n|no|nein|non|neg|negative|(no|non|not)[-_ ].*");
+
+  private final List<String> names;
+  private final Map<String, Integer> indices = new HashMap<>();
+
+  /** Takes the label values by class index. */
+  public ClassLabels(List<String> names) {
+    this.names = List.copyOf(names);
+    for (int k = 0; k < names.size(); k++) {
+      indices.put(key(names.get(k)), k);
+    }
+    if (names.size() == 2 && indices.containsKey("1")) {
+      // One file may call the other class 0 and another file -1.
+      Integer other = indices.getOrDefault("0", indices.get("-1"));
+      if (other != null) {
+        indices.put("0", other);
+        indices.put("-1", other);
+      }
+    }
+  }
+
+  /**
+   * Orders the classes. Numbers and words are sorted, and the last of two is positive unless it is
+   * a negation. For multiclass problems, small non-negative integers are their own indices.
+   *
+   * @param place of the labels, for messages
+   * @param values distinct and not missing
+   */
+  public static ClassLabels of(
+      String place, Collection<String> values, LabelKind kind, @Nullable String positive) {
+    Map<String, String> byKey = new HashMap<>();
+    values.stream()
+        .sorted()
+        .forEach(
+            value ->
+                byKey.putIfAbsent(key(value), StringUtils.isAlpha(value) ? value : key(value)));
+    boolean numeric = values.stream().allMatch(Cells::isNumber);
+    List<String> names = new ArrayList<>(byKey.values());
+    names.sort(
+        numeric ? Comparator.comparingDouble(ClassLabels::number) : Comparator.naturalOrder());
+    if (kind == LabelKind.CLASS) {
+      require(
+          names.size() <= LabelRule.MAX_CLASSES
+              && !(numeric
+                  && names.size() > 20
+                  && names.stream().anyMatch(name -> name.contains("."))),
+          "%s: expected classes, got too many different values: %s; check --label-column, or use --problem linear",
+          place,
+          InputNotes.list(names));
+      if (names.stream()
+          .allMatch(name -> StringUtils.isNumeric(name) && number(name) < LabelRule.MAX_CLASSES)) {
+        return numbered(Math.max(2, (int) number(names.get(names.size() - 1)) + 1));
+      }
+    } else if (names.size() == 1 && Set.of("-1", "0", "1").containsAll(byKey.keySet())) {
+      names = new ArrayList<>(List.of(byKey.containsKey("-1") ? "-1" : "0", "1"));
+    }
+    require(
+        names.size() >= 2,
+        "%s: expected at least two label values, got only %s; check --label-column",
+        place,
+        InputNotes.list(names));
+    if (kind == LabelKind.BINARY) {
+      require(
+          names.size() == 2,
+          "%s: expected two label values, got %s; check the label, or use --problem softmax%s",
+          place,
+          InputNotes.list(names),
+          numeric ? " or linear" : "");
+      int chosen =
+          positive == null
+              ? (NEGATIVE.matcher(names.get(1)).matches() ? 0 : 1)
+              : new ClassLabels(names).indexOf(positive);
+      require(
+          chosen >= 0,
+          "--positive-class: expected one of %s, got \"%s\"",
+          InputNotes.list(names),
+          positive);
+      Collections.swap(names, chosen, 1);
+    }
+    return new ClassLabels(names);
+  }
+
+  /** Returns the classes 0 to {@code numClasses} - 1. */
+  public static ClassLabels numbered(int numClasses) {
+    return new ClassLabels(IntStream.range(0, numClasses).mapToObj(String::valueOf).toList());
+  }
+
+  public List<String> names() {
+    return names;
+  }
+
+  /** Returns the class index of a value, or -1. */
+  public int indexOf(String value) {
+    return indices.getOrDefault(key(Cells.trim(value)), -1);
+  }
+
+  /** Returns the rule that gives numeric labels in LIBSVM files the same classes. */
+  public LabelRule rule(LabelKind kind) {
+    Map<Double, Double> map = new HashMap<>();
+    indices.forEach(
+        (key, index) -> {
+          if (Cells.isNumber(key)) {
+            map.put(number(key), kind == LabelKind.BINARY ? 2.0 * index - 1 : index);
+          }
+        });
+    boolean isDefault =
+        map.entrySet().stream()
+            .allMatch(
+                each ->
+                    each.getValue()
+                        == (kind == LabelKind.BINARY && each.getKey() == 0 ? -1.0 : each.getKey()));
+    return isDefault ? LabelRule.of(kind) : new LabelRule(kind, map);
+  }
+
+  /** Describes the classes for the summary. */
+  public String description(LabelKind kind) {
+    return kind == LabelKind.BINARY
+        ? "positive class %s, negative class %s"
+            .formatted(InputNotes.quoted(names.get(1)), InputNotes.quoted(names.get(0)))
+        : names.size() + " classes: " + InputNotes.list(names);
+  }
+
+  static String key(String value) {
+    double number = number(value);
+    if (!(Math.abs(number) < 1e15)) {
+      return value;
+    }
+    return number == Math.rint(number) ? Long.toString((long) number) : Double.toString(number);
+  }
+
+  private static double number(String value) {
+    double number = DecimalMark.POINT.parse(value);
+    return Double.isNaN(number) ? DecimalMark.COMMA.parse(value) : number;
+  }
+}

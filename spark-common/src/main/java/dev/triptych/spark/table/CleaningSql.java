@@ -1,0 +1,86 @@
+package dev.triptych.spark.table;
+
+import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.read.DecimalMark;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * SQL that normalizes raw cells. It is saved with the model, so it uses only built-in functions and
+ * gives the same result whether a column arrives as text or with an inferred type.
+ */
+final class CleaningSql {
+  /** The category of all missing values. */
+  static final String MISSING_CATEGORY = "(missing)";
+
+  private static final String PADDED_NUMBER = "^(-?)0*(\\d+)(?:\\.0*|(\\.\\d*[1-9])0*)?$";
+
+  private CleaningSql() {}
+
+  /** Reads a column as {@link DecimalMark#parse} does. Text that is not a number fails the job. */
+  static String number(String column, DecimalMark decimal, Cells cells) {
+    String text = "lower(" + trimmed(column) + ")";
+    String ungrouped =
+        "if(%1$s RLIKE %2$s, regexp_replace(%1$s, %3$s, ''), %1$s)"
+            .formatted(text, literal(decimal.groupedRegex()), literal(decimal.groupingRegex()));
+    String value =
+        """
+        CASE WHEN typeof(%1$s) NOT LIKE 'string%%' THEN nanvl(double(%1$s), NULL) \
+        WHEN %1$s IS NULL OR %2$s IN (%3$s) THEN NULL WHEN %2$s = 'true' THEN 1 WHEN %2$s = 'false' THEN 0 \
+        ELSE coalesce(try_cast(translate(%4$s, %5$s, '.-') AS DOUBLE), raise_error('expected a number, got ' || %2$s)) END"""
+            .formatted(column, text, markers(cells), ungrouped, literal(decimal.mark() + "−"));
+    return cells.numericMarkers().isEmpty()
+        ? value
+        : "if(%1$s IN (%2$s), NULL, %1$s)"
+            .formatted(
+                value,
+                cells.numericMarkers().stream()
+                    .map(marker -> marker + "D")
+                    .collect(Collectors.joining(", ")));
+  }
+
+  /** Reads a column as non-null text, in which 7, 7.0 and 007 are the same value. */
+  static String category(String column, Cells cells) {
+    return """
+        CASE WHEN %1$s IS NULL OR lower(%2$s) IN (%3$s) THEN '%4$s' \
+        WHEN lower(%2$s) IN ('true', 'false') THEN lower(%2$s) \
+        ELSE regexp_replace(if(typeof(%1$s) IN ('double', 'float'), \
+        coalesce(string(try_cast(%2$s AS DECIMAL(38, 15))), %2$s), %2$s), %5$s, %6$s) END"""
+        .formatted(
+            column,
+            trimmed(column),
+            markers(cells),
+            MISSING_CATEGORY,
+            literal(PADDED_NUMBER),
+            literal("$1$2$3"));
+  }
+
+  /** Refers to a column with any name. */
+  static String identifier(String name) {
+    String quoted = "`" + name.replace("`", "``") + "`";
+    // Spark substitutes ${...}, and SQLTransformer __THIS__, even between backticks.
+    return name.contains("${") || name.contains("__THIS__")
+        ? "IDENTIFIER(" + literal(quoted) + ")"
+        : quoted;
+  }
+
+  private static String trimmed(String column) {
+    return "btrim(string(%s), %s)".formatted(column, literal(Cells.PADDING));
+  }
+
+  private static String markers(Cells cells) {
+    return Stream.concat(
+            cells.markers().stream(), cells.numericMarkers().stream().map(String::valueOf))
+        .map(CleaningSql::literal)
+        .collect(Collectors.joining(", "));
+  }
+
+  /** Writes any text so that no parser setting or substitution can change it. */
+  private static String literal(String text) {
+    return text.matches("[a-z0-9 ?#/<>.-]*")
+        ? "'" + text + "'"
+        : "string(X'" + HexFormat.of().formatHex(text.getBytes(StandardCharsets.UTF_8)) + "')";
+  }
+}

@@ -1,0 +1,57 @@
+package dev.triptych.spark.table;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the user says about columns, by name, or by number from 1 if there is no header.
+ *
+ * @param positiveClass label value of a binary problem
+ * @param numHashed size of the hashed feature space; null derives it from the data
+ * @param user column of a ratings table
+ * @param item column of a ratings table
+ */
+public record ColumnOptions(
+    @Nullable String label,
+    @Nullable String positiveClass,
+    @Nullable String weight,
+    List<String> ignored,
+    List<String> categorical,
+    @Nullable Integer numHashed,
+    @Nullable String user,
+    @Nullable String item) {
+  private static final int MAX_HASHED = 1 << 22;
+
+  public ColumnOptions {
+    ignored = List.copyOf(ignored);
+    categorical = List.copyOf(categorical);
+    require(
+        numHashed == null || (numHashed >= 1 && numHashed <= MAX_HASHED),
+        "--hash-features: expected 1 to %d, got %s",
+        MAX_HASHED,
+        numHashed);
+  }
+
+  /** Detects everything except, optionally, the label. */
+  public static ColumnOptions ofLabel(@Nullable String label) {
+    return new ColumnOptions(label, null, null, List.of(), List.of(), null, null, null);
+  }
+
+  /** Returns all named columns other than the label. */
+  public List<String> otherColumns() {
+    return Stream.of(ignored.stream(), categorical.stream(), Stream.of(weight, user, item))
+        .flatMap(names -> names)
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  /** Returns the names that identify a header row. */
+  public List<String> expectedNames() {
+    return Stream.concat(Stream.of(label == null ? "label" : label), otherColumns().stream())
+        .toList();
+  }
+}

@@ -1,0 +1,176 @@
+package dev.triptych.spark.table;
+
+import dev.triptych.core.data.Decimals;
+import dev.triptych.core.data.LibsvmParser;
+import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.read.DecimalMark;
+import dev.triptych.spark.read.RecordCursor;
+import java.io.Serializable;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.regex.Pattern;
+import org.apache.spark.sql.catalyst.util.ArrayData;
+import org.apache.spark.unsafe.types.UTF8String;
+import org.jspecify.annotations.Nullable;
+
+/** What the cells of one column look like. */
+final class ColumnProfile implements Serializable {
+  /** A column with more distinct numbers than this holds measurements rather than codes. */
+  static final int FEW_VALUES = 10;
+
+  private static final int FEW_WORDS = 3;
+
+  private static final Pattern DATE =
+      Pattern.compile(
+          "(\\d{4}[-/]\\d\\d?[-/]\\d\\d?|\\d\\d?([-/])(\\d\\d?|\\p{Alpha}{3})\\2(\\d\\d|\\d{4})|\\d\\d?\\.\\d\\d?\\.\\d{4})([T ,]+\\d\\d?:\\d\\d.*)?|\\d\\d?:\\d\\d:\\d\\d");
+
+  /** A number with a currency, a unit, an unusual sign or the other decimal mark. */
+  private static final Pattern DECORATED =
+      Pattern.compile(
+          "[-+−(<>~]?(\\p{Sc}\\h?|(USD|EUR|GBP|CHF)\\h)?-?\\d[\\d,']*([.]\\d[\\d,]*|([.]\\d{3})+,\\d+)?(\\)|-|\\h?[%\\p{Sc}]|\\h[^\\h\\d]{1,8}|[kKM]|[kcm]?[gm])?");
+
+  /** The cells as numbers under one decimal mark. */
+  static final class Numbers implements Serializable {
+    long count;
+    double sum;
+    double min = Double.POSITIVE_INFINITY;
+    double max = Double.NEGATIVE_INFINITY;
+    boolean hasFractions;
+    final Occurrences negative = new Occurrences();
+    final Occurrences invalid = new Occurrences();
+
+    private void add(RecordCursor at, double value, @Nullable String text) {
+      if (!(Math.abs(value) <= LibsvmParser.MAX_VALUE)) {
+        invalid.add(at, text == null ? String.valueOf(value) : text);
+        return;
+      }
+      count++;
+      sum += value;
+      min = Math.min(min, value);
+      max = Math.max(max, value);
+      hasFractions |= value != Math.rint(value);
+      if (value < 0 && negative.count == 0) {
+        negative.add(at, text == null ? String.valueOf(value) : text);
+      }
+    }
+
+    private void merge(Numbers other) {
+      count += other.count;
+      sum += other.sum;
+      min = Math.min(min, other.min);
+      max = Math.max(max, other.max);
+      hasFractions |= other.hasFractions;
+      negative.merge(other.negative);
+      invalid.merge(other.invalid);
+    }
+
+    /** Rounded, so that the order in which tasks finish does not change the training data. */
+    double mean() {
+      return count == 0
+          ? 0
+          : BigDecimal.valueOf(sum / count).round(new MathContext(10)).doubleValue();
+    }
+  }
+
+  final Numbers withPoint = new Numbers();
+  final Numbers withComma = new Numbers();
+  final Occurrences missing = new Occurrences();
+
+  /** Cells such as 1,234, whose value depends on the decimal mark. */
+  final Occurrences ambiguous = new Occurrences();
+
+  /** Cells such as 1.234, which are read with a decimal point by default. */
+  final Occurrences ambiguousPoints = new Occurrences();
+
+  /** The values of a text column, or the lengths of arrays and vectors. */
+  final DistinctValues values;
+
+  /** The values that are not numbers. */
+  final DistinctValues words = new DistinctValues(FEW_WORDS, false);
+
+  long numPresent;
+  long numDates;
+  long numDecorated;
+
+  /** Whether a plain cast does not read every value that is present. */
+  boolean needsCleaning;
+
+  ColumnProfile(int maxValues) {
+    values = new DistinctValues(maxValues, maxValues > FEW_VALUES);
+  }
+
+  void addText(RecordCursor at, UTF8String cell, Cells cells) {
+    String raw = cell.toString();
+    String text = Cells.trim(raw);
+    double plain = Decimals.parse(cell.getBytes(), 0, cell.numBytes());
+    boolean isPlain = !Double.isNaN(plain);
+
+    if (isPlain ? cells.isMissing(plain) : cells.isMissing(text)) {
+      missing.add(at, text);
+      return;
+    }
+    needsCleaning |= !isPlain;
+    numPresent++;
+    values.add(at, text);
+    double point = isPlain ? plain : DecimalMark.POINT.parse(text);
+    int dot = text.indexOf('.');
+    double comma =
+        !isPlain || (dot > 0 && dot == text.length() - 4)
+            ? DecimalMark.COMMA.parse(text)
+            : dot < 0 ? plain : Double.NaN;
+    withPoint.add(at, point, text);
+    withComma.add(at, comma, text);
+    if (Double.isNaN(point) && Double.isNaN(comma)) {
+      words.add(at, text);
+      if (text.length() < 50) {
+        numDates += DATE.matcher(text).matches() ? 1 : 0;
+        numDecorated += DECORATED.matcher(text).matches() ? 1 : 0;
+      }
+    } else if (point != comma && !Double.isNaN(point) && !Double.isNaN(comma)) {
+      (dot < 0 ? ambiguous : ambiguousPoints).add(at, text);
+    }
+  }
+
+  void addNumber(RecordCursor at, double value, Cells cells) {
+    if (cells.isMissing(value)) {
+      missing.add(at, "NaN");
+    } else {
+      numPresent++;
+      withPoint.add(at, value, null);
+    }
+  }
+
+  void addArray(RecordCursor at, int length, ArrayData stored) {
+    numPresent++;
+    values.add(at, String.valueOf(length));
+    for (int k = 0; k < stored.numElements(); k++) {
+      if (stored.isNullAt(k) || !(Math.abs(stored.getDouble(k)) <= LibsvmParser.MAX_VALUE)) {
+        withPoint.invalid.add(
+            at, stored.isNullAt(k) ? "null" : String.valueOf(stored.getDouble(k)));
+      }
+    }
+  }
+
+  void merge(ColumnProfile other) {
+    withPoint.merge(other.withPoint);
+    withComma.merge(other.withComma);
+    missing.merge(other.missing);
+    ambiguous.merge(other.ambiguous);
+    ambiguousPoints.merge(other.ambiguousPoints);
+    values.merge(other.values);
+    words.merge(other.words);
+    numPresent += other.numPresent;
+    numDates += other.numDates;
+    numDecorated += other.numDecorated;
+    needsCleaning |= other.needsCleaning;
+  }
+
+  /** Returns whether a text column is meant to hold numbers, even if some cells do not. */
+  boolean looksNumeric() {
+    long numbers = Math.max(withPoint.count, withComma.count);
+    boolean hasManyValues = values.count() > FEW_VALUES;
+    return numbers >= 0.9 * numPresent
+        || (numbers > 0 && numbers == numPresent - 1)
+        || (hasManyValues && (words.isExact() || numbers + numDecorated >= 0.9 * numPresent));
+  }
+}

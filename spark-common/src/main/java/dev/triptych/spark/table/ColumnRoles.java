@@ -1,0 +1,179 @@
+package dev.triptych.spark.table;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.spark.read.FileFormat;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.table.TableProfile.Shape;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The roles that follow from the options and the column names, before any cell is read.
+ *
+ * @param weight -1 if there is none
+ * @param dropped the reason, by column
+ * @param ids user and item of a ratings table; otherwise empty
+ */
+record ColumnRoles(
+    int label,
+    int weight,
+    Map<Integer, String> dropped,
+    Set<Integer> categorical,
+    List<Integer> ids) {
+  private static final Pattern INDEX = Pattern.compile("__index_level_\\d+__|Unnamed: 0(\\.\\d+)*");
+  private static final Set<String> FIRST_COLUMN_INDEX =
+      Set.of("_c0", "rownames", "row.names", "...1");
+  private static final Pattern USER =
+      Pattern.compile("(?i)(user|customer|reviewer)[-_ ]?(id)?|uid");
+  private static final Pattern ITEM =
+      Pattern.compile("(?i)(item|movie|product|book|song|business)[-_ ]?(id)?|iid|isbn|asin");
+
+  static ColumnRoles of(
+      RawTable table, ColumnOptions options, boolean isRatings, InputNotes notes) {
+    Map<Integer, String> dropped = new TreeMap<>();
+    Set<Integer> categorical =
+        options.categorical().stream()
+            .map(name -> find(table, name, "--categorical-columns"))
+            .collect(Collectors.toSet());
+    Set<Integer> named =
+        options.expectedNames().stream().map(table::indexOf).collect(Collectors.toSet());
+    for (int c = 0; c < table.width(); c++) {
+      if (isIndex(table, c) && !named.contains(c)) {
+        dropped.put(c, "row index");
+      }
+    }
+    options
+        .ignored()
+        .forEach(name -> dropped.put(find(table, name, "--ignore-columns"), "ignored"));
+    int label = label(table, options.label(), isRatings, dropped, notes);
+    int weight = options.weight() == null ? -1 : find(table, options.weight(), "--weight-column");
+    require(
+        label != weight && !dropped.containsKey(label) && !dropped.containsKey(weight),
+        "%s: expected different columns for the label, --weight-column and --ignore-columns",
+        table.name());
+    ColumnRoles roles = new ColumnRoles(label, weight, dropped, categorical, List.of());
+    List<Integer> others = roles.features(table);
+    require(
+        !others.isEmpty(),
+        "%s: expected feature columns, got the label only%s",
+        table.name(),
+        table.width() == 1 && table.format() == FileFormat.CSV ? "; set --separator" : "");
+    if (isRatings) {
+      List<Integer> ids = ids(table, options, others);
+      others.stream().filter(c -> !ids.contains(c)).forEach(c -> dropped.put(c, "not used by mf"));
+      return new ColumnRoles(label, weight, dropped, categorical, ids);
+    }
+    int assembled = featuresColumn(table);
+    if (others.contains(assembled)) {
+      others.stream()
+          .filter(c -> c != assembled && !categorical.contains(c))
+          .forEach(c -> dropped.put(c, "the table has a features column"));
+    }
+    return roles;
+  }
+
+  /** Returns the index of the array or vector column called {@code features}, or -1. */
+  static int featuresColumn(RawTable table) {
+    int c = table.names().indexOf(InputSchema.FEATURES);
+    return c >= 0 && Shape.of(table.type(c)).isMultivalued() ? c : -1;
+  }
+
+  /** Returns the candidates for features. */
+  List<Integer> features(RawTable table) {
+    return ids.isEmpty()
+        ? IntStream.range(0, table.width())
+            .filter(c -> c != label && c != weight && !dropped.containsKey(c))
+            .boxed()
+            .toList()
+        : ids;
+  }
+
+  /** Recognizes the row index that pandas and R write. */
+  static boolean isIndex(RawTable table, int c) {
+    String name = table.names().get(c);
+    // Spark's default names _c0, _c1, ... are ordinary columns.
+    return INDEX.matcher(name).matches()
+        || (c == 0
+            && table.hasHeader()
+            && FIRST_COLUMN_INDEX.contains(name)
+            && table.indexOf("_c1") < 0);
+  }
+
+  private static int label(
+      RawTable table,
+      @Nullable String requested,
+      boolean isRatings,
+      Map<Integer, String> dropped,
+      InputNotes notes) {
+    if (requested != null) {
+      return find(table, requested, "--label-column");
+    }
+    String usual = !isRatings ? "label" : table.hasHeader() ? "rating" : "3";
+    if (isRatings
+        || table.indexOf(usual) >= 0
+        || table.format() != FileFormat.CSV
+        || dropped.containsKey(0)) {
+      return find(table, usual, "--label-column");
+    }
+    notes.warn(
+        "no column is called label, so the label is the first column (%s); choose it with --label-column"
+            .formatted(table.shownName(0)));
+    return 0;
+  }
+
+  /** Finds user and item by option, else by a usual name, else by position. */
+  private static List<Integer> ids(RawTable table, ColumnOptions options, List<Integer> others) {
+    require(
+        others.size() >= 2,
+        "%s: expected columns of user and item beside the rating",
+        table.name());
+    int user =
+        options.user() == null
+            ? firstMatch(table, others, USER)
+            : find(table, options.user(), "--user-column");
+    int item =
+        options.item() == null
+            ? firstMatch(table, others, ITEM)
+            : find(table, options.item(), "--item-column");
+    require(
+        (user >= 0 && item >= 0) || others.size() == 2 || table.format() != FileFormat.JSON,
+        "%s: cannot tell user and item among the keys %s; set --user-column and --item-column",
+        table.name(),
+        table.shownNames());
+    Iterator<Integer> rest = others.stream().filter(c -> c != user && c != item).iterator();
+    List<Integer> ids = List.of(user < 0 ? rest.next() : user, item < 0 ? rest.next() : item);
+    require(
+        others.containsAll(ids) && !ids.get(0).equals(ids.get(1)),
+        "%s: expected different columns for user, item and rating",
+        table.name());
+    return ids;
+  }
+
+  private static int firstMatch(RawTable table, List<Integer> columns, Pattern name) {
+    return columns.stream()
+        .filter(c -> name.matcher(table.names().get(c)).matches())
+        .findFirst()
+        .orElse(-1);
+  }
+
+  private static int find(RawTable table, String name, String option) {
+    int c = table.indexOf(name);
+    require(
+        c >= 0,
+        "%s: expected a column \"%s\", got %s; name one of them with %s",
+        table.name(),
+        name,
+        table.shownNames(),
+        option);
+    return c;
+  }
+}

@@ -1,0 +1,125 @@
+package dev.triptych.spark.table;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.table.TableProfile.Shape;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Decides from a table's profile which columns are numeric, categorical or useless. */
+final class ColumnTypes {
+  private static final Pattern COUNTER_NAME = Pattern.compile("index|level_0|X");
+  private static final Pattern ID_NAME = Pattern.compile("(?i:(.*[-_ ])?id)|.*[a-z]I[dD]");
+
+  private ColumnTypes() {}
+
+  /**
+   * Returns the features by column, and adds the other columns to {@code roles.dropped()}.
+   * Categorical columns are all one-hot here; {@link FeatureFitting} completes them.
+   */
+  static Map<Integer, FeatureColumn> choose(
+      ProfiledTable table, ColumnRoles roles, InputNotes notes) {
+    Map<Integer, FeatureColumn> features = new LinkedHashMap<>();
+    for (int c : roles.features(table.raw())) {
+      String name = table.raw().names().get(c);
+      String reason = roles.categorical().contains(c) ? null : reasonToDrop(table, c);
+      if (roles.ids().contains(c)) {
+        features.put(c, FeatureColumn.of(name, idKind(table, c), 1));
+      } else if (reason != null) {
+        roles.dropped().put(c, reason);
+      } else if (roles.categorical().contains(c)
+          || (table.shape(c) == Shape.TEXT && !table.column(c).looksNumeric())) {
+        table.requireType(
+            c, !table.shape(c).isMultivalued(), "single values for --categorical-columns");
+        features.put(c, FeatureColumn.of(name, FeatureColumn.Kind.ONE_HOT, 0));
+      } else if (table.shape(c).isMultivalued()) {
+        features.put(
+            c,
+            FeatureColumn.of(
+                name,
+                table.shape(c) == Shape.ARRAY
+                    ? FeatureColumn.Kind.ARRAY
+                    : FeatureColumn.Kind.VECTOR,
+                table.requireVectors(c)));
+      } else {
+        table.requireNumbers(
+            c,
+            "repair the cell, or use --missing-values, --categorical-columns or --ignore-columns");
+        features.put(
+            c,
+            new FeatureColumn(
+                name, FeatureColumn.Kind.NUMERIC, 1, table.numbers(c).mean(), List.of()));
+      }
+    }
+    List<String> ids =
+        features.keySet().stream()
+            .filter(
+                c -> Objects.requireNonNull(features.get(c)).kind() == FeatureColumn.Kind.NUMERIC)
+            .filter(
+                c ->
+                    countsRows(table, c)
+                        || (ID_NAME.matcher(table.raw().names().get(c)).matches()
+                            && !table.numbers(c).hasFractions))
+            .map(table.raw()::shownName)
+            .toList();
+    if (!ids.isEmpty()) {
+      notes.warn(
+          "these numeric features look like identifiers: %s; if they are, use --ignore-columns or --categorical-columns"
+              .formatted(InputNotes.list(ids)));
+    }
+    return features;
+  }
+
+  private static @Nullable String reasonToDrop(ProfiledTable table, int c) {
+    ColumnProfile column = table.column(c);
+    if (table.shape(c) == Shape.OTHER) {
+      return "type " + table.raw().type(c).typeName();
+    }
+    if (column.numPresent == 0) {
+      return "empty";
+    }
+    if (column.numDates >= 0.9 * column.numPresent) {
+      return "dates or times";
+    }
+    return isNamedIndex(table, c) ? "row index" : null;
+  }
+
+  /** Recognizes an index that pandas' reset_index or R's read.csv turned into a named column. */
+  static boolean isNamedIndex(ProfiledTable table, int c) {
+    return COUNTER_NAME.matcher(table.raw().names().get(c)).matches()
+        && table.raw().width() > 2
+        && countsRows(table, c);
+  }
+
+  private static boolean countsRows(ProfiledTable table, int c) {
+    ColumnProfile.Numbers numbers = table.numbers(c);
+    long n = table.profile().numRows;
+    return n > ColumnProfile.FEW_VALUES
+        && numbers.count == n
+        && !numbers.hasFractions
+        && (numbers.min == 0 || numbers.min == 1)
+        && numbers.max - numbers.min == n - 1.0
+        && Math.abs(numbers.sum / n - (numbers.min + numbers.max) / 2) < 1e-9 * n;
+  }
+
+  private static FeatureColumn.Kind idKind(ProfiledTable table, int c) {
+    table.requireType(c, table.shape(c) == Shape.TEXT || table.shape(c) == Shape.NUMBER, "ids");
+    table.reject(c, table.column(c).missing, "an id", "repair or remove the row");
+    ColumnProfile.Numbers numbers = table.numbers(c);
+    require(
+        !numbers.hasFractions || numbers.invalid.count > 0,
+        "%s: column %s: expected ids, got fractions; set --user-column and --item-column",
+        table.raw().name(),
+        table.raw().shownName(c));
+    return numbers.invalid.count == 0
+            && numbers.min >= Integer.MIN_VALUE
+            && numbers.max <= Integer.MAX_VALUE
+        ? FeatureColumn.Kind.INTEGER_ID
+        : FeatureColumn.Kind.TEXT_ID;
+  }
+}

@@ -1,0 +1,130 @@
+package dev.triptych.spark.table;
+
+import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.RawTable;
+import java.text.Normalizer;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.commons.lang3.StringUtils;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The categories and means of the training rows. One pass with bounded memory replaces a fit of
+ * each transformer: {@code StringIndexer} would collect every distinct value on the driver.
+ *
+ * @param features by column, in the order of the model's features
+ */
+record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
+  private static final int MAX_ONE_HOT = 1000;
+  private static final int MAX_DEFAULT_HASHED = 1 << 18;
+  private static final int MIN_ROWS_OF_IDENTIFIER = 20;
+
+  /** Completes the features, and adds identifier columns to {@code roles.dropped()}. */
+  static FeatureFitting of(
+      ProfiledTable table,
+      Dataset<Row> trainingRows,
+      Map<Integer, FeatureColumn> chosen,
+      ColumnRoles roles,
+      @Nullable Integer numHashed,
+      InputNotes notes) {
+    List<Map.Entry<Integer, FeatureColumn>> open =
+        chosen.entrySet().stream()
+            .filter(
+                each ->
+                    each.getValue().kind().isCategorical()
+                        || table.column(each.getKey()).missing.count > 0)
+            .toList();
+    if (open.isEmpty()) {
+      return new FeatureFitting(chosen, 0);
+    }
+    Dataset<Row> cleaned =
+        trainingRows.select(
+            open.stream()
+                .map(
+                    each ->
+                        table
+                            .cleaned(each.getKey(), each.getValue().kind())
+                            .as(RawTable.column(each.getKey())))
+                .toArray(Column[]::new));
+    TableProfile profile =
+        TableProfile.of(
+            RawTable.of(table.raw().name(), cleaned),
+            new Cells(List.of()),
+            k ->
+                switch (open.get(k).getValue().kind()) {
+                  case TEXT_ID -> Integer.MAX_VALUE;
+                  case ONE_HOT -> MAX_ONE_HOT;
+                  default -> ColumnProfile.FEW_VALUES;
+                });
+
+    Map<Integer, FeatureColumn> fitted = new LinkedHashMap<>(chosen);
+    Map<Integer, FeatureColumn> hashed = new LinkedHashMap<>();
+    long numHashedValues = 0;
+    for (int k = 0; k < open.size(); k++) {
+      int c = open.get(k).getKey();
+      String name = open.get(k).getValue().name();
+      FeatureColumn.Kind kind = open.get(k).getValue().kind();
+      DistinctValues values = profile.columns[k].values;
+      List<String> categories = values.values().keySet().stream().sorted().toList();
+      if (kind != FeatureColumn.Kind.ONE_HOT) {
+        fitted.put(
+            c,
+            new FeatureColumn(
+                name,
+                kind,
+                1,
+                kind.isCategorical() ? 0 : profile.columns[k].withPoint.mean(),
+                categories));
+      } else if (!roles.categorical().contains(c)
+          && profile.numRows >= MIN_ROWS_OF_IDENTIFIER
+          && values.count() >= 0.98 * profile.numRows) {
+        fitted.remove(c);
+        roles.dropped().put(c, "a different value in nearly every row");
+      } else if (values.isExact()) {
+        fitted.put(c, new FeatureColumn(name, kind, categories.size(), 0, categories));
+        warnOfSuspectValues(table.raw().shownName(c), values.values(), notes);
+      } else {
+        fitted.remove(c);
+        hashed.put(c, FeatureColumn.of(name, FeatureColumn.Kind.HASHED, 0));
+        numHashedValues += values.count();
+      }
+    }
+    fitted.putAll(hashed);
+    int roomy = (int) Math.min(MAX_DEFAULT_HASHED, Long.highestOneBit(8 * numHashedValues));
+    return new FeatureFitting(fitted, hashed.isEmpty() || numHashed == null ? roomy : numHashed);
+  }
+
+  private static void warnOfSuspectValues(
+      String column, Map<String, Occurrences> values, InputNotes notes) {
+    Map<String, String> spellings = new HashMap<>();
+    for (Map.Entry<String, Occurrences> each : new TreeMap<>(values).entrySet()) {
+      String value = each.getKey();
+      String folded =
+          StringUtils.stripEnd(
+              Normalizer.normalize(value, Normalizer.Form.NFKC).toLowerCase(Locale.ROOT), ".");
+      String similar = spellings.put(folded, value);
+      String problem =
+          similar != null && value.length() > 1
+              ? "and "
+                  + InputNotes.quoted(similar)
+                  + " are separate categories; unify them if they mean the same"
+              : value.contains("\ufffd")
+                  ? "has bytes that could not be decoded; set --encoding"
+                  : each.getValue().count == 1 && folded.matches("(grand )?totals?:?")
+                      ? "occurs once; if that is a row of totals, remove it"
+                      : null;
+      if (problem != null) {
+        notes.warn("column %s: %s %s".formatted(column, InputNotes.quoted(value), problem));
+        return;
+      }
+    }
+  }
+}

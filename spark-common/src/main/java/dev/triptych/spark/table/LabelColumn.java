@@ -1,0 +1,132 @@
+package dev.triptych.spark.table;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.data.LabelRule;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.table.TableProfile.Shape;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.api.java.UDF1;
+import org.apache.spark.sql.functions;
+import org.apache.spark.sql.types.DataTypes;
+import org.jspecify.annotations.Nullable;
+
+/** Checks and converts the label of a table. */
+record LabelColumn(ProfiledTable table, int index) {
+  /** Returns how many distinct values the profile of such a label must keep. */
+  static int maxValues(boolean hasClasses) {
+    return hasClasses ? LabelRule.MAX_CLASSES : ColumnProfile.FEW_VALUES;
+  }
+
+  /** Finds the classes of a training table. */
+  ClassLabels classes(LabelKind kind, @Nullable String positive) {
+    requireValues();
+    ColumnProfile column = table.column(index);
+    Map<String, Occurrences> byKey = new HashMap<>();
+    column
+        .values
+        .values()
+        .forEach(
+            (value, seen) ->
+                byKey
+                    .computeIfAbsent(ClassLabels.key(value), unused -> new Occurrences())
+                    .merge(seen));
+    List<Occurrences> byCount =
+        byKey.values().stream()
+            .sorted(
+                Comparator.comparingLong((Occurrences seen) -> -seen.count)
+                    .thenComparing(Occurrences.BY_POSITION))
+            .toList();
+    if (kind == LabelKind.BINARY
+        && byCount.size() > 2
+        && byCount.get(0).count + byCount.get(1).count
+            >= Math.min(0.95 * column.numPresent, column.numPresent - 1.0)) {
+      table.reject(
+          index,
+          byCount.get(2),
+          "the label %s or %s"
+              .formatted(
+                  InputNotes.quoted(byCount.get(0).text), InputNotes.quoted(byCount.get(1).text)),
+          "repair the cell, or use --missing-values or --problem softmax");
+    }
+    return ClassLabels.of(
+        table.raw().name() + ": column " + table.raw().shownName(index),
+        column.values.values().keySet(),
+        kind,
+        positive);
+  }
+
+  /** Returns class indices, or numbers if there are no classes; null where the label is missing. */
+  Column encoded(List<String> classes, LabelKind kind) {
+    requireValues();
+    if (classes.isEmpty()) {
+      table.requireNumbers(index, "repair the cell, or check --label-column and --problem");
+      if (kind == LabelKind.COUNT) {
+        table.reject(
+            index,
+            table.numbers(index).negative,
+            "a label of at least 0",
+            "repair the cell, or use --problem linear");
+      }
+      return table.number(index);
+    }
+    ClassLabels labels = new ClassLabels(classes);
+    table.column(index).values.values().values().stream()
+        .filter(seen -> labels.indexOf(seen.text) < 0)
+        .min(Occurrences.BY_POSITION)
+        .ifPresent(
+            unknown ->
+                table.reject(
+                    index,
+                    unknown,
+                    "one of the training labels " + InputNotes.list(classes),
+                    "spell the labels as in the training data"));
+    Cells cells = table.cells();
+    UDF1<@Nullable String, @Nullable Double> classIndex =
+        value ->
+            value == null || cells.isMissing(Cells.trim(value))
+                ? null
+                : Double.valueOf(labels.indexOf(value));
+    return functions
+        .udf(classIndex, DataTypes.DoubleType)
+        .apply(functions.col(RawTable.column(index)).cast("string"));
+  }
+
+  /** Leaves out the rows whose {@link #encoded} label is missing. */
+  Dataset<Row> labeled(Dataset<Row> rows, Column encoded) {
+    return table.column(index).missing.count == 0 ? rows : rows.filter(encoded.isNotNull());
+  }
+
+  void warnIfMissing(InputNotes notes) {
+    Occurrences missing = table.column(index).missing;
+    if (missing.count > 0) {
+      notes.warn(
+          "%s: column %s: no label; leaving out %s without one"
+              .formatted(
+                  table.profile().place(table.raw(), missing),
+                  table.raw().shownName(index),
+                  InputNotes.count(missing.count, "row")));
+    }
+  }
+
+  private void requireValues() {
+    table.requireType(
+        index,
+        table.shape(index) == Shape.TEXT || table.shape(index) == Shape.NUMBER,
+        "numbers or text as labels");
+    require(
+        table.column(index).numPresent > 0,
+        "%s: column %s: expected labels, got only missing values; check --label-column",
+        table.raw().name(),
+        table.raw().shownName(index));
+  }
+}

@@ -1,0 +1,206 @@
+package dev.triptych.spark.table;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.InternalRows;
+import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.table.TableProfile.Shape;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.spark.ml.PipelineModel;
+import org.apache.spark.ml.evaluation.BinaryClassificationEvaluator;
+import org.apache.spark.ml.evaluation.RegressionEvaluator;
+import org.apache.spark.ml.linalg.SQLDataTypes;
+import org.apache.spark.ml.linalg.Vector;
+import org.apache.spark.ml.linalg.Vectors;
+import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.api.java.UDF1;
+import org.apache.spark.sql.functions;
+
+/** The result of applying a {@link ServingPipeline} to a table. */
+public final class Predictions {
+  private static final String LABEL = "triptych_true_label";
+  private static final String ORDER = "triptych_order";
+
+  /** The smallest probability in the log loss, as in MLlib's evaluator. */
+  private static final double MIN_PROBABILITY = 1e-15;
+
+  private final MatchedTable matched;
+  private final InputSchema schema;
+  private final Dataset<Row> scored;
+
+  private Predictions(MatchedTable matched, Dataset<Row> scored) {
+    this.matched = matched;
+    this.schema = matched.schema();
+    this.scored = scored;
+  }
+
+  /**
+   * Checks all rows, and prepares their predictions.
+   *
+   * @throws InvalidInputException if a feature column is absent or a cell cannot be read
+   */
+  public static Predictions of(
+      PipelineModel pipeline,
+      InputSchema schema,
+      RawTable raw,
+      ReadOptions options,
+      InputNotes notes) {
+    MatchedTable matched = MatchedTable.of(raw, schema, options, notes);
+    notes.add("Format", matched.table().description());
+    notes.add("Imputed", matched.imputed());
+    notes.add("Unseen", matched.unseen());
+    List<Column> columns =
+        new ArrayList<>(List.of(functions.monotonically_increasing_id().as(ORDER)));
+    IntStream.range(0, raw.width()).forEach(c -> columns.add(functions.col(RawTable.column(c))));
+    IntStream.range(0, schema.features().size())
+        .forEach(f -> columns.add(input(matched, f).as(schema.features().get(f).name())));
+    if (matched.label() >= 0 && matched.table().column(matched.label()).numPresent > 0) {
+      try {
+        columns.add(
+            new LabelColumn(matched.table(), matched.label())
+                .encoded(schema.classes(), LabelKind.REAL)
+                .as(LABEL));
+      } catch (InvalidInputException e) {
+        notes.warn("no metrics: " + e.getMessage());
+      }
+    }
+    Dataset<Row> scored = pipeline.transform(raw.rows().select(columns.toArray(Column[]::new)));
+    Set<String> kept = new HashSet<>(Set.of(LABEL));
+    Stream.of("prediction", "probability", "rawPrediction")
+        .map(schema::outputName)
+        .forEach(kept::add);
+    IntStream.range(0, raw.width()).mapToObj(RawTable::column).forEach(kept::add);
+    boolean joins = Arrays.stream(pipeline.stages()).anyMatch(ALSModel.class::isInstance);
+    Dataset<Row> result =
+        (joins ? scored.sort(ORDER) : scored)
+            .select(
+                Arrays.stream(scored.columns())
+                    .filter(kept::contains)
+                    .map(functions::col)
+                    .toArray(Column[]::new));
+    // Planning the pipeline takes seconds on a wide table, so the output and the metrics share one
+    // plan.
+    return new Predictions(matched, InternalRows.planned(result));
+  }
+
+  /** Converts a column from this table's notation to the type that the pipeline takes. */
+  private static Column input(MatchedTable matched, int f) {
+    FeatureColumn feature = matched.schema().features().get(f);
+    int c = matched.sources().get(f);
+    Shape shape = matched.table().shape(c);
+    Column column = matched.cleaned(f);
+    if (shape == Shape.VECTOR && matched.table().requireVectors(c) < feature.size()) {
+      int size = feature.size();
+      UDF1<Vector, Vector> pad =
+          vector -> Vectors.sparse(size, vector.toSparse().indices(), vector.toSparse().values());
+      column = functions.udf(pad, SQLDataTypes.VectorType()).apply(column);
+    }
+    if (feature.kind() == FeatureColumn.Kind.ARRAY && shape == Shape.VECTOR) {
+      return toArray(column);
+    }
+    return feature.kind() == FeatureColumn.Kind.VECTOR && shape == Shape.ARRAY
+        ? org.apache.spark.ml.functions.array_to_vector(column)
+        : column;
+  }
+
+  public long numRows() {
+    return matched.table().profile().numRows;
+  }
+
+  /**
+   * Returns the input columns, {@code prediction}, and for classifiers {@code probability} (of the
+   * positive class, or of the predicted one of several) or else the margin as {@code score}.
+   */
+  public Dataset<Row> table() {
+    RawTable raw = matched.table().raw();
+    List<Column> columns = new ArrayList<>();
+    IntStream.range(0, raw.width())
+        .forEach(c -> columns.add(functions.col(RawTable.column(c)).as(raw.names().get(c))));
+    columns.add(output("prediction").as(freeName("prediction")));
+    if (!schema.classes().isEmpty()) {
+      columns.add(confidence().as(freeName(hasProbability() ? "probability" : "score")));
+    }
+    return scored.select(columns.toArray(Column[]::new));
+  }
+
+  /** Computes metrics over the labeled rows, by their names in {@code runs.json}; empty if none. */
+  public Map<String, Double> metrics() {
+    Map<String, Double> metrics = new LinkedHashMap<>();
+    if (!List.of(scored.columns()).contains(LABEL)) {
+      return metrics;
+    }
+    Column label = functions.col(LABEL);
+    Dataset<Row> labeled = scored.filter(label.isNotNull());
+    if (schema.classes().isEmpty()) {
+      metrics.put(
+          "rmse",
+          new RegressionEvaluator()
+              .setLabelCol(LABEL)
+              .setPredictionCol(schema.outputName("prediction"))
+              .evaluate(labeled));
+      return metrics;
+    }
+    Column index = label.cast("int");
+    Column isRight =
+        output("prediction")
+            .cast("string")
+            .equalTo(functions.get(functions.lit(schema.classes().toArray(String[]::new)), index));
+    Column likelihood =
+        hasProbability()
+            ? functions.get(toArray(output("probability")), index)
+            : functions.lit(1.0);
+    Row means =
+        labeled
+            .select(
+                functions.avg(isRight.cast("double")),
+                functions.avg(
+                    functions.log(functions.greatest(likelihood, functions.lit(MIN_PROBABILITY)))),
+                functions.var_pop(label))
+            .first();
+    metrics.put("accuracy", means.getDouble(0));
+    if (hasProbability()) {
+      metrics.put("logLoss", 0 - means.getDouble(1));
+    }
+    if (schema.classes().size() == 2 && means.getDouble(2) > 0) {
+      metrics.put(
+          "areaUnderROC",
+          new BinaryClassificationEvaluator()
+              .evaluate(labeled.select(label.as("label"), confidence().as("rawPrediction"))));
+    }
+    return metrics;
+  }
+
+  private Column confidence() {
+    Column byClass = toArray(output(hasProbability() ? "probability" : "rawPrediction"));
+    return schema.classes().size() == 2 ? byClass.getItem(1) : functions.array_max(byClass);
+  }
+
+  private boolean hasProbability() {
+    return List.of(scored.columns()).contains(schema.outputName("probability"));
+  }
+
+  private Column output(String name) {
+    return functions.col(schema.outputName(name));
+  }
+
+  private String freeName(String name) {
+    return matched.table().raw().indexOf(name) < 0 ? name : freeName("triptych_" + name);
+  }
+
+  private static Column toArray(Column vector) {
+    return org.apache.spark.ml.functions.vector_to_array(vector, "float64");
+  }
+}

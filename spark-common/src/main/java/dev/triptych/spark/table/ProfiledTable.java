@@ -1,0 +1,165 @@
+package dev.triptych.spark.table;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.data.LibsvmParser;
+import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.read.DecimalMark;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.table.TableProfile.Shape;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+import org.apache.commons.lang3.StringUtils;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.functions;
+import org.jspecify.annotations.Nullable;
+
+/** A table whose cells have all been seen, so that a bad one can be reported with its row. */
+record ProfiledTable(RawTable raw, TableProfile profile, Cells cells, DecimalMark decimal) {
+  /**
+   * Profiles a table and settles its decimal mark.
+   *
+   * @param maxValues as in {@link TableProfile#of}
+   * @param doubtsPoints whether 1.234 is ambiguous too, as after training with decimal commas
+   */
+  static ProfiledTable of(
+      RawTable raw,
+      Cells cells,
+      IntUnaryOperator maxValues,
+      @Nullable DecimalMark requested,
+      boolean doubtsPoints) {
+    TableProfile profile = TableProfile.of(raw, cells, maxValues);
+    int[] numeric =
+        IntStream.range(0, raw.width())
+            .filter(c -> Shape.of(raw.type(c)) == Shape.TEXT && profile.columns[c].looksNumeric())
+            .toArray();
+    long evidenceOfComma =
+        Arrays.stream(numeric)
+            .mapToLong(c -> profile.columns[c].withComma.count - profile.columns[c].withPoint.count)
+            .sum();
+    DecimalMark decimal =
+        requested != null
+            ? requested
+            : evidenceOfComma > 0
+                ? DecimalMark.COMMA
+                : evidenceOfComma < 0 ? DecimalMark.POINT : null;
+    ProfiledTable table =
+        new ProfiledTable(raw, profile, cells, decimal == null ? DecimalMark.POINT : decimal);
+    if (decimal == null) {
+      for (int c : numeric) {
+        table.reject(
+            c,
+            profile.columns[c].ambiguous,
+            "an unambiguous number",
+            "set --decimal comma, or --decimal point if commas group thousands");
+        if (doubtsPoints) {
+          table.reject(
+              c,
+              profile.columns[c].ambiguousPoints,
+              "an unambiguous number",
+              "set --decimal point, or --decimal comma if points group thousands");
+        }
+      }
+    }
+    return table;
+  }
+
+  ColumnProfile column(int c) {
+    return profile.columns[c];
+  }
+
+  Shape shape(int c) {
+    return Shape.of(raw.type(c));
+  }
+
+  ColumnProfile.Numbers numbers(int c) {
+    return shape(c) == Shape.TEXT && decimal == DecimalMark.COMMA
+        ? column(c).withComma
+        : column(c).withPoint;
+  }
+
+  String description() {
+    return raw.description() + (decimal == DecimalMark.COMMA ? ", decimal comma" : "");
+  }
+
+  /** Throws for the first of these cells, if there is any. */
+  void reject(int c, Occurrences bad, String expected, String wayOut) {
+    if (bad.count > 0) {
+      throw new InvalidInputException(
+          "%s: column %s: expected %s, got %s; %s"
+              .formatted(
+                  profile.place(raw, bad),
+                  raw.shownName(c),
+                  expected,
+                  bad.text.isEmpty() ? "no value" : InputNotes.quoted(bad.text),
+                  wayOut));
+    }
+  }
+
+  void requireType(int c, boolean condition, String expected) {
+    require(
+        condition,
+        "%s: column %s: expected %s, got %s",
+        raw.name(),
+        raw.shownName(c),
+        expected,
+        StringUtils.abbreviate(raw.type(c).catalogString(), 60));
+  }
+
+  /** Checks that each cell is a number or missing. */
+  void requireNumbers(int c, String wayOut) {
+    requireType(c, shape(c) == Shape.TEXT || shape(c) == Shape.NUMBER, "numbers");
+    Occurrences bad = numbers(c).invalid;
+    reject(
+        c,
+        bad,
+        LibsvmParser.expected(decimal.parse(bad.text), "expected a finite number")
+            .substring("expected ".length()),
+        wayOut);
+  }
+
+  /** Checks an array or vector column, and returns its length. */
+  int requireVectors(int c) {
+    requireType(c, shape(c).isMultivalued(), "arrays or vectors of numbers");
+    String wayOut = "repair the row, or list the column in --ignore-columns";
+    reject(c, column(c).missing, "a vector", wayOut);
+    reject(c, column(c).withPoint.invalid, "finite numbers", wayOut);
+    List<Occurrences> lengths =
+        column(c).values.values().values().stream().sorted(Occurrences.BY_POSITION).toList();
+    if (lengths.size() > 1) {
+      reject(c, lengths.get(1), "the length " + lengths.get(0).text, wayOut);
+    }
+    return Integer.parseInt(lengths.get(0).text);
+  }
+
+  /** Returns a checked numeric column as doubles, null where a value is missing. */
+  Column number(int c) {
+    boolean isPlain =
+        shape(c) != Shape.TEXT || (!column(c).needsCleaning && decimal == DecimalMark.POINT);
+    Column input = functions.col(RawTable.column(c));
+    if (isPlain && column(c).missing.count == 0) {
+      return input.cast("double");
+    }
+    if (isPlain && cells.markers().equals(Cells.MISSING)) {
+      return functions.nanvl(input.try_cast("double"), functions.lit(null));
+    }
+    return functions.expr(CleaningSql.number(RawTable.column(c), decimal, cells));
+  }
+
+  /** Returns a column in the form that the transformer of this kind takes. */
+  Column cleaned(int c, FeatureColumn.Kind kind) {
+    return switch (kind) {
+      case NUMERIC, INTEGER_ID -> number(c);
+      case ARRAY, VECTOR ->
+          shape(c) == Shape.ARRAY
+              ? functions.col(RawTable.column(c)).cast("array<double>")
+              : functions.col(RawTable.column(c));
+      case ONE_HOT, HASHED, TEXT_ID ->
+          functions.expr(CleaningSql.category(RawTable.column(c), cells));
+    };
+  }
+}

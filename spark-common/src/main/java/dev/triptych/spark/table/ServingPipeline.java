@@ -1,0 +1,166 @@
+package dev.triptych.spark.table;
+
+import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.read.DecimalMark;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.spark.ml.PipelineModel;
+import org.apache.spark.ml.PredictionModel;
+import org.apache.spark.ml.Transformer;
+import org.apache.spark.ml.classification.ClassificationModel;
+import org.apache.spark.ml.classification.ProbabilisticClassificationModel;
+import org.apache.spark.ml.feature.IndexToString;
+import org.apache.spark.ml.feature.SQLTransformer;
+import org.apache.spark.ml.feature.VectorAssembler;
+import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.ml.util.Identifiable;
+import org.apache.spark.sql.SparkSession;
+
+/**
+ * Builds a pipeline of plain MLlib stages from raw columns to predictions. It adds {@code
+ * prediction} in the label's own values, and for classifiers MLlib's {@code probability} or, if the
+ * model has none, {@code rawPrediction}.
+ */
+public final class ServingPipeline {
+  private static final String ASSEMBLED = "triptych_assembled";
+  private static final String PREDICTED = "triptych_predicted";
+  private static final String DECODED = "triptych_decoded";
+
+  /** Spark resolves EXCEPT in quadratic time, so more intermediate columns stay in the output. */
+  private static final int MAX_REMOVED_COLUMNS = 500;
+
+  private final InputSchema schema;
+  private final List<Transformer> stages = new ArrayList<>();
+  private final List<String> temporary = new ArrayList<>();
+  private final List<String> features = new ArrayList<>();
+
+  private ServingPipeline(SparkSession spark, InputSchema schema) {
+    this.schema = schema;
+    Cells cells = new Cells(schema.missingValues());
+    boolean isWide = EncodingStages.isWide(schema);
+    boolean castsOnly =
+        isWide && schema.decimal() == DecimalMark.POINT && cells.numericMarkers().isEmpty();
+    EncodingStages encoding = EncodingStages.of(spark, schema, f -> !isWide);
+    Map<String, String> cleaned = new LinkedHashMap<>();
+    Map<String, List<String>> elements = new HashMap<>();
+    for (int f = 0; f < schema.features().size(); f++) {
+      FeatureColumn feature = schema.features().get(f);
+      String column = CleaningSql.identifier(feature.name());
+      String name = EncodingStages.input(f);
+      switch (feature.kind()) {
+        case NUMERIC -> {
+          String number =
+              castsOnly
+                  ? "nanvl(CAST(" + column + " AS DOUBLE), NULL)"
+                  : CleaningSql.number(column, schema.decimal(), cells);
+          cleaned.put(
+              name, isWide ? "coalesce(%s, %sD)".formatted(number, feature.mean()) : number);
+        }
+        case INTEGER_ID ->
+            cleaned.put(
+                name,
+                "coalesce(try_cast(%s AS INT), %d)"
+                    .formatted(CleaningSql.category(column, cells), Integer.MIN_VALUE));
+        case ONE_HOT, HASHED, TEXT_ID -> cleaned.put(name, CleaningSql.category(column, cells));
+        case VECTOR -> cleaned.put(name, column);
+        case ARRAY -> {
+          // No MLlib stage accepts arrays, so each element becomes a column.
+          elements.put(
+              name, IntStream.range(0, feature.size()).mapToObj(k -> name + "_" + k).toList());
+          IntStream.range(0, feature.size())
+              .forEach(
+                  k -> cleaned.put(name + "_" + k, "CAST(%s[%d] AS DOUBLE)".formatted(column, k)));
+        }
+      }
+    }
+    stages.add(
+        select(
+            "*, "
+                + cleaned.entrySet().stream()
+                    .map(each -> each.getValue() + " AS " + each.getKey())
+                    .collect(Collectors.joining(", "))));
+    stages.addAll(encoding.stages());
+    temporary.addAll(cleaned.keySet());
+    temporary.addAll(encoding.added());
+    encoding.outputs().forEach(name -> features.addAll(elements.getOrDefault(name, List.of(name))));
+  }
+
+  /** Wraps a classifier or regression model, whose column params are overwritten. */
+  public static PipelineModel of(
+      SparkSession spark, InputSchema schema, PredictionModel<?, ?> model) {
+    ServingPipeline pipeline = new ServingPipeline(spark, schema);
+    if (pipeline.features.size() == 1
+        && Set.of(FeatureColumn.Kind.VECTOR, FeatureColumn.Kind.HASHED)
+            .contains(schema.features().get(0).kind())) {
+      model.setFeaturesCol(pipeline.features.get(0));
+    } else {
+      pipeline.add(
+          new VectorAssembler()
+              .setInputCols(pipeline.features.toArray(String[]::new))
+              .setOutputCol(ASSEMBLED),
+          ASSEMBLED);
+      model.setFeaturesCol(ASSEMBLED);
+    }
+    model.setPredictionCol(PREDICTED);
+    if (model instanceof ProbabilisticClassificationModel<?, ?> classifier) {
+      classifier.setProbabilityCol(schema.outputName("probability"));
+      classifier.setRawPredictionCol("");
+    } else if (model instanceof ClassificationModel<?, ?> classifier) {
+      classifier.setRawPredictionCol(schema.outputName("rawPrediction"));
+    }
+    pipeline.add(model, PREDICTED);
+    if (!(model instanceof ClassificationModel<?, ?> classifier)) {
+      return pipeline.finish(PREDICTED);
+    }
+    List<String> classes = schema.classes();
+    String[] labels =
+        IntStream.range(0, classifier.numClasses())
+            .mapToObj(k -> k < classes.size() ? classes.get(k) : String.valueOf(k))
+            .toArray(String[]::new);
+    pipeline.add(
+        new IndexToString().setLabels(labels).setInputCol(PREDICTED).setOutputCol(DECODED),
+        DECODED);
+    return pipeline.finish(
+        classes.stream().allMatch(name -> name.matches("-?\\d{1,18}"))
+            ? "bigint(" + DECODED + ")"
+            : DECODED);
+  }
+
+  /** Wraps a recommendation model. An unknown user or item gets the mean rating. */
+  public static PipelineModel ofRatings(
+      SparkSession spark, InputSchema schema, ALSModel model, double meanRating) {
+    ServingPipeline pipeline = new ServingPipeline(spark, schema);
+    pipeline.add(
+        model
+            .setUserCol(pipeline.features.get(0))
+            .setItemCol(pipeline.features.get(1))
+            .setPredictionCol(PREDICTED),
+        PREDICTED);
+    return pipeline.finish("nanvl(double(%s), %sD)".formatted(PREDICTED, meanRating));
+  }
+
+  private void add(Transformer stage, String output) {
+    stages.add(stage);
+    temporary.add(output);
+  }
+
+  private PipelineModel finish(String prediction) {
+    String kept =
+        temporary.size() > MAX_REMOVED_COLUMNS
+            ? "*"
+            : "* EXCEPT (" + String.join(", ", temporary) + ")";
+    stages.add(select(kept + ", " + prediction + " AS " + schema.outputName("prediction")));
+    return new PipelineModel(
+        Identifiable.randomUID("triptych"), stages.toArray(Transformer[]::new));
+  }
+
+  private static SQLTransformer select(String expressions) {
+    return new SQLTransformer().setStatement("SELECT " + expressions + " FROM __THIS__");
+  }
+}

@@ -1,0 +1,202 @@
+package dev.triptych.spark.table;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.read.DataFiles;
+import dev.triptych.spark.read.InternalRows;
+import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.read.RecordCursor;
+import java.io.IOException;
+import java.io.Serializable;
+import java.net.URI;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+import org.apache.spark.SparkEnv;
+import org.apache.spark.SparkException;
+import org.apache.spark.TaskContext;
+import org.apache.spark.ml.linalg.SQLDataTypes;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.util.ArrayData;
+import org.apache.spark.sql.functions;
+import org.apache.spark.sql.types.ArrayType;
+import org.apache.spark.sql.types.BooleanType;
+import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.NullType;
+import org.apache.spark.sql.types.NumericType;
+import org.apache.spark.sql.types.StringType;
+
+/** The profiles of all columns of a table, gathered in one pass. */
+final class TableProfile implements Serializable {
+  /** How the cells of a column are read. */
+  enum Shape {
+    TEXT,
+    NUMBER,
+    ARRAY,
+    VECTOR,
+    OTHER;
+
+    static Shape of(DataType type) {
+      if (type instanceof ArrayType array) {
+        return of(array.elementType()) == NUMBER ? ARRAY : OTHER;
+      }
+      if (type instanceof NumericType || type instanceof BooleanType || type instanceof NullType) {
+        return NUMBER;
+      }
+      return type instanceof StringType
+          ? TEXT
+          : type.equals(SQLDataTypes.VectorType()) ? VECTOR : OTHER;
+    }
+
+    boolean isMultivalued() {
+      return this == ARRAY || this == VECTOR;
+    }
+
+    private Column cast(Column column) {
+      return switch (this) {
+        case TEXT -> column.cast("string");
+        case NUMBER -> column.cast("double");
+        case ARRAY -> column.cast("array<double>");
+        case VECTOR -> column;
+        case OTHER -> functions.lit(null);
+      };
+    }
+  }
+
+  final ColumnProfile[] columns;
+  long numRows;
+  private final Map<String, Long> recordsBySplit = new HashMap<>();
+  private final Occurrences malformed = new Occurrences();
+  private final Occurrences unreadable = new Occurrences();
+
+  private TableProfile(int[] maxValues) {
+    columns = Arrays.stream(maxValues).mapToObj(ColumnProfile::new).toArray(ColumnProfile[]::new);
+  }
+
+  /**
+   * Runs a Spark job over the table.
+   *
+   * @param maxValues by column, how many distinct values to keep: 0 skips the column, and more than
+   *     {@link ColumnProfile#FEW_VALUES} reads it as text
+   * @throws InvalidInputException for the first malformed record, or if there are no rows
+   */
+  static TableProfile of(RawTable table, Cells cells, IntUnaryOperator maxValues) {
+    int[] limits = IntStream.range(0, table.width()).map(maxValues).toArray();
+    Shape[] shapes = new Shape[limits.length];
+    Column[] selected = new Column[limits.length + 1];
+    for (int c = 0; c < limits.length; c++) {
+      shapes[c] =
+          limits[c] == 0
+              ? Shape.OTHER
+              : limits[c] > ColumnProfile.FEW_VALUES ? Shape.TEXT : Shape.of(table.type(c));
+      selected[c] = shapes[c].cast(functions.col(RawTable.column(c))).as(RawTable.column(c));
+    }
+    selected[limits.length] = functions.col(RawTable.STATUS);
+    boolean readsFiles = table.format() != null;
+    TableProfile profile =
+        InternalRows.of(table.records().select(selected))
+            .mapPartitions(
+                records ->
+                    List.of(new TableProfile(limits).addAll(records, readsFiles, shapes, cells))
+                        .iterator())
+            .treeAggregate(new TableProfile(limits), TableProfile::merge, TableProfile::merge);
+    require(
+        profile.unreadable.count == 0,
+        "%s: cannot be read: %s",
+        file(table, profile.unreadable),
+        profile.unreadable.text);
+    require(
+        profile.malformed.count == 0,
+        "%s: %s",
+        profile.place(table, profile.malformed),
+        profile.malformed.text);
+    require(profile.numRows > 0, "%s: no examples (empty)", table.name());
+    return profile;
+  }
+
+  private TableProfile addAll(
+      Iterator<InternalRow> records, boolean readsFiles, Shape[] shapes, Cells cells)
+      throws Exception {
+    RecordCursor at = new RecordCursor(readsFiles);
+    try {
+      while (records.hasNext()) {
+        InternalRow record = records.next();
+        at.advance();
+        recordsBySplit.put(at.split(), at.record() + 1);
+        if (record.isNullAt(shapes.length)) {
+          addRow(at, record, shapes, cells);
+        } else if (!record.getString(shapes.length).isEmpty()) {
+          malformed.add(at, record.getString(shapes.length));
+        }
+      }
+    } catch (Exception e) {
+      // Spark retries the first failure, which may be transient. A repeated one is a damaged file.
+      boolean isLastChance =
+          TaskContext.get().attemptNumber() > 0 || SparkEnv.get().executorId().equals("driver");
+      if (!readsFiles
+          || !isLastChance
+          || !(e instanceof IOException || e instanceof SparkException)) {
+        throw e;
+      }
+      at.advance();
+      unreadable.add(at, InvalidInputException.firstLine(e.getCause() == null ? e : e.getCause()));
+    }
+    return this;
+  }
+
+  private void addRow(RecordCursor at, InternalRow row, Shape[] shapes, Cells cells) {
+    numRows++;
+    for (int c = 0; c < shapes.length; c++) {
+      switch (row.isNullAt(c) ? Shape.OTHER : shapes[c]) {
+        case OTHER -> columns[c].missing.add(at, "");
+        case TEXT -> columns[c].addText(at, row.getUTF8String(c), cells);
+        case NUMBER -> columns[c].addNumber(at, row.getDouble(c), cells);
+        case ARRAY -> columns[c].addArray(at, row.getArray(c).numElements(), row.getArray(c));
+        case VECTOR -> {
+          // A vector is stored as (type, size, indices, values); a dense one has only values.
+          InternalRow vector = row.getStruct(c, 4);
+          ArrayData stored = vector.getArray(3);
+          columns[c].addArray(
+              at, vector.isNullAt(2) ? stored.numElements() : vector.getInt(1), stored);
+        }
+      }
+    }
+  }
+
+  private TableProfile merge(TableProfile other) {
+    numRows += other.numRows;
+    recordsBySplit.putAll(other.recordsBySplit);
+    malformed.merge(other.malformed);
+    unreadable.merge(other.unreadable);
+    for (int c = 0; c < columns.length; c++) {
+      columns[c].merge(other.columns[c]);
+    }
+    return this;
+  }
+
+  /** Names the file and row of a first occurrence. Headers count as rows, blank lines do not. */
+  String place(RawTable table, Occurrences first) {
+    String file = RecordCursor.fileOf(first.split);
+    long before =
+        recordsBySplit.entrySet().stream()
+            .filter(
+                split ->
+                    RecordCursor.fileOf(split.getKey()).equals(file)
+                        && split.getKey().compareTo(first.split) < 0)
+            .mapToLong(Map.Entry::getValue)
+            .sum();
+    return file(table, first) + ": row " + (before + first.record + 1);
+  }
+
+  private static String file(RawTable table, Occurrences first) {
+    String file = RecordCursor.fileOf(first.split);
+    return file.isEmpty() ? table.name() : DataFiles.shown(URI.create(file));
+  }
+}
