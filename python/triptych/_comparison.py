@@ -38,8 +38,8 @@ class Comparison:
         return self._frame(self._done.trace())
 
     def save(self, folder: Union[str, os.PathLike[str]]) -> None:
-        """Writes report.html, runs.json and trace.csv."""
-        self._done.save(self._spark._jvm.java.io.File(os.fspath(folder)).toPath())
+        """Writes report.html, runs.json and trace.csv to a local folder or a Hadoop URL."""
+        self._done.saveTo(os.fspath(folder))
 
     def log_to_mlflow(self) -> None:
         """Logs a run that has the report, with a nested one for each run of the comparison.
@@ -78,9 +78,9 @@ class Comparison:
 def compare(data: Union[DataFrame, str], **options: Any) -> Comparison:
     """Trains one problem in three modes, and tells which one to use and why.
 
-    data : a DataFrame with ``label`` and ``features``, or whatever ``compare --data`` takes
+    data : a DataFrame of raw columns or with a ``features`` vector, or whatever ``compare --data`` takes
     options : those of the command ``compare`` with underscores, such as ``workers=8``,
-        ``modes="sync,async"``, ``slow_worker="2:10x"``; True for those without a value
+        ``modes="sync,async"``, ``slow_worker="2:10x"``; ``ignore_columns=["id"]``; True for those without a value
     """
     spark = SparkSession.active()
     if isinstance(data, DataFrame):
@@ -91,10 +91,15 @@ def compare(data: Union[DataFrame, str], **options: Any) -> Comparison:
     words = []
     for name, value in options.items():
         words.append("--" + name.replace("_", "-"))
-        if value is not True:
+        if isinstance(value, (list, tuple)):
+            words.append(",".join(map(str, value)))
+        elif value is not True:
             words.append(str(value))
     try:
-        return Comparison(spark, spark._jvm.dev.triptych.cli.Comparison.run(spark._jsparkSession, words))
+        done = spark._jvm.dev.triptych.cli.Comparison.run(spark._jsparkSession, words)
+        if done.inputSummary():
+            print(done.inputSummary())
+        return Comparison(spark, done)
     finally:
         if isinstance(data, DataFrame):
             spark.catalog.dropTempView(_VIEW)

@@ -33,6 +33,7 @@ final class AdviseCommand extends SimulateCommand {
     try (SparkSession spark = options.openSpark()) {
       LoadedProblem loaded = options.load(spark);
       out().println(loaded.inWords());
+      print(loaded.notes());
       int asked = options.run.workers;
       Advice advice = advice(loaded);
       // A slow worker or a graph of the user's own may need all of them.

@@ -5,7 +5,6 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.report.RunsFile;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.spark.SparkContext;
@@ -48,17 +47,24 @@ class CompareCommand extends Subcommand {
         options.modes.size() > 1
             ? "--modes"
             : options.modes.contains(Mode.ASYNC) ? "--transport" : "--gossip-algorithm");
-    try (OutputDirectory folder = OutputDirectory.claim(options.out);
+    try (ResultFolder folder = ResultFolder.claim(options.out, options.spark.settings.conf());
         SparkSession spark = options.openSpark()) {
+      options.checkShared(spark, folder);
+      if (spark.sparkContext().deployMode().equals("cluster") && !folder.local().isAbsolute()) {
+        Triptych.complain(
+            err(),
+            "warning: --out: in cluster mode the driver's working folder is deleted with the application; use a URL such as hdfs:///...");
+      }
       LoadedProblem loaded = options.load(spark);
       out().println(loaded.inWords());
+      print(loaded.notes());
       List<LiveRun> live = new CopyOnWriteArrayList<>();
       Option<SparkUI> ui = spark.sparkContext().ui();
       if (ui.isDefined()) {
         out().println("Live: " + TrainingTab.attach(ui.get(), live));
       }
-      VariantTrainer trainer = new VariantTrainer(options, trainers(), loaded, folder.path());
-      Results results = train(trainer, live, folder.path());
+      VariantTrainer trainer = new VariantTrainer(options, trainers(), loaded, folder.target());
+      Results results = train(trainer, live, folder);
       results.print(out());
       if (options.compares && options.run.workers > 1 && !options.run.isSimulated) {
         results.addCosts();
@@ -93,7 +99,7 @@ class CompareCommand extends Subcommand {
     }
   }
 
-  private Results train(VariantTrainer trainer, List<LiveRun> live, @Nullable Path folder) {
+  private Results train(VariantTrainer trainer, List<LiveRun> live, @Nullable ResultFolder folder) {
     Results results =
         new Results(
             folder,

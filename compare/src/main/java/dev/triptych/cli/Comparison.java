@@ -9,6 +9,7 @@ import dev.triptych.report.Runs;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.RunsJson;
 import dev.triptych.report.Verdict;
+import dev.triptych.spark.UrlPasswords;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Encoders;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
@@ -52,7 +54,10 @@ public final class Comparison {
   // By worker.
   private final List<String> hosts;
 
-  private Comparison(SparkSession spark, RunsFile runs, List<String> hosts) {
+  private final String inputSummary;
+
+  private Comparison(SparkSession spark, RunsFile runs, List<String> hosts, String inputSummary) {
+    this.inputSummary = inputSummary;
     this.spark = spark;
     this.runs = runs;
     this.hosts = hosts;
@@ -91,7 +96,18 @@ public final class Comparison {
     CompareCommand command = (CompareCommand) parsed.commandSpec().userObject();
     LoadedProblem loaded = command.load(spark);
     List<String> hosts = NetworkProbe.hosts(loaded.data().blocks());
-    return new Comparison(spark, command.runs(loaded), hosts);
+    List<String> summary = new ArrayList<>(loaded.notes().lines());
+    for (String warning : loaded.notes().warnings()) {
+      String text = UrlPasswords.hidden(warning);
+      LoggerFactory.getLogger(Comparison.class).warn(text);
+      summary.add("Warning: " + text);
+    }
+    return new Comparison(spark, command.runs(loaded), hosts, String.join("\n", summary));
+  }
+
+  /** Describes the label, the feature columns and any warnings; empty for generated data. */
+  public String inputSummary() {
+    return inputSummary;
   }
 
   /** Everything that {@code runs.json} would hold. */
@@ -213,5 +229,17 @@ public final class Comparison {
   /** Writes {@code runs.json}, {@code trace.csv} and {@code report.html} into a folder. */
   public void save(Path folder) throws IOException {
     ReportFiles.write(folder, runs);
+  }
+
+  /** Writes the same files to a local path, or to a new or empty folder at a Hadoop URL. */
+  public void saveTo(String folder) throws IOException {
+    if (!Location.isRemote(folder)) {
+      save(Location.localPath(folder));
+      return;
+    }
+    try (ResultFolder target = ResultFolder.claim(folder, spark.sparkContext().getConf())) {
+      save(target.local());
+      target.publish();
+    }
   }
 }

@@ -4,8 +4,10 @@ import static dev.triptych.cli.OptionValues.text;
 
 import dev.triptych.core.model.Objective;
 import dev.triptych.report.RunsFile;
+import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.read.InputNotes;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,16 +15,23 @@ import org.jspecify.annotations.Nullable;
  *
  * @param objective what is minimized
  * @param data on what, persisted in Spark
- * @param ratings whose data they are, for matrix factorization, else null
+ * @param input how raw rows became the data
+ * @param notes what to tell the user about the input
  * @param problem its facts for {@code runs.json}
  * @param facts the data's facts for {@code runs.json}
  */
 record LoadedProblem(
     Objective objective,
     TrainingData data,
-    @Nullable Ratings ratings,
+    LoadedInput input,
+    InputNotes notes,
     RunsFile.Problem problem,
     RunsFile.Data facts) {
+
+  /** Returns the users and items of a matrix factorization, else null. */
+  @Nullable Ratings ratings() {
+    return input.ratings();
+  }
 
   boolean isLocal() {
     return data.blocks().context().isLocal();
@@ -30,13 +39,13 @@ record LoadedProblem(
 
   /** The same for a simulation with so many workers. */
   LoadedProblem gathered(int numWorkers) {
-    return new LoadedProblem(objective, data.gathered(numWorkers), ratings, problem, facts);
+    return new LoadedProblem(objective, data.gathered(numWorkers), input, notes, problem, facts);
   }
 
   /** The same with features multiplied by {@code factors}; the objective stays what it is. */
   LoadedProblem scaled(double[] factors) {
     return new LoadedProblem(
-        objective.ofScaledFeatures(factors), data.scaled(factors), ratings, problem, facts);
+        objective.ofScaledFeatures(factors), data.scaled(factors), input, notes, problem, facts);
   }
 
   /** The same, its optimum known. */
@@ -44,7 +53,8 @@ record LoadedProblem(
     return new LoadedProblem(
         objective,
         data,
-        ratings,
+        input,
+        notes,
         new RunsFile.Problem(
             problem.name(), problem.lambda(), problem.intercept(), problem.target(), optimum),
         facts);

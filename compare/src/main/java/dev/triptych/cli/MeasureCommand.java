@@ -3,10 +3,9 @@ package dev.triptych.cli;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.virtual.Costs;
+import dev.triptych.spark.UrlPasswords;
 import dev.triptych.spark.worker.TaskSlots;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -32,7 +31,7 @@ final class MeasureCommand extends Subcommand {
       names = "--out",
       paramLabel = "FILE",
       description = "New file for what was found (default: ${DEFAULT-VALUE}).")
-  Path out = Path.of(CostsFile.NAME);
+  String out = CostsFile.NAME;
 
   @Option(
       names = "--workers",
@@ -44,7 +43,8 @@ final class MeasureCommand extends Subcommand {
   public Integer call() throws IOException {
     spark.check();
     require(workers == null || workers >= 2, "--workers: expected at least 2, got %s", workers);
-    require(!Files.exists(out), "--out: %s exists; name another file or remove it", out);
+    Location target = Location.of("--out", out, spark.settings.conf());
+    target.requireNew();
     try (SparkSession session = spark.open(null)) {
       JavaSparkContext context = JavaSparkContext.fromSparkContext(session.sparkContext());
       int enough = workers != null ? workers : USUAL_WORKERS;
@@ -53,8 +53,8 @@ final class MeasureCommand extends Subcommand {
       List<Integer> parts = IntStream.range(0, numWorkers).boxed().toList();
       List<String> hosts = NetworkProbe.hosts(context.parallelize(parts, numWorkers));
       Costs costs = Measurement.costs(context, hosts, SECONDS);
-      Files.writeString(out, CostsFile.text(costs, context.master()));
-      out().println("What things take is in " + out + ".");
+      target.write(CostsFile.text(costs, context.master()));
+      out().println("What things take is in " + UrlPasswords.hidden(out) + ".");
       if (costs.network().equals(SimulationOptions.USUAL.network())) {
         out().println("No network between hosts was found, so it is a usual one.");
       }

@@ -1,22 +1,30 @@
 package dev.triptych.cli;
 
 import dev.triptych.async.train.ServedWeights;
+import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.FittedModel;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
+import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.model.MllibModels;
+import dev.triptych.spark.table.InputSchema;
+import dev.triptych.spark.table.ServingPipeline;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.api.java.function.Function;
+import org.apache.spark.ml.PipelineModel;
+import org.apache.spark.ml.PredictionModel;
 import org.apache.spark.ml.linalg.SparseMatrix;
 import org.apache.spark.ml.linalg.Vectors;
+import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.ml.util.MLWritable;
 import org.apache.spark.sql.Dataset;
@@ -25,37 +33,79 @@ import org.apache.spark.sql.RowFactory;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.types.StructType;
+import org.jspecify.annotations.Nullable;
 
 /** Saves trained weights as MLlib's own models, so that plain Spark serves them. */
 final class ModelFiles {
+  private static final String WEIGHTS = "weights";
+
   private ModelFiles() {}
 
   /**
-   * Writes weights to {@code path} (any Hadoop path); replaces what is there. A user's own model,
-   * which MLlib does not have, is written as a Parquet table of its weights that are not zero.
+   * Writes {@code weights/RUN}, which takes unscaled feature vectors, and {@code pipeline/RUN},
+   * which takes raw columns. A user's own model, which MLlib does not have, is written as a Parquet
+   * table of its weights that are not zero.
    */
-  static void save(LoadedProblem problem, double[] weights, String path) throws IOException {
+  static void save(
+      LoadedProblem problem, double[] weights, Location out, String run, boolean withPipeline)
+      throws IOException {
+    SparkSession spark = SparkSession.active();
+    String path = out.resolve(WEIGHTS).resolve(run).url();
     Model model = problem.objective().model();
+    InputSchema schema = problem.input().schema();
+    FeatureScaling scaling = problem.input().scaling();
     Ratings ratings = problem.ratings();
+    Supplier<PipelineModel> pipeline;
     if (ratings != null) {
-      MllibModels.als(
+      ALSModel als =
+          MllibModels.als(
               Identifiable.randomUID("triptych"),
               (FactorizationMachine) model,
               weights,
               ratings.users(),
               ratings.items(),
-              SparkSession.active())
-          .write()
-          .overwrite()
-          .save(path);
-      return;
-    }
-    Optional<org.apache.spark.ml.Model<?>> mllib = MllibModels.of(model, weights);
-    if (mllib.isPresent()) {
-      ((MLWritable) mllib.get()).write().overwrite().save(path);
+              spark);
+      als.write().overwrite().save(path);
+      pipeline = () -> ServingPipeline.ofRatings(spark, schema, als, ratings.mean());
+    } else if (MllibModels.of(model, weights).isPresent()) {
+      FittedModel trained = new FittedModel(model, weights);
+      FittedModel raw = scaling == null ? trained : trained.unscaled(scaling);
+      ((MLWritable) mllib(raw)).write().overwrite().save(path);
+      pipeline =
+          () ->
+              ServingPipeline.of(
+                  spark,
+                  schema,
+                  (PredictionModel<?, ?>)
+                      MllibModels.dense(mllib(raw.truncated(schema.numFeatures()))));
     } else {
       table(weights).write().mode(SaveMode.Overwrite).parquet(path);
+      if (scaling != null) {
+        table(scaling, model.numFeatures())
+            .write()
+            .mode(SaveMode.Overwrite)
+            .parquet(out.resolve("scaling").url());
+      }
+      return;
     }
+    if (withPipeline) {
+      Location folder = out.resolve(SavedPipeline.FOLDER).resolve(run);
+      pipeline.get().write().overwrite().save(folder.url());
+      new SavedPipeline(folder, schema).writeSchema();
+    }
+  }
+
+  private static PredictionModel<?, ?> mllib(FittedModel fitted) {
+    return (PredictionModel<?, ?>) MllibModels.of(fitted.model(), fitted.weights()).orElseThrow();
+  }
+
+  private static Dataset<Row> table(FeatureScaling scaling, int numFeatures) {
+    return SparkSession.active()
+        .createDataFrame(
+            IntStream.range(0, numFeatures)
+                .mapToObj(j -> RowFactory.create(j, scaling.shiftOf(j), scaling.factorOf(j)))
+                .toList(),
+            StructType.fromDDL("feature INT, shift DOUBLE, factor DOUBLE"));
   }
 
   private static Dataset<Row> table(double[] weights) {
@@ -70,42 +120,63 @@ final class ModelFiles {
             rows, StructType.fromDDL("parameter INT NOT NULL, weight DOUBLE NOT NULL"));
   }
 
-  /** Where a run's model goes among the results, as Hadoop reads paths: %20 is no space there. */
-  static String folder(Path out, String run) {
-    return "file://" + out.resolve("weights").resolve(run).toAbsolutePath();
-  }
-
   /**
    * The same for weights that are on servers: an executor reads them there and writes the model's
    * one row, as a sparse vector. The driver writes the metadata, and never sees the weights.
    */
-  static void save(Model model, ServedWeights weights, String path) throws IOException {
-    LinearModel tiny = ((LinearModel) model).withNumFeatures(1);
-    ((MLWritable) MllibModels.of(tiny, new double[tiny.numParameters()]).orElseThrow())
+  static void save(Model model, LoadedInput input, ServedWeights weights, Location out, String run)
+      throws IOException {
+    LinearModel one = ((LinearModel) model).withNumFeatures(1);
+    PredictionModel<?, ?> tiny = mllib(new FittedModel(one, new double[one.numParameters()]));
+    String path = out.resolve(WEIGHTS).resolve(run).url();
+    ((MLWritable) tiny).write().overwrite().save(path);
+    fill(path, new FilledIn(weights, model.numFeatures(), model.numFeatures(), input.scaling()));
+
+    Location folder = out.resolve(SavedPipeline.FOLDER).resolve(run);
+    ServingPipeline.of(SparkSession.active(), input.schema(), tiny)
         .write()
         .overwrite()
-        .save(path);
+        .save(folder.url());
+    Location stages = folder.resolve("stages");
+    String stage =
+        stages.list().stream().filter(name -> name.endsWith(tiny.uid())).findFirst().orElseThrow();
+    fill(
+        stages.resolve(stage).url(),
+        new FilledIn(weights, model.numFeatures(), input.schema().numFeatures(), input.scaling()));
+    new SavedPipeline(folder, input.schema()).writeSchema();
+  }
+
+  /** Replaces the weights of a saved model. */
+  private static void fill(String path, FilledIn weights) {
     SparkSession spark = SparkSession.active();
     String data = path + "/data";
     Row like = spark.read().parquet(data).first();
     JavaRDD<Row> row =
         JavaSparkContext.fromSparkContext(spark.sparkContext())
             .parallelize(List.of(like), 1)
-            .map(new FilledIn(weights, model.numFeatures()));
+            .map(weights);
     spark.createDataFrame(row, like.schema()).write().mode(SaveMode.Overwrite).parquet(data);
   }
 
   /** The row that holds a tiny model of the same kind, with the served weights in its place. */
-  private record FilledIn(ServedWeights served, int numFeatures) implements Function<Row, Row> {
+  private record FilledIn(
+      ServedWeights served, int interceptIndex, int numFeatures, @Nullable FeatureScaling scaling)
+      implements Function<Row, Row> {
     @Override
     public Row call(Row tiny) throws InterruptedException {
       ServedWeights.NonZeros weights = served.read();
       int place = Arrays.binarySearch(weights.indices(), numFeatures);
-      boolean intercept = place >= 0;
-      int stored = intercept ? place : -place - 1;
+      int intercept = Arrays.binarySearch(weights.indices(), interceptIndex);
+      int stored = place >= 0 ? place : -place - 1;
       int[] indices = Arrays.copyOf(weights.indices(), stored);
       double[] values = Arrays.copyOf(weights.values(), stored);
-      double offset = intercept ? weights.values()[stored] : 0;
+      double offset = intercept >= 0 ? weights.values()[intercept] : 0;
+      if (scaling != null) {
+        for (int k = 0; k < stored; k++) {
+          values[k] *= scaling.factorOf(indices[k]);
+          offset -= values[k] * scaling.shiftOf(indices[k]);
+        }
+      }
       Object[] fields = new Object[tiny.size()];
       for (int f = 0; f < fields.length; f++) {
         fields[f] =

@@ -11,19 +11,19 @@ import dev.triptych.datasets.Fetch;
 import dev.triptych.datasets.LeastSquares;
 import dev.triptych.datasets.Optimum;
 import dev.triptych.datasets.SyntheticSpec;
-import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.DataSource;
+import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.data.LoadOptions;
+import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.RatingsLoader;
-import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.table.InputSchema;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.apache.spark.api.java.JavaSparkContext;
-import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,32 +92,30 @@ record NamedData(String data, @Nullable SyntheticSpec generated, @Nullable Datas
    * @param test as {@code --test} has it
    * @throws InvalidInputException if they cannot be had
    */
-  TrainingData load(SparkSession spark, @Nullable String test, LoadOptions options) {
+  LoadedInput load(InputLoader loader, @Nullable String test) {
     require(!hasRatings(false), "--data %s: ratings are trained with --problem mf", data);
     if (generated != null) {
       require(
           test == null,
           "--test: generated data brings its own test set; say test=ROWS in the spec");
-      return DataLoader.generate(
-          JavaSparkContext.fromSparkContext(spark.sparkContext()),
-          generated.generator(),
-          generated.rows(),
-          generated.testRows(),
-          options);
+      return loader.generate(generated.generator(), generated.rows(), generated.testRows());
     }
     if (catalogued == null) {
       DataSource testSource = test == null ? null : testSource(test);
-      return DataLoader.load(spark, DataSource.of(data), testSource, options);
+      return loader.load(DataSource.of(data), testSource);
     }
     Fetch.Fetched train = fetch(catalogued, "train");
-    DataSource testSource = test == null ? ownTestSource(catalogued) : testSource(test);
+    DataSource testSource =
+        test != null
+            ? testSource(test)
+            : loader.holdout() == null ? ownTestSource(catalogued) : null;
+    LoadOptions options = loader.options();
     LoadOptions ofSet =
         options.withLabels(new LabelRule(options.labels().kind(), train.labelMap()));
-    return DataLoader.load(
-        spark,
-        DataSource.of(train.path().toString()),
-        testSource,
-        options.numFeatures() == null ? ofSet.withNumFeatures(catalogued.features()) : ofSet);
+    return loader
+        .withOptions(
+            options.numFeatures() == null ? ofSet.withNumFeatures(catalogued.features()) : ofSet)
+        .load(DataSource.of(train.path().toString()), testSource);
   }
 
   /**
@@ -126,22 +124,27 @@ record NamedData(String data, @Nullable SyntheticSpec generated, @Nullable Datas
    * @param testShare of the ratings that are held out, where there is no test set
    * @throws InvalidInputException if they cannot be had, or the data has no ratings
    */
-  Ratings loadRatings(SparkSession spark, LoadOptions options, double testShare) {
+  LoadedInput loadRatings(InputLoader loader, double testShare) {
     require(
         hasRatings(true),
         "--problem mf: --data %s has no ratings; expected ml_latest_small, synthetic:ratings or a"
             + " CSV",
         data);
     if (generated != null) {
-      return RatingsLoader.generate(
-          JavaSparkContext.fromSparkContext(spark.sparkContext()),
-          generated.generator(),
-          generated.rows(),
-          generated.testRows(),
-          options);
+      require(
+          loader.holdout() == null,
+          "--holdout: not for generated data; test=ROWS in the spec sets its test set");
+      Ratings ratings =
+          RatingsLoader.generate(
+              JavaSparkContext.fromSparkContext(loader.spark().sparkContext()),
+              generated.generator(),
+              generated.rows(),
+              generated.testRows(),
+              loader.options());
+      return LoadedInput.of(ratings, InputSchema.ofRatings());
     }
     String path = catalogued == null ? data : fetch(catalogued, "all").path().toString();
-    return RatingsLoader.load(spark, DataSource.of(path), options, testShare);
+    return loader.loadRatings(DataSource.of(path), testShare);
   }
 
   /** F* of a problem on this data, where it is known. */

@@ -15,6 +15,8 @@ import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.spark.data.DataDistribution;
+import dev.triptych.spark.read.DecimalMark;
+import dev.triptych.spark.read.FileFormat;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import java.time.Duration;
@@ -38,6 +40,8 @@ final class OptionValues {
   /** Lets a command line read the types that our options have. */
   static CommandLine registerTypes(CommandLine line) {
     registerNames(line, Mode.class);
+    registerNames(line, FileFormat.class);
+    registerNames(line, DecimalMark.class);
     registerNames(line, SyncSettings.Algorithm.class);
     registerNames(line, Aggregation.class);
     registerNames(line, Consistency.Kind.class);

@@ -23,21 +23,27 @@ import dev.triptych.datasets.SyntheticSpec;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.data.ClassWeights;
 import dev.triptych.spark.data.DataDistribution;
+import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.data.LoadOptions;
+import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.Scale;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.model.UserDefined;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.table.ClassLabels;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Which problem, on which data. */
@@ -148,8 +154,11 @@ final class ProblemOptions {
       names = "--label-column",
       paramLabel = "NAME",
       description =
-          "Label column of anything but LIBSVM (default: label, else the first of a CSV).")
+          "Label column; a number from 1 if there is no header (default: label, else the first column of a CSV file).")
   @Nullable String labelColumn;
+
+  @Mixin final TableOptions table = new TableOptions();
+  @Mixin final ReaderOptions reader = new ReaderOptions();
 
   @Option(
       names = "--partition",
@@ -169,6 +178,11 @@ final class ProblemOptions {
       Suggestion.requireOneOf("--problem", problem, names);
     }
     LabelKind labels = labelKind();
+    table.check(labels, isRatings());
+    ReadOptions unusedReading = reader.values();
+    require(
+        test == null || table.holdoutShare == null,
+        "--holdout: expected either --holdout or --test, got both");
     require(factors >= 1, "--factors: expected at least 1, got %d", factors);
     requirePositive("--init-scale", initScale);
     require(
@@ -191,7 +205,7 @@ final class ProblemOptions {
     }
     if (classWeights != null) {
       require(!isRatings(), "--class-weights: ratings have no classes");
-      ClassWeights unused = ClassWeights.parse(classWeights, labels);
+      ClassWeights.requireClasses(labels);
     }
   }
 
@@ -225,27 +239,60 @@ final class ProblemOptions {
   /** Reads, fetches or generates the data and puts the problem together. */
   LoadedProblem load(SparkSession spark, RunOptions run) {
     NamedData named = NamedData.of(data);
-    return isRatings() ? loadRatings(named, spark, run) : loadExamples(named, spark, run);
+    String scaling = isRatings() ? "none" : scale != null ? scale : named.defaultScale();
+    InputLoader loader =
+        new InputLoader(
+            spark,
+            loadOptions(run, scaling),
+            reader.values(),
+            table.columns(labelColumn),
+            table.holdout(run.seed),
+            new InputNotes());
+    return isRatings()
+        ? loadRatings(named, loader, run)
+        : loadExamples(named, loader, run, scaling);
   }
 
-  private LoadedProblem loadExamples(NamedData named, SparkSession spark, RunOptions run) {
-    String scaling = scale != null ? scale : named.defaultScale();
-    TrainingData loaded = named.load(spark, test, loadOptions(run, scaling));
+  private LoadedProblem loadExamples(
+      NamedData named, InputLoader loader, RunOptions run, String scaling) {
+    LoadedInput input = named.load(loader, test);
+    TrainingData loaded = input.data();
     if (classWeights != null) {
-      loaded = ClassWeights.parse(classWeights, labelKind()).weigh(loaded);
+      // Catalogue sets are documented with their mapped labels.
+      loaded =
+          ClassWeights.parse(
+                  classWeights,
+                  labelKind(),
+                  named.catalogued() == null ? new ClassLabels(input.schema().classes()) : null)
+              .weigh(loaded);
+    }
+    Model model = model(loaded.numFeatures(), input.schema().classes().size());
+    if (named.generated() == null && named.catalogued() == null && !isUserDefined()) {
+      InterceptWarning.addTo(loader.notes(), model, lambda, loaded);
+    }
+    if (input.scaling() != null && isUserDefined() && !(model instanceof LinearModel)) {
+      loader
+          .notes()
+          .warn(
+              "--scale: the weights of a user-defined model apply to scaled features; the factors are saved in the folder scaling");
     }
     boolean isAsPublished =
-        elasticNet == 0 && classWeights == null && scaling.equals(named.defaultScale());
+        elasticNet == 0
+            && classWeights == null
+            && table.holdoutShare == null
+            && scaling.equals(named.defaultScale());
     Double optimum = isAsPublished ? named.optimum(problem, lambda, intercept) : null;
-    return problem(model(loaded), loaded, null, optimum, run, Map.of("scale", scaling));
+    return problem(model, loaded, input, loader.notes(), optimum, run, Map.of("scale", scaling));
   }
 
-  private LoadedProblem loadRatings(NamedData named, SparkSession spark, RunOptions run) {
+  private LoadedProblem loadRatings(NamedData named, InputLoader loader, RunOptions run) {
     require(
         test == null,
         "--test: of ratings a fifth is held out, drawn by --seed, or test=ROWS are generated; mf"
             + " takes no other test set");
-    Ratings ratings = named.loadRatings(spark, loadOptions(run, "none"), TEST_SHARE);
+    LoadedInput input =
+        named.loadRatings(loader, Objects.requireNonNullElse(table.holdoutShare, TEST_SHARE));
+    Ratings ratings = Objects.requireNonNull(input.ratings());
     int users = ratings.users().length;
     int items = ratings.items().length;
     Map<String, String> sizes = new LinkedHashMap<>();
@@ -253,7 +300,7 @@ final class ProblemOptions {
     sizes.put("items", String.valueOf(items));
     Model model =
         FactorizationMachine.ofRatings(users, items, factors, true, ratings.mean(), initScale);
-    return problem(model, ratings.data(), ratings, null, run, sizes);
+    return problem(model, ratings.data(), input, loader.notes(), null, run, sizes);
   }
 
   private LoadOptions loadOptions(RunOptions run, String scaling) {
@@ -276,23 +323,38 @@ final class ProblemOptions {
   private LoadedProblem problem(
       Model model,
       TrainingData loaded,
-      @Nullable Ratings ratings,
+      LoadedInput input,
+      InputNotes notes,
       @Nullable Double optimum,
       RunOptions run,
       Map<String, String> more) {
     JavaRDD<ExampleBlock> tests = loaded.test();
+    Long numTestRows =
+        tests == null ? null : tests.map(block -> (long) block.numRows()).reduce(Long::sum);
+    if (numTestRows != null && !data.startsWith(SyntheticSpec.PREFIX)) {
+      notes.add(
+          "Test set",
+          InputNotes.count(numTestRows, "row")
+              + (table.holdoutShare != null || isRatings() ? " held out" : ""));
+    }
+    Map<String, String> details = details(more);
+    details.putAll(table.details(run.seed));
+    if (!reader.missingValues.isEmpty()) {
+      details.put("missing values", String.join(",", reader.missingValues));
+    }
     return new LoadedProblem(
         new Objective(model, Regularizer.elasticNet(lambda, elasticNet)),
         loaded,
-        ratings,
+        input,
+        notes,
         new RunsFile.Problem(problem, lambda, intercept, run.target, optimum),
         new RunsFile.Data(
             Secrets.hidden(data, loaded.blocks().context().getConf()),
             loaded.numRows(),
             loaded.numFeatures(),
             loaded.numStored(),
-            tests == null ? null : tests.map(block -> (long) block.numRows()).reduce(Long::sum),
-            details(more)));
+            numTestRows,
+            details));
   }
 
   /** What else the objective depends on: reports of runs that differ in it are not merged. */
@@ -325,14 +387,13 @@ final class ProblemOptions {
    *
    * @throws InvalidInputException if they do not fit together
    */
-  private Model model(TrainingData loaded) {
-    int numFeatures = loaded.numFeatures();
+  private Model model(int numFeatures, int numClasses) {
     try {
       return switch (problem) {
-        case SOFTMAX -> new Softmax(Math.max(2, largestLabel(loaded) + 1), numFeatures, intercept);
+        case SOFTMAX -> new Softmax(numClasses, numFeatures, intercept);
         case MACHINE -> machine(new LogisticLoss(), numFeatures);
         case MACHINE_REGRESSION -> machine(new SquaredLoss(), numFeatures);
-        case NETWORK -> network(loaded);
+        case NETWORK -> network(numFeatures, numClasses - 1);
         default ->
             isUserDefined()
                 ? UserDefined.named(problem).model(numFeatures, intercept)
@@ -349,15 +410,15 @@ final class ProblemOptions {
     return new FactorizationMachine(loss, numFeatures, factors, initScale);
   }
 
-  private Model network(TrainingData loaded) {
+  private Model network(int numFeatures, int largest) {
     require(
-        layers[0] == loaded.numFeatures(),
+        layers[0] == numFeatures,
         "--layers %s: the data has %d features, the first layer %d",
         sizes(),
-        loaded.numFeatures(),
+        numFeatures,
         layers[0]);
     int numClasses = layers[layers.length - 1];
-    int largest = largestLabel(loaded);
+
     require(
         largest < numClasses,
         "--layers %s: the data has a label %d; expected labels from 0 to %d",
@@ -365,12 +426,5 @@ final class ProblemOptions {
         largest,
         numClasses - 1);
     return new MultilayerPerceptron(layers);
-  }
-
-  private static int largestLabel(TrainingData loaded) {
-    return loaded
-        .blocks()
-        .map(b -> IntStream.range(0, b.numRows()).map(r -> (int) b.label(r)).max().orElse(0))
-        .reduce(Math::max);
   }
 }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.spark.SparkConf;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -38,15 +39,16 @@ final class ReportCommand extends Subcommand {
       names = "--out",
       paramLabel = "DIR",
       description = "New or empty folder (default: triptych-out, …).")
-  @Nullable Path out;
+  @Nullable String out;
 
   @Override
   public Integer call() throws Exception {
     require(!merge || runs.size() > 1, "--merge: expected at least two files, got 1");
     RunsFile merged = ReportFiles.merge(labelled());
-    try (OutputDirectory folder = OutputDirectory.claim(out)) {
-      ReportFiles.write(folder.path(), merged);
-      out().println("Report: " + folder.path().resolve(ReportFiles.REPORT_HTML));
+    try (ResultFolder folder = ResultFolder.claim(out, new SparkConf())) {
+      ReportFiles.write(folder.local(), merged);
+      folder.publish();
+      out().println("Report: " + folder.shown(ReportFiles.REPORT_HTML));
     }
     return ExitStatus.OK;
   }

@@ -8,6 +8,7 @@ import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
+import dev.triptych.datasets.SyntheticSpec;
 import dev.triptych.peer.MllibEvaluation;
 import dev.triptych.report.Contest;
 import dev.triptych.report.GraphPicture;
@@ -19,13 +20,13 @@ import dev.triptych.spark.evaluate.TestMetric;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
@@ -35,13 +36,14 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** Writes what {@code train} and {@code compare} leave behind, and says it in the terminal. */
 final class Results {
-  private final @Nullable Path out;
+  private final @Nullable ResultFolder out;
   private final CommandSpec spec;
   private final TrainingOptions options;
   private final LoadedProblem problem;
   private final RunsFile.Environment environment;
   private final List<RunsFile.Run> runs = new ArrayList<>();
   private final Set<String> labels = new LinkedHashSet<>();
+  private final List<String> testResults = new ArrayList<>();
   private boolean reportMissing;
   private boolean modelMissing;
 
@@ -49,7 +51,7 @@ final class Results {
    * @param out folder of the results, or null if nothing is written
    */
   Results(
-      @Nullable Path out,
+      @Nullable ResultFolder out,
       CommandSpec spec,
       TrainingOptions options,
       LoadedProblem problem,
@@ -80,6 +82,10 @@ final class Results {
                 ? GraphPicture.of(options.gossip.mixing(options.run.workers, variant.way()))
                 : null));
     boolean first = labels.add(variant.label());
+    Map<String, Double> metrics = runs.get(runs.size() - 1).finalTestMetrics();
+    if (first && !metrics.isEmpty()) {
+      testResults.add(variant.label() + ": " + describe(metrics) + " on the test set");
+    }
     double[] weights = run.weights(); // null: an executor has saved them, or nobody wants them
     if (out == null) {
       return;
@@ -89,19 +95,24 @@ final class Results {
       write(out);
     }
     if (first && !options.noWeights && weights != null) {
-      String folder = ModelFiles.folder(out, variant.label());
       try {
-        ModelFiles.save(problem, weights, folder);
+        ModelFiles.save(problem, weights, out.target(), variant.label(), savesPipelines());
       } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
         modelMissing = true;
-        complain("--out: cannot save the model in " + folder + ": " + rootCause(e));
+        complain("--out: cannot save the model in " + out.target() + ": " + rootCause(e));
       }
     }
   }
 
-  private void write(Path folder) {
+  /** A comparison on generated data has no rows to predict. */
+  private boolean savesPipelines() {
+    return !options.compares || !options.problem.data.startsWith(SyntheticSpec.PREFIX);
+  }
+
+  private void write(ResultFolder folder) {
     try {
-      ReportFiles.write(folder, file());
+      ReportFiles.write(folder.local(), file());
+      folder.publish();
       reportMissing = false;
     } catch (IOException e) {
       reportMissing = true;
@@ -115,7 +126,7 @@ final class Results {
       write(out);
     }
     if (out != null && !labels.isEmpty() && !reportMissing) {
-      Path report = out.resolve(ReportFiles.REPORT_HTML);
+      String report = out.shown(ReportFiles.REPORT_HTML);
       complain("the report of " + String.join(", ", labels) + " is in " + report);
     }
   }
@@ -132,9 +143,10 @@ final class Results {
               JavaSparkContext.fromSparkContext(spark),
               NetworkProbe.hosts(problem.data().blocks()),
               0);
-      Files.writeString(out.resolve(CostsFile.NAME), CostsFile.text(costs, spark.master()));
+      Files.writeString(out.local().resolve(CostsFile.NAME), CostsFile.text(costs, spark.master()));
+      out.publish();
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      complain("no " + CostsFile.NAME + " in " + out + ": " + rootCause(e));
+      complain("no " + CostsFile.NAME + " in " + out.target() + ": " + rootCause(e));
     }
   }
 
@@ -183,10 +195,12 @@ final class Results {
       }
       skipped = argument.equals("--out");
     }
-    Path out = spec.findOption("--out").getValue();
+    String out = spec.findOption("--out").getValue();
     if (out != null && spec.findOption("--config").getValue() != null) {
       // The file may name a folder too, which is taken.
-      command.append(" --out ").append(quoted(out + "-again"));
+      command
+          .append(" --out ")
+          .append(quoted(Secrets.hidden(out.replaceAll("/+$", ""), conf) + "-again"));
     }
     return command.toString();
   }
@@ -227,12 +241,16 @@ final class Results {
     console.println();
     if (options.compares) {
       inWords(Verdict.of(file())).forEach(console::println);
+      if (options.problem.test != null || options.problem.table.holdoutShare != null) {
+        console.println();
+        testResults.forEach(console::println);
+      }
     } else {
       runs.forEach(run -> console.println(reached(run)));
     }
     if (out != null && !reportMissing) {
       console.println();
-      console.println("Report: " + out.resolve(ReportFiles.REPORT_HTML));
+      console.println("Report: " + out.shown(ReportFiles.REPORT_HTML));
     }
   }
 
@@ -275,12 +293,24 @@ final class Results {
       return run.mode() + " diverged at update " + run.divergedAtUpdate();
     }
     String metric =
-        run.finalTestMetrics().entrySet().stream()
-            .findFirst()
-            .map(each -> text("; %s %.4g on the test set", each.getKey(), each.getValue()))
-            .orElse("");
+        run.finalTestMetrics().isEmpty()
+            ? ""
+            : "; " + describe(run.finalTestMetrics()) + " on the test set";
     return text(
         "%s: objective %.6g after %.2f s%s",
         run.mode(), run.finalObjective(), run.trainSeconds(), metric);
+  }
+
+  /** Such as {@code accuracy 0.8500, log loss 0.3245, AUC 0.9021}. */
+  static String describe(Map<String, Double> metrics) {
+    Map<String, String> names = Map.of("logLoss", "log loss", "areaUnderROC", "AUC");
+    return metrics.entrySet().stream()
+        .map(
+            each ->
+                text(
+                    each.getValue() < 1e4 || each.getValue() > 1e12 ? "%s %.4g" : "%s %.0f",
+                    names.getOrDefault(each.getKey(), each.getKey()),
+                    each.getValue()))
+        .collect(Collectors.joining(", "));
   }
 }

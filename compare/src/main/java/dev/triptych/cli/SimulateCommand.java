@@ -57,7 +57,7 @@ class SimulateCommand extends CompareCommand {
   private int sweep(Sweep sweep) throws IOException {
     requireNoTarget("--sweep");
     options.check();
-    try (OutputDirectory folder = OutputDirectory.claim(options.out);
+    try (ResultFolder folder = ResultFolder.claim(options.out, options.spark.settings.conf());
         SparkSession spark = options.openSpark()) {
       SweepReport report = null;
       LoadedProblem loaded = null;
@@ -66,15 +66,19 @@ class SimulateCommand extends CompareCommand {
         if (loaded == null || sweep.axis() == Sweep.Axis.WORKERS) {
           loaded = options.load(spark);
         }
-        report =
-            report == null ? new SweepReport(title(loaded, sweep), sweep.axis().words) : report;
+        if (report == null) {
+          print(loaded.notes());
+          report = new SweepReport(title(loaded, sweep), sweep.axis().words);
+        }
         report.add(value, runs(loaded));
       }
       SweepReport done = Objects.requireNonNull(report);
       out().println();
       out().println(done.inWords());
       out().println();
-      out().println("Picture: " + done.write(folder.path()));
+      String page = done.write(folder.local()).getFileName().toString();
+      folder.publish();
+      out().println("Picture: " + folder.shown(page));
     }
     return ExitStatus.OK;
   }

@@ -1,5 +1,6 @@
 package dev.triptych.cli;
 
+import dev.triptych.spark.read.InputNotes;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -28,5 +29,11 @@ abstract class Subcommand implements Callable<Integer> {
   /** For progress and complaints. */
   final PrintWriter err() {
     return spec.commandLine().getErr();
+  }
+
+  /** Prints how the input was understood, and the warnings about it. */
+  final void print(InputNotes notes) {
+    notes.lines().forEach(out()::println);
+    notes.warnings().forEach(warning -> Triptych.complain(err(), "warning: " + warning));
   }
 }

@@ -9,6 +9,7 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.peer.MllibTrainer;
 import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.sync.Aggregation;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.spark.sql.SparkSession;
@@ -59,8 +60,8 @@ final class TrainingOptions {
       names = "--out",
       paramLabel = "DIR",
       description =
-          "New or empty folder for the results (default: triptych-out, triptych-out-2, …).")
-  @Nullable Path out;
+          "New or empty folder for the results: a local path or a Hadoop URL (default: triptych-out, triptych-out-2, …).")
+  @Nullable String out;
 
   @Option(
       names = "--no-weights",
@@ -112,18 +113,15 @@ final class TrainingOptions {
 
   /** Waits for somewhere to run, then loads the problem and checks what depends on its size. */
   LoadedProblem load(SparkSession session) {
+    awaitExecutor(session);
     String master = session.sparkContext().master();
-    try {
-      TaskSlots.await(session.sparkContext(), 1, run.maxWait);
-    } catch (IllegalStateException e) {
-      throw new InvalidInputException("--master " + master + ": " + e.getMessage(), e);
-    }
     if (modes.contains(Mode.ASYNC)) {
       boolean local = session.sparkContext().isLocal();
       async.transports.forEach(transport -> transport.checkMaster(local, master));
       reachServers();
     }
     LoadedProblem loaded = problem.load(session, run);
+    ModelMemory.check(this, loaded);
     if (modes.contains(Mode.ASYNC)) {
       AsyncSettings.check(async.numServers(), loaded.objective().model().numParameters());
     }
@@ -140,6 +138,23 @@ final class TrainingOptions {
         numParameters,
         MAX_COLLECTED);
     return loaded;
+  }
+
+  /** Checks, before any data is read, that the models can be saved in this folder. */
+  void checkShared(SparkSession session, ResultFolder folder) throws IOException {
+    if (!noWeights) {
+      awaitExecutor(session);
+      SharedFolderCheck.run(session.sparkContext(), folder.target(), run.maxWait);
+    }
+  }
+
+  private void awaitExecutor(SparkSession session) {
+    try {
+      TaskSlots.await(session.sparkContext(), 1, run.maxWait);
+    } catch (IllegalStateException e) {
+      throw new InvalidInputException(
+          "--master " + session.sparkContext().master() + ": " + e.getMessage(), e);
+    }
   }
 
   private void reachServers() {

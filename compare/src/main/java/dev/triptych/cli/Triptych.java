@@ -21,6 +21,7 @@ import picocli.CommandLine.ParseResult;
     subcommands = {
       CompareCommand.class,
       TrainCommand.class,
+      PredictCommand.class,
       MeasureCommand.class,
       SimulateCommand.class,
       AdviseCommand.class,

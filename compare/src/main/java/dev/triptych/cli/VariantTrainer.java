@@ -22,7 +22,6 @@ import dev.triptych.spark.data.Tuning;
 import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncSettings.Algorithm;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +58,7 @@ final class VariantTrainer {
   private final TrainingOptions options;
   private final Trainers trainers;
   private final LoadedProblem problem;
-  private final @Nullable Path out;
+  private final @Nullable Location out;
   // Null while the user names the optimizer.
   private final @Nullable Tuning tuning;
   // The problem that the tuned optimizer trains on, if features are of very unlike size.
@@ -74,7 +73,7 @@ final class VariantTrainer {
    * @param out folder for models that the driver does not collect; null where none is saved
    */
   VariantTrainer(
-      TrainingOptions options, Trainers trainers, LoadedProblem asLoaded, @Nullable Path out) {
+      TrainingOptions options, Trainers trainers, LoadedProblem asLoaded, @Nullable Location out) {
     LoadedProblem loaded =
         options.run.isSimulated ? asLoaded.gathered(options.run.workers) : asLoaded;
     this.options = options;
@@ -279,7 +278,7 @@ final class VariantTrainer {
       all = all.withDurability(durability(keep));
     }
     Model model = problem.objective().model();
-    Path folder = options.noWeights ? null : out;
+    Location folder = options.noWeights ? null : out;
     boolean wanted = folder != null || (hasFewWeights() && problem.data().test() != null);
     if (!keep || !wanted) {
       return all.withWeightsTo(WeightsSink.none());
@@ -287,8 +286,8 @@ final class VariantTrainer {
     if (folder == null || hasFewWeights() || !(model instanceof LinearModel)) {
       return all; // Saved or evaluated on the driver.
     }
-    String path = ModelFiles.folder(folder, variant.label());
-    return all.withWeightsTo(weights -> ModelFiles.save(model, weights, path));
+    return all.withWeightsTo(
+        weights -> ModelFiles.save(model, problem.input(), weights, folder, variant.label()));
   }
 
   /** Warm-ups and control runs are neither saved nor resumed. */

@@ -15,8 +15,6 @@ final class TraceCsv {
       "mode,algorithm,seed,seconds,epochs,updates,objective,testMetric,bytes,consensusDistance,"
           + "maxStaleness,bestNodeObjective,worstNodeObjective";
 
-  private static final Pattern SPECIAL = Pattern.compile("[\",\r\n]");
-
   private TraceCsv() {}
 
   /** Header and rows, run after run. */
@@ -34,14 +32,10 @@ final class TraceCsv {
         csv.append(
             Pattern.compile(",")
                 .splitAsStream(COLUMNS)
-                .map(column -> cell(fields.path(column).asText()))
+                .map(column -> CsvCells.format(fields.path(column).asText()))
                 .collect(Collectors.joining(",", "", "\n")));
       }
     }
     return csv.toString();
-  }
-
-  private static String cell(String text) {
-    return SPECIAL.matcher(text).find() ? '"' + text.replace("\"", "\"\"") + '"' : text;
   }
 }

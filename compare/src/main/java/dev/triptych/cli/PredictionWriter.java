@@ -1,0 +1,88 @@
+package dev.triptych.cli;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.report.CsvCells;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.spark.api.java.function.MapFunction;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Encoders;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.functions;
+
+/** Writes predictions in parallel, and publishes them complete or not at all. */
+final class PredictionWriter {
+  private PredictionWriter() {}
+
+  /** Writes one CSV file if the name ends in {@code .csv}, else a Parquet folder. */
+  static void write(Dataset<Row> table, Location target) throws IOException {
+    Location staging = target.parent().resolve(".predictions-" + UUID.randomUUID());
+    try {
+      require(target.files().mkdirs(staging.path()), "--out: cannot write to %s", target.parent());
+      target.files().deleteOnExit(staging.path());
+      Location parts = staging.resolve("parts");
+      Location result = parts;
+      if (target.path().getName().toLowerCase(Locale.ROOT).endsWith(".csv")) {
+        lines(table)
+            .write()
+            .option("compression", "none")
+            .option("maxRecordsPerFile", 0)
+            .text(parts.url());
+        result = staging.resolve("joined");
+        join(line(Arrays.stream(table.columns())), parts, result);
+      } else {
+        table.write().parquet(parts.url());
+      }
+      target.requireNew();
+      result.renameTo(target);
+    } finally {
+      target.files().delete(staging.path(), true);
+    }
+  }
+
+  private static Dataset<String> lines(Dataset<Row> table) {
+    String[] names =
+        IntStream.range(0, table.columns().length).mapToObj(c -> "c" + c).toArray(String[]::new);
+    Column cells =
+        functions.array(
+            Arrays.stream(names)
+                .map(name -> functions.col(name).cast("string"))
+                .toArray(Column[]::new));
+    MapFunction<Row, String> format =
+        row -> line(row.getList(0).stream().map(cell -> Objects.toString(cell, "")));
+    return table.toDF(names).select(cells).map(format, Encoders.STRING());
+  }
+
+  private static String line(Stream<String> cells) {
+    return cells.map(CsvCells::format).collect(Collectors.joining(","));
+  }
+
+  private static void join(String header, Location parts, Location result) throws IOException {
+    List<String> names =
+        parts.list().stream()
+            .filter(name -> name.startsWith("part-"))
+            .sorted(Comparator.comparingInt(String::length))
+            .toList();
+    try (OutputStream out = result.files().create(result.path())) {
+      out.write((header + "\n").getBytes(StandardCharsets.UTF_8));
+      for (String name : names) {
+        try (InputStream in = parts.files().open(parts.resolve(name).path())) {
+          in.transferTo(out);
+        }
+      }
+    }
+  }
+}

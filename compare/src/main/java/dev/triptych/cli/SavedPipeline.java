@@ -1,0 +1,91 @@
+package dev.triptych.cli;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.table.InputSchema;
+import java.io.IOException;
+import java.util.List;
+import org.apache.spark.ml.PipelineModel;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A pipeline in {@code OUT/pipeline/MODE}: MLlib's files, and beside them {@code input.json} with
+ * the schema of the training data, which plain Spark ignores.
+ */
+record SavedPipeline(Location folder, InputSchema schema) {
+  static final String FOLDER = "pipeline";
+
+  private static final String SCHEMA_FILE = "input.json";
+  private static final int VERSION = 1;
+  private static final ObjectMapper JSON =
+      new ObjectMapper()
+          .enable(
+              DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES,
+              DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
+
+  /** Writes the schema. Call it last: it marks the pipeline as complete. */
+  void writeSchema() throws IOException {
+    folder
+        .resolve(SCHEMA_FILE)
+        .write(
+            JSON.createObjectNode()
+                    .put("version", VERSION)
+                    .set("schema", JSON.valueToTree(schema))
+                    .toPrettyString()
+                + "\n");
+  }
+
+  /**
+   * Finds a pipeline.
+   *
+   * @param model the output folder of a training, or one pipeline in it
+   * @param mode null for the only one, or else sync
+   */
+  static SavedPipeline find(Location model, @Nullable String mode) {
+    try {
+      require(model.exists(), "--model: %s: no such folder", model);
+      Location folder =
+          mode == null && model.resolve(SCHEMA_FILE).exists() ? model : choose(model, mode);
+      JsonNode file = JSON.readTree(folder.resolve(SCHEMA_FILE).read());
+      require(
+          file.path("version").asInt() == VERSION && file.hasNonNull("schema"),
+          "--model: %s: expected format version %d, got \"%s\"; upgrade Triptych, or train again",
+          folder.resolve(SCHEMA_FILE),
+          VERSION,
+          file.path("version").asText());
+      return new SavedPipeline(folder, JSON.treeToValue(file.get("schema"), InputSchema.class));
+    } catch (IOException e) {
+      throw InvalidInputException.because("--model: cannot read " + model, e);
+    }
+  }
+
+  private static Location choose(Location model, @Nullable String mode) throws IOException {
+    Location all = model.resolve(FOLDER);
+    List<String> modes =
+        all.exists()
+            ? all.list().stream().filter(name -> !name.startsWith(".")).toList()
+            : List.of();
+    require(
+        !modes.isEmpty(),
+        "--model: expected the --out folder of train, but %s has no pipeline; train a built-in model without --no-weights",
+        model);
+    String chosen = mode != null ? mode : modes.size() == 1 ? modes.get(0) : "sync";
+    require(
+        modes.contains(chosen),
+        "--mode: expected one of the saved models: %s",
+        String.join(", ", modes));
+    return all.resolve(chosen);
+  }
+
+  PipelineModel load() {
+    try {
+      return PipelineModel.load(folder.url());
+    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
+      throw InvalidInputException.because("--model: cannot read " + folder, e);
+    }
+  }
+}

@@ -1,0 +1,104 @@
+package dev.triptych.cli;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.spark.read.Holdout;
+import dev.triptych.spark.table.ColumnOptions;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Options that assign roles to the columns and rows of the training data. */
+final class TableOptions {
+  @Option(
+      names = "--positive-class",
+      paramLabel = "VALUE",
+      description =
+          "Positive label of a binary problem (default: the larger value, or the last word alphabetically).")
+  @Nullable String positiveClass;
+
+  @Option(
+      names = "--ignore-columns",
+      split = ",",
+      paramLabel = "NAME",
+      description = "Columns that are not features.")
+  List<String> ignored = List.of();
+
+  @Option(
+      names = "--categorical-columns",
+      split = ",",
+      paramLabel = "NAME",
+      description = "Columns to encode as categories, whatever they contain.")
+  List<String> categorical = List.of();
+
+  @Option(
+      names = "--weight-column",
+      paramLabel = "NAME",
+      description = "Column with the weight of each training row.")
+  @Nullable String weight;
+
+  @Option(
+      names = "--hash-features",
+      paramLabel = "D",
+      description =
+          "Features shared by columns with over 1,000 categories (default: 4 to 8 per category, at most 262,144).")
+  @Nullable Integer numHashed;
+
+  @Option(
+      names = "--user-column",
+      paramLabel = "NAME",
+      description = "mf: column of user ids (default: detected).")
+  @Nullable String user;
+
+  @Option(
+      names = "--item-column",
+      paramLabel = "NAME",
+      description = "mf: column of item ids (default: detected).")
+  @Nullable String item;
+
+  @Option(
+      names = "--holdout",
+      paramLabel = "SHARE",
+      description = "Hold out a random share of the rows, such as 0.2, as the test set.")
+  @Nullable Double holdoutShare;
+
+  /** Rejects options that do not apply to the problem. */
+  void check(LabelKind labels, boolean isRatings) {
+    require(
+        positiveClass == null || labels == LabelKind.BINARY,
+        "--positive-class: applies only to binary classification");
+    require(
+        isRatings || (user == null && item == null),
+        "--user-column, --item-column: apply only to --problem mf");
+    require(!isRatings || weight == null, "--weight-column: not supported for --problem mf");
+    ColumnOptions unusedColumns = columns(null);
+    Holdout unusedHoldout = holdout(0);
+  }
+
+  ColumnOptions columns(@Nullable String label) {
+    return new ColumnOptions(
+        label, positiveClass, weight, ignored, categorical, numHashed, user, item);
+  }
+
+  @Nullable Holdout holdout(long seed) {
+    return holdoutShare == null ? null : new Holdout(holdoutShare, seed);
+  }
+
+  /** Returns the options that were set, since they change the objective. */
+  Map<String, String> details(long seed) {
+    Map<String, String> details = new LinkedHashMap<>();
+    details.put("positive class", Objects.toString(positiveClass, ""));
+    details.put("ignored columns", String.join(",", ignored));
+    details.put("categorical columns", String.join(",", categorical));
+    details.put("weight column", Objects.toString(weight, ""));
+    details.put("user column", Objects.toString(user, ""));
+    details.put("item column", Objects.toString(item, ""));
+    details.put("holdout", holdoutShare == null ? "" : holdoutShare + ", seed " + seed);
+    details.values().removeIf(String::isEmpty);
+    return details;
+  }
+}
