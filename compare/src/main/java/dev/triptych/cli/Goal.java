@@ -10,6 +10,8 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.training.TrainingMethod;
+import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.Level;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
@@ -47,10 +49,11 @@ record Goal(double start, double optimum) {
    */
   static @Nullable Goal of(
       LoadedProblem loaded,
+      TrainingSession session,
       Trainer<SyncSettings> trainer,
       RunSettings settings,
       ProgressListener progress) {
-    Objective objective = loaded.objective();
+    Objective objective = session.objective();
     Double known = loaded.problem().optimum();
     if (known != null) {
       int length = objective.model().numParameters();
@@ -65,12 +68,16 @@ record Goal(double start, double optimum) {
         settings
             .with(new Budget(MOST_PASSES, null, MOST_SECONDS, settings.snapshots()))
             .with(Stragglers.none());
-    SyncSettings lbfgs =
-        new SyncSettings(run, SyncSettings.Algorithm.LBFGS, TOLERANCE)
-            // Between machines messages may be forbidden, Spark's jobs are not.
-            .with(loaded.isLocal() ? Aggregation.ALL_REDUCE : Aggregation.TREE)
-            .withoutWeights();
-    TrainingRun found = trainer.train(objective, loaded.data(), lbfgs, progress);
+    // Between machines messages may be forbidden, Spark's jobs are not.
+    Aggregation aggregation = loaded.isLocal() ? Aggregation.ALL_REDUCE : Aggregation.TREE;
+    SyncSettings.Algorithm lbfgs = SyncSettings.Algorithm.LBFGS;
+    TrainingMethod method =
+        new TrainingMethod.Sync(
+            trainer,
+            lbfgs,
+            0,
+            steps -> new SyncSettings(steps, lbfgs, TOLERANCE).with(aggregation).withoutWeights());
+    TrainingRun found = session.train(method, run, progress);
     if (found.stopReason() != StopReason.COMPLETED) {
       return null;
     }

@@ -172,6 +172,11 @@ final class RunOptions {
   /** Checks what can be checked before any data is read. */
   void check() {
     require(workers >= 1, "--workers: expected at least 1, got %d", workers);
+    require(
+        workers <= RunSettings.MAX_WORKERS,
+        "--workers: expected at most %d, got %d; use about one for each core of the cluster",
+        RunSettings.MAX_WORKERS,
+        workers);
     requirePositive("--epochs", epochs);
     require(seeds >= 1, "--seeds: expected at least 1, got %d", seeds);
     require(batch == null || batch >= 0, "--batch: expected 0 (all) or more, got %d", batch);

@@ -4,35 +4,39 @@ import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
 import dev.triptych.async.train.WeightsSink;
+import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
-import dev.triptych.gossip.algorithm.RoundAlgorithm;
+import dev.triptych.ml.training.ConvergencePolicy;
+import dev.triptych.ml.training.TrainingMethod;
+import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.peer.MllibTrainer;
 import dev.triptych.report.Level;
 import dev.triptych.spark.ProgressListener;
-import dev.triptych.spark.data.RequestedSteps;
 import dev.triptych.spark.data.Tuning;
 import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.sync.SyncSettings;
-import dev.triptych.sync.SyncSettings.Algorithm;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Trains one problem in any mode. What the user leaves open it chooses: optimizer and steps for the
  * problem, and in an experiment of ours also how long runs may take, a slow worker and the pace.
  */
 final class VariantTrainer {
+  private static final Logger LOG = LoggerFactory.getLogger(VariantTrainer.class);
+
   private static final int WARM_UP_STEPS = 40;
 
   /** Ends runs that come to no goal. */
@@ -60,10 +64,7 @@ final class VariantTrainer {
   private final Trainers trainers;
   private final LoadedProblem problem;
   private final @Nullable Path out;
-  // Null while the user names the optimizer.
-  private final @Nullable Tuning tuning;
-  // The problem that the tuned optimizer trains on, if features are of very unlike size.
-  private final @Nullable LoadedProblem scaled;
+  private final TrainingSession session;
   // Null where nobody asks for the optimum, or it cannot be known.
   private final @Nullable Goal goal;
   private final long paceNanos;
@@ -80,22 +81,21 @@ final class VariantTrainer {
     this.options = options;
     this.trainers = trainers;
     this.out = out;
-    Tuning found =
-        options.run.optimizer == null && !options.modes.equals(List.of(Mode.MLLIB))
-            ? Tuning.of(loaded.objective(), loaded.data(), options.run.seed)
-            : null;
-    double[] scale = found == null || options.run.stepSize != null ? null : found.scale();
-    this.tuning = found;
-    this.scaled = scale == null ? null : loaded.scaled(scale);
+    this.session =
+        new TrainingSession(
+            loaded.objective(), loaded.data(), options.run.requestedSteps(), options.run.seed);
+    boolean isTuned = options.run.optimizer == null && !options.modes.equals(List.of(Mode.MLLIB));
     this.goal = options.compares && options.run.target == null ? goal(loaded) : null;
     this.problem = goal == null ? loaded : loaded.withOptimum(goal.optimum());
     this.paceNanos =
-        !options.run.isSimulated && options.isOurExperiment() && found != null ? pace(found) : 0;
+        !options.run.isSimulated && options.isOurExperiment() && isTuned
+            ? pace(session.tuning())
+            : 0;
   }
 
   private @Nullable Goal goal(LoadedProblem loaded) {
     try (TaskProgress progress = TaskProgress.ofTraining("the optimum")) {
-      return Goal.of(loaded, trainers.sync(), options.run.settings(), progress);
+      return Goal.of(loaded, session, trainers.sync(), options.run.settings(), progress);
     }
   }
 
@@ -116,9 +116,7 @@ final class VariantTrainer {
   /** Gives the executors' memory back; for a session that lives on. */
   void unpersist() {
     problem.data().unpersist();
-    if (scaled != null) {
-      scaled.data().unpersist();
-    }
+    session.close();
   }
 
   /**
@@ -128,7 +126,9 @@ final class VariantTrainer {
    */
   TrainingRun train(Variant variant, boolean keep, ProgressListener progress) {
     RunSettings settings =
-        settings(variant)
+        options
+            .run
+            .settings()
             .with(stragglers(variant))
             .withSeed(options.run.seed + variant.repetition());
     Double end = objectiveAt(Level.FINEST);
@@ -141,7 +141,7 @@ final class VariantTrainer {
       double epochs = options.run.isSimulated ? MOST_SIMULATED_EPOCHS : MOST_EPOCHS;
       settings = settings.with(new Budget(epochs, end, most, settings.snapshots()));
     }
-    TrainingRun trained = DivergenceRule.judge(train(variant, settings, keep, progress));
+    TrainingRun trained = train(variant, settings, keep, progress);
     Double level = objectiveAt(Level.HEADLINE);
     Double seconds = level == null ? null : trained.secondsTo(level);
     if (seconds != null && variant.mode() != Mode.MLLIB) {
@@ -163,7 +163,7 @@ final class VariantTrainer {
     if (variant.mode() == Mode.MLLIB || options.run.isSimulated) {
       return;
     }
-    RunSettings asked = settings(variant);
+    RunSettings asked = session.withSteps(method(variant, false), options.run.settings());
     boolean fullBatch = variant.mode() == Mode.SYNC && !options.sync.algorithm().drawsMiniBatches();
     double epochsPerStep = fullBatch ? 0.1 : problem.data().epochsPerStep(asked.batchSize());
     RunSettings few =
@@ -172,7 +172,7 @@ final class VariantTrainer {
                 Budget.of(
                     Math.min(asked.epochs(), WARM_UP_STEPS * epochsPerStep), asked.snapshots()))
             .with(Stragglers.none());
-    TrainingRun unused = train(variant, few, false, ProgressListener.SILENT);
+    TrainingRun unused = session.train(method(variant, false), few, ProgressListener.SILENT);
   }
 
   /** As asked; in an experiment of ours with a pace and a slow worker that nobody asked for. */
@@ -189,73 +189,56 @@ final class VariantTrainer {
         : asked.withSlowWorkers(Map.of(options.run.workers - 1, USUAL_SLOWNESS));
   }
 
-  /** With optimizer, step size and mini-batch for this kind of run, unless the user names them. */
-  private RunSettings settings(Variant variant) {
-    RunSettings open = options.run.settings();
-    RunSettings tuned = tuning == null ? null : tuned(tuning, variant, open);
-    RequestedSteps requested = options.run.requestedSteps();
-    return tuned != null
-        ? requested.over(tuned)
-        : requested.byScale(open, problem.objective(), problem.data(), takesPlainSteps(variant));
-  }
-
-  /** Null where the tuned optimizer cannot be used. */
-  private @Nullable RunSettings tuned(Tuning found, Variant variant, RunSettings open) {
-    return switch (variant.mode()) {
-      case SYNC -> options.sync.algorithm() == Algorithm.LBFGS ? found.synchronous(open) : null;
-      case ASYNC -> {
-        int numInFlight = options.async.consistency().averagesClocks() ? 1 : options.run.workers;
-        yield variant.transport() == Transport.SOCKET
-            ? found.asynchronous(open, numInFlight)
-            : null;
-      }
-      case GOSSIP ->
-          GossipAlgorithms.byName(variant.way()) instanceof RoundAlgorithm rounds
-                  && rounds.usesOptimizer()
-              ? found.gossip(open, rounds.tracksGradients())
-              : null;
-      case MLLIB -> null;
-    };
-  }
-
-  /** Whether plain gradient steps of constant size are the algorithm's custom. */
-  private boolean takesPlainSteps(Variant variant) {
-    Algorithm algorithm = options.sync.algorithm();
-    return switch (variant.mode()) {
-      case SYNC -> !algorithm.drawsMiniBatches() || algorithm == Algorithm.SVRG;
-      case GOSSIP -> !GossipAlgorithms.byName(variant.way()).usesOptimizer();
-      case ASYNC, MLLIB -> false;
-    };
-  }
-
   private TrainingRun train(
       Variant variant, RunSettings settings, boolean keep, ProgressListener progress) {
-    LoadedProblem on = scaled != null && settings.optimizer().averages() ? scaled : problem;
-    Objective objective = on.objective();
-    TrainingRun trained =
-        switch (variant.mode()) {
-          case SYNC ->
-              trainers
-                  .sync()
-                  .train(objective, on.data(), syncSettings(variant, settings, keep), progress);
-          case ASYNC ->
-              trainers
-                  .async()
-                  .train(objective, on.data(), asyncSettings(variant, settings, keep), progress);
-          case GOSSIP ->
-              trainers
-                  .gossip()
-                  .train(
-                      objective,
-                      on.data(),
-                      options.gossip.settings(settings, variant.way(), durability(keep)),
-                      progress);
-          case MLLIB -> new MllibTrainer().train(objective, on.data(), settings, progress);
-        };
-    double[] weights = trained.weights();
-    return on == problem || weights == null
-        ? trained
-        : trained.withWeights(objective.original(weights));
+    if (variant.mode() == Mode.MLLIB) {
+      return DivergenceRule.judge(
+          new MllibTrainer().train(problem.objective(), problem.data(), settings, progress));
+    }
+    TrainingMethod method = method(variant, keep);
+    if (options.compares) {
+      return session.train(method, settings, progress);
+    }
+    ConvergencePolicy policy =
+        new ConvergencePolicy(
+            options.run.epochs == null && !options.gossip.allowDisconnected,
+            new StopRule(Integer.MAX_VALUE, options.sync.tolerance),
+            "--epochs",
+            "--optimizer and --step-size",
+            warning -> LOG.warn("{}: {}", variant.label(), warning));
+    return session.fit(method, settings, policy, progress);
+  }
+
+  private TrainingMethod method(Variant variant, boolean keep) {
+    Durability durability = durability(keep);
+    return switch (variant.mode()) {
+      case SYNC ->
+          new TrainingMethod.Sync(
+              trainers.sync(),
+              options.sync.algorithm(),
+              LOCAL_PASSES,
+              run -> syncSettings(variant, run, keep));
+      case ASYNC ->
+          new TrainingMethod.Async(
+              trainers.async(),
+              options.async.consistency(),
+              variant.transport(),
+              durability.resumeFrom(),
+              run -> asyncSettings(variant, run, keep));
+      case GOSSIP ->
+          new TrainingMethod.Gossip(
+              trainers.gossip(),
+              GossipAlgorithms.byName(variant.way()),
+              durability.resumeFrom(),
+              run -> options.gossip.settings(run, variant.way(), durability));
+      case MLLIB -> throw new IllegalArgumentException("MLlib chooses its own method");
+    };
+  }
+
+  /** Returns true if the convergence check of {@code train} needs the weights on the driver. */
+  private boolean checksWeights() {
+    return !options.compares
+        && problem.objective().model().numParameters() <= ConvergencePolicy.MAX_PROBED_PARAMETERS;
   }
 
   private boolean hasFewWeights() {
@@ -266,10 +249,7 @@ final class VariantTrainer {
   private SyncSettings syncSettings(Variant variant, RunSettings settings, boolean keep) {
     SyncSettings all =
         options.sync.settings(settings, options.gossip.localSteps, variant.aggregation());
-    if (settings.optimizer().averages()) {
-      all = all.withLocalPasses(LOCAL_PASSES);
-    }
-    return keep && hasFewWeights() ? all : all.withoutWeights();
+    return checksWeights() || (keep && hasFewWeights()) ? all : all.withoutWeights();
   }
 
   /** Asynchronous weights come to the driver when somebody wants them and they are few. */
@@ -281,10 +261,12 @@ final class VariantTrainer {
     Model model = problem.objective().model();
     Path folder = options.noWeights ? null : out;
     boolean wanted = folder != null || (hasFewWeights() && problem.data().test() != null);
-    if (!keep || !wanted) {
+    if (!checksWeights() && (!keep || !wanted)) {
       return all.withWeightsTo(WeightsSink.none());
     }
-    if (folder == null || hasFewWeights() || !(model instanceof LinearModel)) {
+    // Only the driver can convert weights back from conditioned variables.
+    boolean mayBeConditioned = model.numParameters() <= TrainingSession.MAX_CONDITIONED_PARAMETERS;
+    if (folder == null || hasFewWeights() || mayBeConditioned || !(model instanceof LinearModel)) {
       return all; // Saved or evaluated on the driver.
     }
     String path = ModelFiles.folder(folder, variant.label());

@@ -351,16 +351,14 @@ public final class DatasetRows implements AutoCloseable {
               return isWide ? weighted.withColumnOrder() : weighted;
             });
     int numWorkers = numWorkers(seen, model);
+    FeatureStatistics features = isScaled ? seen.features().scaled(factors) : seen.features();
     training =
         isForLbfgs() && lieEvenly(seen, numWorkers)
-            ? DataLoader.inPlace(
-                ready,
-                isScaled ? seen.features().scaled(factors) : seen.features(),
-                seen.rowsPerBlock(),
-                seen.numStored())
+            ? DataLoader.inPlace(ready, features, seen.rowsPerBlock(), seen.numStored())
             : DataLoader.fromRdd(
-                ready,
-                LoadOptions.of(numWorkers, params.getSeed(), kind).withNumFeatures(numColumns));
+                    ready,
+                    LoadOptions.of(numWorkers, params.getSeed(), kind).withNumFeatures(numColumns))
+                .withStatistics(features);
     return training;
   }
 

@@ -2,6 +2,7 @@ package dev.triptych.ml;
 
 import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.mixing.MixingRules;
 import dev.triptych.sync.SyncSettings;
@@ -74,8 +75,8 @@ public interface ModeParams<E> extends Params {
     return new IntParam(
         this,
         "numWorkers",
-        "number of logical workers (>= 1); if not set, as many as Spark's default parallelism",
-        ParamValidators.gtEq(1));
+        "number of logical workers (1 to 100000); if not set, as many as Spark's default parallelism",
+        ParamValidators.inRange(1, RunSettings.MAX_WORKERS));
   }
 
   /** Seed of the data order and of everything else that is drawn. */

@@ -4,6 +4,7 @@ import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.AsyncTrainer;
 import dev.triptych.async.train.Deployment;
+import dev.triptych.async.train.Transport;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.Objective;
@@ -11,7 +12,6 @@ import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.training.Budget;
-import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.StopReason;
@@ -19,25 +19,27 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
-import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.gossip.mixing.MixingSequences;
 import dev.triptych.gossip.train.GossipGraph;
 import dev.triptych.gossip.train.GossipSettings;
 import dev.triptych.gossip.train.GossipTrainer;
+import dev.triptych.ml.training.ConvergencePolicy;
+import dev.triptych.ml.training.TrainingMethod;
+import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.RequestedSteps;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.spark.data.Tuning;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
 import java.time.Duration;
-import org.apache.spark.SparkContext;
-import org.apache.spark.scheduler.SchedulingMode;
-import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Trains in the mode that an estimator's params name. */
 record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data) {
+  private static final Logger LOG = LoggerFactory.getLogger(ModeTraining.class);
+
   /** Longest time that workers wait for each other before the run fails and says for whom. */
   private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
@@ -53,8 +55,27 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
    * @throws IllegalStateException if it diverged
    */
   TrainingRun train() {
-    TrainingRun run =
-        DivergenceRule.judge(params.getMode().equals("sync") ? synchronously() : withTuning());
+    TrainingMethod method =
+        switch (params.getMode()) {
+          case "sync" -> sync();
+          case "gossip" -> gossip();
+          default -> async();
+        };
+    boolean isLbfgs = method.isLbfgs();
+    RunSettings settings =
+        settings(isLbfgs ? 1 + PASSES_PER_ITERATION * params.getMaxIter() : params.getEpochs());
+    ConvergencePolicy policy =
+        new ConvergencePolicy(
+            !params.isSet(params.epochs()),
+            stopRule(),
+            isLbfgs ? "maxIter" : "epochs",
+            "optimizer and stepSize",
+            warning -> LOG.warn("{}: {}", params.uid(), warning));
+    RequestedSteps steps = isLbfgs ? RequestedSteps.NONE : requested();
+    TrainingRun run;
+    try (TrainingSession session = new TrainingSession(objective, data, steps, params.getSeed())) {
+      run = session.fit(method, settings, policy, ProgressListener.SILENT);
+    }
     if (run.stopReason() == StopReason.DIVERGED) {
       throw new IllegalStateException(
           params.uid()
@@ -65,72 +86,36 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
     return run;
   }
 
-  private TrainingRun synchronously() {
-    SyncSettings.Algorithm algorithm =
-        OptionName.parse(SyncSettings.Algorithm.class, params.getSyncAlgorithm());
-    RunSettings run =
-        algorithm == SyncSettings.Algorithm.LBFGS
-            ? settings(1 + PASSES_PER_ITERATION * params.getMaxIter())
-            : stepsByScale(!algorithm.drawsMiniBatches());
-    SyncSettings settings =
-        new SyncSettings(run, algorithm, new StopRule(params.getMaxIter(), params.getTol()));
-    boolean stays = algorithm == SyncSettings.Algorithm.LBFGS && tasksCanStay();
-    return new SyncTrainer()
-        .train(
-            objective,
-            data,
-            stays ? settings.with(Aggregation.ALL_REDUCE) : settings,
-            ProgressListener.SILENT);
+  private StopRule stopRule() {
+    return new StopRule(params.getMaxIter(), params.getTol());
   }
 
   /**
-   * Whether one Spark job can do the whole training, instead of one for each pass: its tasks need
-   * each other. In a cluster another job may have the slot of one of them for long.
+   * L-BFGS gets no local passes, so that maxIter and the objective history mean what MLlib's do.
    */
-  private boolean tasksCanStay() {
-    SparkContext spark = data.blocks().context();
-    return data.numWorkers() == 1
-        || (spark.isLocal() && spark.getSchedulingMode().equals(SchedulingMode.FIFO()));
+  private TrainingMethod sync() {
+    SyncSettings.Algorithm algorithm =
+        OptionName.parse(SyncSettings.Algorithm.class, params.getSyncAlgorithm());
+    Aggregation aggregation =
+        algorithm == SyncSettings.Algorithm.LBFGS
+            ? TrainingMethod.Sync.fastestAggregation(data)
+            : Aggregation.TREE;
+    return new TrainingMethod.Sync(
+        new SyncTrainer(),
+        algorithm,
+        0,
+        run -> new SyncSettings(run, algorithm, stopRule()).with(aggregation));
   }
 
-  /** Finds good steps for the problem first, unless the params name an optimizer. */
-  private TrainingRun withTuning() {
-    if (params.isSet(params.optimizer())) {
-      return stepByStep(null);
-    }
-    Tuning tuning = Tuning.of(objective, data, params.getSeed());
-    double[] scale = tuning.scale();
-    if (scale == null || params.isSet(params.stepSize())) {
-      return stepByStep(tuning);
-    }
-    Objective ofScaled = objective.ofScaledFeatures(scale);
-    TrainingData scaled = data.scaled(scale);
-    try {
-      TrainingRun run = new ModeTraining(params, ofScaled, scaled).stepByStep(tuning);
-      return run.withWeights(ofScaled.original(run.collectedWeights()));
-    } finally {
-      scaled.unpersist();
-    }
-  }
-
-  private TrainingRun stepByStep(@Nullable Tuning tuning) {
-    return params.getMode().equals("gossip") ? byGossip(tuning) : asynchronously(tuning);
-  }
-
-  private TrainingRun asynchronously(@Nullable Tuning tuning) {
+  private TrainingMethod async() {
     Consistency consistency = consistency();
-    int numInFlight = consistency.averagesClocks() ? 1 : data.numWorkers();
-    RunSettings run =
-        tuning == null
-            ? stepsByScale(false)
-            : requested().over(tuning.asynchronous(settings(params.getEpochs()), numInFlight));
-    AsyncSettings settings =
-        AsyncSettings.of(
-            run,
-            params.getNumServers(),
-            OptionName.parse(Deployment.class, params.getDeployment()),
-            consistency);
-    return new AsyncTrainer().train(objective, data, settings, ProgressListener.SILENT);
+    Deployment deployment = OptionName.parse(Deployment.class, params.getDeployment());
+    return new TrainingMethod.Async(
+        new AsyncTrainer(),
+        consistency,
+        Transport.SOCKET,
+        null,
+        run -> AsyncSettings.of(run, params.getNumServers(), deployment, consistency));
   }
 
   private Consistency consistency() {
@@ -147,30 +132,19 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
     };
   }
 
-  private TrainingRun byGossip(@Nullable Tuning tuning) {
+  private TrainingMethod gossip() {
     GossipAlgorithm algorithm = GossipAlgorithms.byName(params.getGossipAlgorithm());
-    boolean canBeTuned = algorithm instanceof RoundAlgorithm && algorithm.usesOptimizer();
-    RunSettings run =
-        canBeTuned && tuning != null
-            ? requested()
-                .over(tuning.gossip(settings(params.getEpochs()), algorithm.tracksGradients()))
-            : stepsByScale(!algorithm.usesOptimizer());
     String topology = params.getTopology();
     boolean namesMixing =
         params.isDefined(params.mixing()) && !MixingSequences.isName(topology); // Has its own.
     GossipGraph graph =
         GossipGraph.of(
-            topology, run.numWorkers(), namesMixing ? params.getMixing() : null, algorithm);
-    return new GossipTrainer()
-        .train(
-            objective,
-            data,
-            new GossipSettings(run, graph, algorithm, false),
-            ProgressListener.SILENT);
-  }
-
-  private RunSettings stepsByScale(boolean plainly) {
-    return requested().byScale(settings(params.getEpochs()), objective, data, plainly);
+            topology, data.numWorkers(), namesMixing ? params.getMixing() : null, algorithm);
+    return new TrainingMethod.Gossip(
+        new GossipTrainer(),
+        algorithm,
+        null,
+        run -> new GossipSettings(run, graph, algorithm, false));
   }
 
   /** Steps as the params ask for them. */

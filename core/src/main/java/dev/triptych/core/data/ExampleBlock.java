@@ -560,15 +560,16 @@ public final class ExampleBlock implements Serializable {
   }
 
   /**
-   * The same examples with feature j in column {@code columnOf[j]}; for a sparse block. Shares all
-   * but the column numbers with this one.
+   * The same examples with feature j in column {@code columnOf[j]}. Shares all but the column
+   * numbers with this one.
    *
    * @param columnOf ascending over the features that a row stores
    * @param numColumns more than any column
    */
   public ExampleBlock renumbered(int[] columnOf, int numColumns) {
     if (columnIndices == null) {
-      throw new IllegalArgumentException("a dense block stores every feature");
+      require(numColumns == numFeatures, "a dense block stores every feature");
+      return this;
     }
     int[] columns = new int[columnIndices.length];
     for (int e = 0; e < columns.length; e++) {

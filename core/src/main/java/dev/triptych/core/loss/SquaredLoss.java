@@ -1,5 +1,7 @@
 package dev.triptych.core.loss;
 
+import dev.triptych.core.loss.Loss.LabelKind;
+
 /** ½(s − y)², y real. */
 public final class SquaredLoss extends NamedLoss {
   public SquaredLoss() {
@@ -15,5 +17,10 @@ public final class SquaredLoss extends NamedLoss {
   @Override
   public double derivative(double score, double label) {
     return score - label;
+  }
+
+  @Override
+  public double curvature(double score, double label) {
+    return 1;
   }
 }

@@ -2,6 +2,8 @@ package dev.triptych.core.minimizer;
 
 import static dev.triptych.core.Arguments.check;
 
+import dev.triptych.core.minimizer.Descent.Iterate;
+
 /**
  * Limited-memory BFGS (Liu, Nocedal 1989) with a strong Wolfe line search; nearly always one pass
  * over the data an iteration. F must be smooth. Without memory it is gradient descent that looks
@@ -9,7 +11,7 @@ import static dev.triptych.core.Arguments.check;
  *
  * @param memory pairs that are remembered, m ≥ 0; 10 in MLlib
  * @param firstStep t that a line search along steepest descent tries first; 0 for a step of length
- *     1
+ *     1, in the unit that {@link StopRule} describes
  */
 public record Lbfgs(int memory, double firstStep) {
   private static final int LEAST_MEMORY = 5;
@@ -64,7 +66,7 @@ public record Lbfgs(int memory, double firstStep) {
       if (isSteepest && memory == 0 && last > 0) {
         first = 2 * last;
       } else if (isSteepest) {
-        first = firstStep > 0 ? firstStep : 1 / Pairs.norm(slopes);
+        first = firstStep > 0 ? firstStep : StopRule.unit(here.value) / Pairs.norm(slopes);
       }
       last = new StrongWolfe(this, here, direction, next).search(first);
       return last > 0;

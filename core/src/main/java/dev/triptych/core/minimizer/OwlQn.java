@@ -2,6 +2,8 @@ package dev.triptych.core.minimizer;
 
 import static dev.triptych.core.Arguments.check;
 
+import dev.triptych.core.minimizer.Descent.Iterate;
+
 /**
  * Orthant-wise limited-memory quasi-Newton for F(w) + Σ_j c_j |w_j| (Andrew, Gao, ICML 2007):
  * L-BFGS on the smooth part, directions and steps kept inside the orthant that the pseudo-gradient
@@ -53,7 +55,7 @@ public record OwlQn(int memory) {
           direction[j] = 0;
         }
       }
-      double t = isSteepest ? 1 / Pairs.norm(slopes) : 1;
+      double t = isSteepest ? StopRule.unit(here.value) / Pairs.norm(slopes) : 1;
       for (int halving = 0; halving < MAX_HALVINGS; halving++) {
         double decrease = project(l1, here.weights, slopes, direction, t, next.weights);
         evaluate(next);

@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
  * When to stop; MLlib's rule (Breeze's {@code LBFGS} with its relative tolerance and memory of 20
  * values), so that both stop at about the same place for the same {@code maxIter} and {@code tol}:
  * the iterations are used up, or F is within {@code tolerance} · F(w_0) of the largest of the last
- * 20 values, or ‖∂F‖ ≤ max({@code tolerance} · F, 1e-8).
+ * 20 values, or ‖∂F‖ ≤ max({@code tolerance} · F, 1e-8). The last test compares quantities of
+ * different units, so F and w are first divided by u² and u, where u = √F(w_0) unless that is near
+ * 1.
  *
  * @param maxIterations at least 0
  * @param tolerance not negative
@@ -17,10 +19,20 @@ import org.jspecify.annotations.Nullable;
 public record StopRule(int maxIterations, double tolerance) implements Serializable {
   private static final int REMEMBERED = 20;
   private static final double SMALLEST_GRADIENT = 1e-8;
+  private static final double MAX_ORDINARY_UNIT = 10;
 
   public StopRule {
     check(maxIterations >= 0, "maxIterations must not be negative");
     check(tolerance >= 0, "tolerance must not be negative, got %s", tolerance);
+  }
+
+  /**
+   * Returns the natural length u of steps and gradients for an objective that starts at this value.
+   * For least squares it is proportional to the label's unit.
+   */
+  static double unit(double firstValue) {
+    double root = Math.sqrt(Math.abs(firstValue));
+    return root > 0 && Math.max(root, 1 / root) > MAX_ORDINARY_UNIT ? root : 1;
   }
 
   /** Applies the rule to the values of F so far. */
@@ -52,7 +64,9 @@ public record StopRule(int maxIterations, double tolerance) implements Serializa
       if (steady) {
         return Minimum.Ending.VALUES_CONVERGED;
       }
-      return gradientNorm <= Math.max(rule.tolerance * Math.abs(value), SMALLEST_GRADIENT)
+      double unit = unit(first);
+      return gradientNorm
+              <= Math.max(rule.tolerance * Math.abs(value) / unit, SMALLEST_GRADIENT * unit)
           ? Minimum.Ending.GRADIENT_CONVERGED
           : null;
     }

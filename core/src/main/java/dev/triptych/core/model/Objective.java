@@ -17,6 +17,8 @@ public final class Objective implements Serializable {
   private final Regularizer regularizer;
   // s_j by feature where the weights are those of features x_j s_j; else null.
   private final double @Nullable [] scale;
+  // A further factor for the p-th weight of every feature, or null.
+  private final double @Nullable [] slotScale;
   // The driver's: it hands every start on as the mode needs it, so tasks do not carry it.
   private final transient double @Nullable [] start;
 
@@ -30,14 +32,19 @@ public final class Objective implements Serializable {
   }
 
   public Objective(Model model, Regularizer regularizer) {
-    this(model, regularizer, null, null);
+    this(model, regularizer, null, null, null);
   }
 
   private Objective(
-      Model model, Regularizer regularizer, double @Nullable [] scale, double @Nullable [] start) {
+      Model model,
+      Regularizer regularizer,
+      double @Nullable [] scale,
+      double @Nullable [] slotScale,
+      double @Nullable [] start) {
     this.model = model;
     this.regularizer = regularizer;
     this.scale = scale;
+    this.slotScale = slotScale;
     this.start = start;
   }
 
@@ -52,18 +59,39 @@ public final class Objective implements Serializable {
       throw new IllegalArgumentException(
           "expected " + model.numParameters() + " weights to start from, got " + weights.length);
     }
-    return new Objective(model, regularizer, scale, weights);
+    return new Objective(model, regularizer, scale, slotScale, weights);
+  }
+
+  /** Returns the same penalty and start with another model of the same layout. */
+  public Objective withModel(Model other) {
+    return new Objective(other, regularizer, scale, slotScale, start);
+  }
+
+  /** Returns the objective over some features only, in this order and without a warm start. */
+  public Objective restrictedTo(int[] features) {
+    double[] all = scale;
+    double[] kept = all == null ? null : Arrays.stream(features).mapToDouble(j -> all[j]).toArray();
+    return new Objective(
+        model.withNumFeatures(features.length), regularizer, kept, slotScale, null);
   }
 
   /**
    * The same objective as a function of the weights w_j/s_j, to be used on examples whose features
-   * are x_j s_j: scores and penalty stay what they are. Not for sparse gradients, nor where the
-   * norms of the weights are taken elsewhere ({@link #valueAt}).
+   * are x_j s_j: scores and penalty stay what they are. Not for use where the norms of the weights
+   * are taken elsewhere ({@link #valueAt}).
    *
    * @param factors s_j &gt; 0 by feature; not copied
    */
   public Objective ofScaledFeatures(double[] factors) {
-    Objective scaled = new Objective(model, regularizer, factors, null);
+    return ofScaledWeights(factors, null);
+  }
+
+  /**
+   * As {@link #ofScaledFeatures}, with the factor {@code byFeature[j] * bySlot[p]} for the p-th
+   * weight of feature j.
+   */
+  public Objective ofScaledWeights(double[] byFeature, double @Nullable [] bySlot) {
+    Objective scaled = new Objective(model, regularizer, byFeature, bySlot, null);
     return start == null ? scaled : scaled.startingFrom(scaled.times(start, -1));
   }
 
@@ -87,9 +115,11 @@ public final class Objective implements Serializable {
   }
 
   private double factor(int parameter) {
-    return scale == null || parameter >= model.numFeatureParameters()
-        ? 1
-        : scale[parameter / model.parametersPerFeature()];
+    if (scale == null || parameter >= model.numFeatureParameters()) {
+      return 1;
+    }
+    int width = model.parametersPerFeature();
+    return scale[parameter / width] * (slotScale == null ? 1 : slotScale[parameter % width]);
   }
 
   /**
@@ -219,8 +249,10 @@ public final class Objective implements Serializable {
     for (int k = 0; k < keys.length; k++) {
       int occurrences = batch.occurrences()[k];
       double inverse = frequency.inverse(keys[k]);
-      for (int end = j + perFeature; j < end; j++) {
-        gradient[j] += regularizer.slope(weights[j]) * occurrences * inverse / batchSize;
+      for (int p = 0; p < perFeature; p++, j++) {
+        double factor = factor(keys[k] * perFeature + p);
+        gradient[j] +=
+            factor * regularizer.slope(factor * weights[j]) * occurrences * inverse / batchSize;
       }
     }
     for (int numPenalized = compact.numPenalized(); j < numPenalized; j++) {

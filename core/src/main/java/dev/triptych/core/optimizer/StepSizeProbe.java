@@ -27,6 +27,9 @@ public final class StepSizeProbe {
   private static final int BATCH = 8;
   private static final int MOST_DOUBLINGS = 40;
 
+  /** Up to this width, scaled features are probed with dense gradients. */
+  private static final int MAX_DENSE_SCALED = 1 << 14;
+
   private final Objective objective;
   private final ExampleBlock rows;
   // Of sparse rows only those features that they store; null where gradients are dense.
@@ -36,10 +39,12 @@ public final class StepSizeProbe {
   private final long seed;
 
   private StepSizeProbe(Objective objective, ExampleBlock rows, long seed) {
-    this.compact = rows.isDense() || objective.isOfScaledFeatures() ? null : CompactBlock.of(rows);
+    boolean isNarrowAndScaled =
+        objective.isOfScaledFeatures() && rows.numFeatures() <= MAX_DENSE_SCALED;
+    this.compact = rows.isDense() || isNarrowAndScaled ? null : CompactBlock.of(rows);
     this.rows = compact == null ? rows : compact.rows();
     this.model = objective.model().withNumFeatures(this.rows.numFeatures());
-    this.objective = compact == null ? objective : new Objective(model, objective.regularizer());
+    this.objective = compact == null ? objective : objective.restrictedTo(compact.features());
     this.start = start(objective, seed);
     this.seed = seed;
   }

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 public record RunSettings(
     int numWorkers, Budget budget, Steps steps, long seed, Stragglers stragglers, Duration maxWait)
     implements Serializable {
+  /** The largest number of workers that the command line and the estimators accept. */
+  public static final int MAX_WORKERS = 100_000;
+
   /** Memory that the snapshots of one run may take. */
   private static final long MAX_SNAPSHOT_BYTES = 512L << 20;
 

@@ -1,6 +1,7 @@
 package dev.triptych.core.training;
 
 import dev.triptych.core.timeline.Timeline;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -103,6 +104,21 @@ public record TrainingRun(
   TrainingRun divergedAt(long update) {
     return new TrainingRun(
         description, StopReason.DIVERGED, update, weights, trace, totals, participants);
+  }
+
+  /** Returns the same run with one setting added or replaced. */
+  public TrainingRun withSetting(String name, String value) {
+    Map<String, String> settings = new LinkedHashMap<>(settings());
+    settings.put(name, value);
+    Description changed =
+        new Description(
+            description.mode(),
+            description.algorithm(),
+            settings,
+            description.seed(),
+            description.versions());
+    return new TrainingRun(
+        changed, stopReason, divergedAtUpdate, weights, trace, totals, participants);
   }
 
   /** The same run with its final weights in other coordinates. */

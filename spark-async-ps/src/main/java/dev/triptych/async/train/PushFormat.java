@@ -41,7 +41,7 @@ enum PushFormat {
   static PushFormat choose(Objective objective, TrainingData data, RunSettings run, int batch) {
     long numRows = data.numRows();
     if (batch == 0
-        || objective.isOfScaledFeatures()
+        || (objective.isOfScaledFeatures() && !run.optimizer().averages())
         || (run.optimizer().averages() && objective.model().numParameters() <= FEW_PARAMETERS)) {
       return DENSE;
     }

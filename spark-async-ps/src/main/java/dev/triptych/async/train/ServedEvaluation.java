@@ -34,13 +34,15 @@ final class ServedEvaluation {
    * Every snapshot with its objective and, where there is a test set, its test metric.
    *
    * @param maxWait bound of every call to a server
+   * @param penalties r(w) of each snapshot
    */
   static List<TracePoint> trace(
       Objective objective,
       TrainingData data,
       RunLocation location,
       Duration maxWait,
-      List<SnapshotSummary> snapshots) {
+      List<SnapshotSummary> snapshots,
+      double[] penalties) {
     long[] versions = snapshots.stream().mapToLong(SnapshotSummary::version).toArray();
     Model model = objective.model();
     int count = versions.length;
@@ -61,7 +63,7 @@ final class ServedEvaluation {
       trace.add(
           new TracePoint(
               ServedParameters.progress(s, data),
-              objective.valueAt(losses[i], data.numRows(), s.squaredNorm(), s.absoluteNorm()),
+              losses[i] / data.numRows() + penalties[i],
               test == null ? null : (Double) metric.value(metrics[i], numTestRows),
               null,
               ServedParameters.maxStaleness(s),

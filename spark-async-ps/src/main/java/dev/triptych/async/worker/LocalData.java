@@ -56,6 +56,10 @@ public record LocalData(
    */
   public LongFunction<MiniBatch> sparse(int @Nullable [] features, FeatureFrequency frequency) {
     SparseBatcher batcher = new SparseBatcher(block);
+    Objective ofColumns =
+        features != null && objective.isOfScaledFeatures()
+            ? objective.restrictedTo(features)
+            : objective;
     return step -> {
       int[] rows = rows(step);
       SparseBatch batch = batcher.batch(rows, 0, rows.length);
@@ -75,7 +79,7 @@ public record LocalData(
           weights,
           () -> {
             double[] gradient = new double[keys.length];
-            objective.sparseGradient(batch, frequency, weights, gradient);
+            ofColumns.sparseGradient(batch, frequency, weights, gradient);
             return gradient;
           });
     };

@@ -202,13 +202,37 @@ public final class CheckpointDirectory {
         : new InvalidInputException(option + ": no checkpoint in " + directory);
   }
 
+  /**
+   * Returns the fingerprint in the newest readable manifest, or an empty map. Reports no damage:
+   * {@link #newest(Map)} does that when the run resumes.
+   */
+  public static Map<String, String> newestFingerprint(
+      String option, String path, Configuration conf) {
+    CheckpointDirectory checkpoints = at(option, path, "", conf);
+    try {
+      for (Path checkpoint : checkpoints.existing().descendingMap().values()) {
+        try {
+          return checkpoints.manifest(new Path(checkpoint, MANIFEST)).fingerprint();
+        } catch (IOException | RuntimeException | FSError e) {
+          LOG.debug("skipping the unreadable manifest of {}", checkpoint.getName());
+        }
+      }
+      return Map.of();
+    } catch (IOException e) {
+      throw new InvalidInputException(option + ": " + path + ": " + e.getMessage(), e);
+    }
+  }
+
+  private Manifest manifest(Path file) throws IOException {
+    try (InputStream in = files.open(file)) {
+      return Manifest.parse(new String(in.readAllBytes(), StandardCharsets.UTF_8));
+    }
+  }
+
   private Saved read(Path path) {
     Path file = new Path(path, MANIFEST);
     try {
-      Manifest manifest;
-      try (InputStream in = files.open(file)) {
-        manifest = Manifest.parse(new String(in.readAllBytes(), StandardCharsets.UTF_8));
-      }
+      Manifest manifest = manifest(file);
       for (int k = 0; k < manifest.parts().size(); k++) {
         file = partFile(path, k);
         check(file, manifest.parts().get(k));

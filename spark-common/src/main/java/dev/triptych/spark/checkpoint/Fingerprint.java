@@ -12,6 +12,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
@@ -44,6 +45,12 @@ public final class Fingerprint {
     words.put("seed", String.valueOf(run.seed()));
     words.replaceAll((name, value) -> value.replace('\n', ' '));
     return words;
+  }
+
+  /** Returns true if two runs transformed their data alike and tuned to the same step size. */
+  public static boolean haveSameVariables(Map<String, String> a, Map<String, String> b) {
+    return Objects.equals(a.get("data"), b.get("data"))
+        && Objects.equals(a.get("step-size"), b.get("step-size"));
   }
 
   private static String contentOf(TrainingData data) {

@@ -29,7 +29,7 @@ public final class RatingsLoader {
   /**
    * @param testShare of the ratings that are held out, in [0, 1)
    * @throws InvalidInputException files as in {@link DataLoader}, less than two columns beside the
-   *     rating, users or items that are no whole numbers from 0 to 2147483647
+   *     rating, users or items that are no whole numbers in the range of an int
    */
   public static Ratings load(
       SparkSession spark, DataSource source, LoadOptions options, double testShare) {
@@ -126,10 +126,12 @@ public final class RatingsLoader {
             .treeReduce(
                 (a, b) -> distinct(DoubleStream.concat(Arrays.stream(a), Arrays.stream(b))));
     for (double number : found) {
-      if (!(number >= 0 && number <= Integer.MAX_VALUE && number == Math.rint(number))) {
+      if (!(number >= Integer.MIN_VALUE
+          && number <= Integer.MAX_VALUE
+          && number == Math.rint(number))) {
         throw new InvalidInputException(
-            "%s: expected users and items that are whole numbers from 0 to %s"
-                .formatted(name, Integer.MAX_VALUE));
+            "%s: expected users and items that are whole numbers from %s to %s"
+                .formatted(name, Integer.MIN_VALUE, Integer.MAX_VALUE));
       }
     }
     return Arrays.stream(found).mapToInt(number -> (int) number).toArray();
@@ -173,7 +175,7 @@ public final class RatingsLoader {
   }
 
   private static boolean isHeldOut(long seed, int user, int item, double share) {
-    long z = seed * 0x9E3779B97F4A7C15L + (((long) user << 32) | item);
+    long z = seed * 0x9E3779B97F4A7C15L + (((long) user << 32) | Integer.toUnsignedLong(item));
     return (IndexPermutation.mix(z) >>> 11) * 0x1p-53 < share;
   }
 }

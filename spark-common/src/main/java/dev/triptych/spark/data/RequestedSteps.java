@@ -26,6 +26,14 @@ public record RequestedSteps(
     @Nullable Integer batchSize) {
   private static final int USUAL_BATCH = 128;
 
+  /** Leaves everything to be chosen. */
+  public static final RequestedSteps NONE = new RequestedSteps(null, null, null, null);
+
+  /** Returns true if the request refers to the scale of the data as given. */
+  public boolean fixesScale() {
+    return optimizer != null || stepSize != null;
+  }
+
   /** The run with what the user asks for in the place of its own steps. */
   public RunSettings over(RunSettings run) {
     return run.with(

@@ -1,6 +1,8 @@
 package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.conditioning.RowSplitting;
+import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
@@ -37,6 +39,9 @@ public record TrainingData(
     JavaRDD<CompactBlock> compact,
     @Nullable JavaRDD<ExampleBlock> test,
     @Nullable FeatureStatistics known) {
+
+  /** Features times partitions whose statistics the driver merges by itself. */
+  private static final int MAX_COLLECTED_STATISTICS = 1 << 16;
 
   /** What is known without {@link #compact}, which follows from the blocks; no test set. */
   public static TrainingData of(
@@ -186,12 +191,45 @@ public record TrainingData(
         .persist(blocks.getStorageLevel());
   }
 
+  /** Returns a persisted copy of the training and test examples in new variables; a Spark job. */
+  public TrainingData standardized(Standardization change) {
+    // Part of the closure, not a broadcast: Kryo cannot read the model, which is a record.
+    TrainingData copy =
+        persisted(blocks.map(block -> change.apply(block)), numFeatures, rowsPerWorker);
+    return test == null
+        ? copy
+        : copy.withTest(test.map(block -> change.apply(block)).persist(test.getStorageLevel()));
+  }
+
+  /** Returns a persisted copy of the training examples after {@link RowSplitting}; a Spark job. */
+  public TrainingData withHeavyRowsSplit() {
+    long[] rows = Arrays.stream(rowsPerWorker).map(count -> RowSplitting.GROWTH * count).toArray();
+    return persisted(blocks.map(RowSplitting::split), numFeatures, rows).with(test, null);
+  }
+
   /**
-   * Mean, deviation and bounds of every feature; a Spark job unless they are known. Spark merges
-   * them in the order in which they come, so they repeat to rounding, not bit for bit.
+   * Mean, deviation and bounds of every feature; a Spark job unless they are known. For wide data
+   * Spark merges them in the order in which they come, so they repeat to rounding, not bit for bit.
    */
   public FeatureStatistics featureStatistics() {
-    return known == null ? DataLoader.statistics(blocks, numFeatures) : known;
+    if (known != null) {
+      return known;
+    }
+    int width = numFeatures;
+    if ((long) width * numWorkers() > MAX_COLLECTED_STATISTICS) {
+      return DataLoader.statistics(blocks, width);
+    }
+    FeatureStatistics total = new FeatureStatistics(width);
+    blocks
+        .map(
+            block -> {
+              FeatureStatistics part = new FeatureStatistics(width);
+              part.add(block);
+              return part;
+            })
+        .collect()
+        .forEach(total::merge);
+    return total;
   }
 
   /** max 1/p_j over the features that some example of a sparse data set stores; a Spark job. */

@@ -40,14 +40,30 @@ public record Tuning(
   private static final int SMALLEST_BATCH = 4;
   private static final int LARGEST_BATCH = 128;
 
-  /** Looks at a sample of the data: a Spark job, then some seconds at most in this process. */
+  /**
+   * Tunes for the data as it is, on a sample: a Spark job, then some seconds at most in this
+   * process.
+   */
+  public static Tuning withoutScaling(Objective objective, TrainingData data, long seed) {
+    return of(objective, data, seed, false);
+  }
+
+  /**
+   * Also chooses a {@link #scale} from the sample. Checkpoints of the first releases hold weights
+   * in that scale, so the result must not change. New runs use {@link
+   * dev.triptych.core.conditioning.Standardization}.
+   */
   public static Tuning of(Objective objective, TrainingData data, long seed) {
+    return of(objective, data, seed, canBeScaled(objective, data));
+  }
+
+  private static Tuning of(Objective objective, TrainingData data, long seed, boolean mayScale) {
     double meanStored = (double) data.numStored() / data.numRows();
     int numRows = (int) Math.min(StepSizeProbe.ROWS, MOST_ENTRIES / Math.max(1, meanStored));
     int rowsPerWorker = Math.max(1, numRows / data.numWorkers());
     List<ExampleBlock> parts = data.blocks().map(block -> first(block, rowsPerWorker)).collect();
     ExampleBlock sample = ExampleBlock.concat(parts);
-    double[] scale = canBeScaled(objective, data) ? scale(sample, objective.lambda()) : null;
+    double[] scale = mayScale ? scale(sample, objective.lambda()) : null;
     Objective toTrain = scale == null ? objective : objective.ofScaledFeatures(scale);
     if (scale != null) {
       sample = sample.scaleColumns(scale);

@@ -43,6 +43,11 @@ public record GossipSettings(
     return new GossipSettings(run, graph, algorithm, allowDisconnected, saving, resumingFrom);
   }
 
+  /** Returns the folder that holds an algorithm's checkpoints within a checkpoint directory. */
+  public static String checkpointFolder(String directory, GossipAlgorithm algorithm) {
+    return directory + "/gossip-" + algorithm.name();
+  }
+
   /** Algorithm and graph under their names on the command line. */
   Map<String, String> graphInWords() {
     Map<String, String> words = new LinkedHashMap<>();

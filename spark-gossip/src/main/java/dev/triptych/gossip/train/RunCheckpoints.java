@@ -59,7 +59,7 @@ record RunCheckpoints(
     Map<String, String> fingerprint = Fingerprint.of(objective, data, settings.run());
     fingerprint.putAll(settings.graphInWords());
     fingerprint.put("mixing-checksum", settings.graph().mixing().checksum());
-    String folder = path + "/gossip-" + settings.algorithm().name();
+    String folder = GossipSettings.checkpointFolder(path, settings.algorithm());
     return new RunCheckpoints(
         CheckpointDirectory.at(
             option, folder, "part", data.blocks().context().hadoopConfiguration()),

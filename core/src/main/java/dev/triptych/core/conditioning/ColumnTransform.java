@@ -1,0 +1,134 @@
+package dev.triptych.core.conditioning;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.model.Objective;
+import java.io.Serializable;
+import java.util.Arrays;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps feature j to (x_j − μ_j) s_j. Only numeric columns that are non-zero in more than half of
+ * the rows are centered, so sparse data stays sparse; in the others the mean is at most the
+ * standard deviation anyway. The factor is s_j = 1/√(m_j + 4λ), where m_j is the variance of a
+ * centered column and the mean square of the non-zero values of any other. Immutable.
+ */
+final class ColumnTransform implements Serializable {
+  /** Sizes that differ by more than this ratio need different step sizes. */
+  static final double MAX_RATIO = 10;
+
+  /** A mean of more standard deviations makes a column nearly collinear with the intercept. */
+  static final double MAX_OFFSET = 3;
+
+  private static final double TINY = 1e-3;
+
+  final double[] factors;
+  final int[] centered;
+  final double[] means;
+
+  private ColumnTransform(double[] factors, int[] centered, double[] means) {
+    this.factors = factors;
+    this.centered = centered;
+    this.means = means;
+  }
+
+  /**
+   * Returns the transform, or null if the features are well scaled as they are.
+   *
+   * @param mayCenter whether the model can absorb the means
+   * @param rareColumnsCount whether small values in a mostly zero column are a reason to scale. In
+   *     images and text they are normal.
+   */
+  static @Nullable ColumnTransform of(
+      DataProfile profile, Objective objective, boolean mayCenter, boolean rareColumnsCount) {
+    Moments columns = profile.features;
+    if (columns == null) {
+      return null;
+    }
+    double[] factors = new double[objective.model().numFeatures()];
+    IntStream.Builder centered = IntStream.builder();
+    DoubleStream.Builder means = DoubleStream.builder();
+    double smallest = 1;
+    double largest = 0;
+    boolean hasOffset = false;
+    for (int j = 0; j < factors.length; j++) {
+      double square = columns.meanSquareOfNonZeros(j);
+      if (!(square > 0 && Double.isFinite(square))) {
+        factors[j] = 1;
+        continue;
+      }
+      boolean isCommon = 2 * columns.numNonZeros(j) > profile.numRows;
+      double mean = columns.mean(j, profile.totalWeight);
+      if (mayCenter && isCommon && !columns.isIndicator(j)) {
+        square = columns.variance(j, profile.totalWeight);
+        hasOffset |= Math.abs(mean) > MAX_OFFSET * Math.sqrt(square);
+        centered.add(j);
+        means.add(Rounding.relativeTo(Math.sqrt(square), mean));
+      }
+      double size = Math.sqrt(square + 4 * objective.lambda());
+      factors[j] = Rounding.relativeTo(1 / size, 1 / size);
+      largest = Math.max(largest, size);
+      if (isCommon || rareColumnsCount) {
+        smallest = Math.min(smallest, size);
+      }
+    }
+    // The intercept counts as a column of size 1.
+    return hasOffset || Math.max(1, largest) > MAX_RATIO * smallest || largest < TINY
+        ? new ColumnTransform(factors, centered.build().toArray(), means.build().toArray())
+        : null;
+  }
+
+  ExampleBlock apply(ExampleBlock block) {
+    if (centered.length == 0 || block.numRows() == 0) {
+      return block.scaleColumns(factors);
+    }
+    int numRows = block.numRows();
+    double[] labels = new double[numRows];
+    double[] weights = new double[numRows];
+    Arrays.setAll(labels, block::label);
+    Arrays.setAll(weights, block::weight);
+    return (block.isDense() ? applyDense(block, labels) : applySparse(block, labels))
+        .withWeights(weights);
+  }
+
+  private ExampleBlock applyDense(ExampleBlock block, double[] labels) {
+    int width = factors.length;
+    double[] shifts = new double[width];
+    for (int c = 0; c < centered.length; c++) {
+      shifts[centered[c]] = means[c];
+    }
+    double[] values = new double[labels.length * width];
+    for (int r = 0; r < labels.length; r++) {
+      for (int j = 0; j < width; j++) {
+        values[r * width + j] = (block.valueAt(r, j) - shifts[j]) * factors[j];
+      }
+    }
+    return ExampleBlock.dense(width, labels, values);
+  }
+
+  /** Merges the stored columns of each row with the centered ones. */
+  private ExampleBlock applySparse(ExampleBlock block, double[] labels) {
+    int[] offsets = new int[labels.length + 1];
+    IntStream.Builder columns = IntStream.builder();
+    DoubleStream.Builder values = DoubleStream.builder();
+    for (int r = 0; r < labels.length; r++) {
+      offsets[r + 1] = offsets[r];
+      int length = block.rowLength(r);
+      int k = 0;
+      int c = 0;
+      while (k < length || c < centered.length) {
+        int stored = k < length ? block.columnAt(r, k) : Integer.MAX_VALUE;
+        int shifted = c < centered.length ? centered[c] : Integer.MAX_VALUE;
+        int j = Math.min(stored, shifted);
+        double value = j == stored ? block.valueAt(r, k++) : 0;
+        double mean = j == shifted ? means[c++] : 0;
+        columns.add(j);
+        values.add((value - mean) * factors[j]);
+        offsets[r + 1]++;
+      }
+    }
+    return ExampleBlock.sparse(
+        factors.length, labels, offsets, columns.build().toArray(), values.build().toArray());
+  }
+}

@@ -1,0 +1,214 @@
+package dev.triptych.core.conditioning;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.loss.HuberLoss;
+import dev.triptych.core.loss.Loss;
+import dev.triptych.core.loss.PoissonLoss;
+import dev.triptych.core.loss.SquaredLoss;
+import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.MultilayerPerceptron;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Regularizer;
+import dev.triptych.core.model.Softmax;
+import java.io.Serializable;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A change of variables that centers and scales features and labels without changing the minimizer.
+ * Features are mapped by a {@link ColumnTransform}, and the labels of a squared loss to (y − ν)/σ.
+ * The penalty stays one on the original weights, so the new objective is exactly F/σ². Immutable.
+ */
+public final class Standardization implements Serializable {
+  /** Wider data is text or the like, where rare columns with small values are normal. */
+  private static final int MAX_TABLE_COLUMNS = 1 << 14;
+
+  private final Model model;
+  private final @Nullable ColumnTransform columns;
+  private final double labelOffset;
+  private final double labelUnit;
+  private final double initialIntercept;
+
+  private Standardization(
+      Model model,
+      @Nullable ColumnTransform columns,
+      double labelOffset,
+      double labelUnit,
+      double initialIntercept) {
+    this.model = model;
+    this.columns = columns;
+    this.labelOffset = labelOffset;
+    this.labelUnit = labelUnit;
+    this.initialIntercept = initialIntercept;
+  }
+
+  /** Returns true if the model's scores are affine in its weights, which makes it convex. */
+  public static boolean isAffine(Model model) {
+    return model instanceof LinearModel || model instanceof Softmax;
+  }
+
+  /** Returns null if the problem is well scaled, or its model is user-defined. */
+  public static @Nullable Standardization of(Objective objective, DataProfile profile) {
+    Model model = objective.model();
+    boolean hasIntercept = model.numParameters() > model.numPenalized();
+    boolean mayCenter = hasIntercept;
+    Loss loss = null;
+    if (model instanceof FactorizationMachine machine) {
+      loss = machine.loss();
+      // Centering moves interactions into the linear weights, which would change a penalty.
+      mayCenter &= machine.hasLinear() && objective.regularizer().isNone();
+    } else if (model instanceof LinearModel linear) {
+      loss = linear.loss();
+    } else if (!(model instanceof Softmax || model instanceof MultilayerPerceptron)) {
+      return null;
+    }
+    boolean isTable = isAffine(model) && model.numFeatures() <= MAX_TABLE_COLUMNS;
+    ColumnTransform columns = ColumnTransform.of(profile, objective, mayCenter, isTable);
+
+    double mean = profile.labels.mean(0, profile.totalWeight);
+    double deviation = Math.sqrt(profile.labels.variance(0, profile.totalWeight));
+    boolean isSquared = loss instanceof SquaredLoss;
+    boolean mayShift = hasIntercept && (isSquared || loss instanceof HuberLoss);
+    double offset = mayShift ? Rounding.relativeTo(deviation, mean) : 0;
+    boolean mayScale = isSquared && deviation > 0 && Double.isFinite(deviation);
+    double unit = mayScale ? Rounding.relativeTo(deviation, deviation) : 1;
+    double rate = hasIntercept && loss instanceof PoissonLoss && mean > 0 ? mean : 1;
+    boolean isNeeded =
+        columns != null
+            || isFarFromOne(unit)
+            || isFarFromOne(rate)
+            || Math.abs(offset) > ColumnTransform.MAX_OFFSET * unit;
+    double intercept = offset + Rounding.relativeTo(1, Math.log(rate));
+    return isNeeded ? new Standardization(model, columns, offset, unit, intercept) : null;
+  }
+
+  private static boolean isFarFromOne(double size) {
+    return Math.max(size, 1 / size) > ColumnTransform.MAX_RATIO;
+  }
+
+  /** Returns σ. */
+  public double labelUnit() {
+    return labelUnit;
+  }
+
+  /** Starts a linear model without a warm start at the best constant prediction. */
+  public Objective withInitialIntercept(Objective objective) {
+    if (initialIntercept == 0 || !objective.initialWeights(0).areZero()) {
+      return objective;
+    }
+    double[] start = new double[model.numParameters()];
+    start[model.numPenalized()] = initialIntercept;
+    return objective.startingFrom(start);
+  }
+
+  /** Returns the examples in the new variables. */
+  public ExampleBlock apply(ExampleBlock block) {
+    double[] labels = new double[block.numRows()];
+    Arrays.setAll(labels, r -> (block.label(r) - labelOffset) / labelUnit);
+    return (columns == null ? block : columns.apply(block)).withLabels(labels);
+  }
+
+  /**
+   * Returns the objective in the new variables. An affine model keeps its start. The others draw
+   * theirs anew, because their initial scale is meant for standardized data.
+   */
+  public Objective apply(Objective objective) {
+    Regularizer penalty = objective.regularizer();
+    Objective result =
+        new Objective(standardizedModel(), new Regularizer(penalty.l2(), penalty.l1() / labelUnit));
+    double[] bySlot = new double[model.parametersPerFeature()];
+    Arrays.setAll(bySlot, p -> slotUnit(p) / labelUnit);
+    if (!penalty.isNone() && (columns != null || bySlot[bySlot.length - 1] != 1)) {
+      double[] byFeature = new double[model.numFeatures()];
+      Arrays.setAll(byFeature, this::factor);
+      result = result.ofScaledWeights(byFeature, bySlot);
+    }
+    if (!isAffine(model)) {
+      return result;
+    }
+    double[] start = standardized(objective.initialWeights(0).toArray(model.numParameters()));
+    return Arrays.stream(start).allMatch(w -> w == 0) ? result : result.startingFrom(start);
+  }
+
+  private Model standardizedModel() {
+    return model instanceof FactorizationMachine m
+        ? new FactorizationMachine(
+            m.loss(),
+            m.numFeatures(),
+            m.numFactors(),
+            m.hasLinear(),
+            m.hasIntercept(),
+            m.offset() / labelUnit,
+            m.initialScale())
+        : model;
+  }
+
+  private double factor(int feature) {
+    return columns == null ? 1 : columns.factors[feature];
+  }
+
+  /** Returns the unit of a feature's p-th weight: √σ for factors, which are multiplied in pairs. */
+  private double slotUnit(int p) {
+    return model instanceof FactorizationMachine machine && (p > 0 || !machine.hasLinear())
+        ? Math.sqrt(labelUnit)
+        : labelUnit;
+  }
+
+  private double unit(int parameter) {
+    int width = model.parametersPerFeature();
+    return parameter < model.numFeatureParameters()
+        ? factor(parameter / width) * slotUnit(parameter % width)
+        : labelUnit;
+  }
+
+  /** Returns the weights that make the same predictions from the original features. */
+  public double[] original(double[] standardized) {
+    double[] weights = new double[standardized.length];
+    Arrays.setAll(weights, j -> standardized[j] * unit(j));
+    shift(weights, 1);
+    return weights;
+  }
+
+  private double[] standardized(double[] original) {
+    double[] weights = original.clone();
+    shift(weights, -1);
+    Arrays.setAll(weights, j -> weights[j] / unit(j));
+    return weights;
+  }
+
+  /** Turns the weights of a score s(x) into those of s(x − μ) + ν, or back for a sign of −1. */
+  private void shift(double[] weights, int sign) {
+    int intercepts = model.numPenalized();
+    if (labelOffset != 0) {
+      weights[intercepts] += sign * labelOffset;
+    }
+    if (columns == null || columns.centered.length == 0) {
+      return;
+    }
+    int width = model.parametersPerFeature();
+    for (int p = 0; p < width; p++) {
+      boolean isFactor = p > 0 && model instanceof FactorizationMachine;
+      double sum = 0;
+      double squares = 0;
+      for (int c = 0; c < columns.centered.length; c++) {
+        int at = columns.centered[c] * width;
+        double term = -sign * columns.means[c] * weights[at + p];
+        sum += term;
+        squares += term * term;
+        if (isFactor) {
+          weights[at] -= term * weights[at + p]; // A feature does not interact with itself.
+        }
+      }
+      if (isFactor) {
+        weights[intercepts] += (sum * sum - squares) / 2;
+        for (int at = 0; at < intercepts; at += width) {
+          weights[at] += sum * weights[at + p];
+        }
+      } else {
+        weights[intercepts + p] += sum;
+      }
+    }
+  }
+}

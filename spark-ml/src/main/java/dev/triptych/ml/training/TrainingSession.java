@@ -1,0 +1,172 @@
+package dev.triptych.ml.training;
+
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.training.DivergenceRule;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.checkpoint.CheckpointDirectory;
+import dev.triptych.spark.checkpoint.Fingerprint;
+import dev.triptych.spark.data.RequestedSteps;
+import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.data.Tuning;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Trains one problem with any {@link TrainingMethod}: conditions it, chooses the steps that the
+ * user left open, runs the trainer and converts the result back. Conditioning and tuning happen
+ * once, on first use. An explicit optimizer or step size refers to the problem as given and turns
+ * both off. Not thread-safe.
+ */
+public final class TrainingSession implements AutoCloseable {
+  /**
+   * Larger models are trained in their original variables, so their weights can be saved straight
+   * from the parameter servers.
+   */
+  public static final int MAX_CONDITIONED_PARAMETERS = 1 << 22;
+
+  private final Problem given;
+  private final RequestedSteps requested;
+  private final long seed;
+  private final List<TrainingData> copies = new ArrayList<>();
+  private @Nullable Conditioning conditioning;
+  private @Nullable Tuning tuning;
+
+  private record Plan(Problem problem, RunSettings settings) {}
+
+  /** Creates a session; runs no Spark job. The seed is that of tuning. */
+  public TrainingSession(
+      Objective objective, TrainingData data, RequestedSteps requested, long seed) {
+    this.given = Problem.of(objective, data);
+    this.requested = requested;
+    this.seed = seed;
+  }
+
+  /** Returns the objective in the user's variables, with the start that the runs share. */
+  public Objective objective() {
+    return conditioning().original().objective();
+  }
+
+  /** Returns the steps that suit the conditioned problem. */
+  public Tuning tuning() {
+    if (tuning == null) {
+      Problem problem = conditioning().conditioned();
+      tuning = Tuning.withoutScaling(problem.objective(), problem.data(), seed);
+    }
+    return tuning;
+  }
+
+  /** Returns the settings with the steps that {@link #train} would take. */
+  public RunSettings withSteps(TrainingMethod method, RunSettings settings) {
+    return plan(method, settings).settings();
+  }
+
+  /** Runs the method and nothing else, as a comparison needs it. Ignores the settings' steps. */
+  public TrainingRun train(TrainingMethod method, RunSettings settings, ProgressListener progress) {
+    Plan plan = plan(method, settings);
+    return plan.problem().restore(run(method, plan, progress), settings.target());
+  }
+
+  /** Runs the method for the sake of its model, which is then checked by the policy. */
+  public TrainingRun fit(
+      TrainingMethod method,
+      RunSettings settings,
+      ConvergencePolicy policy,
+      ProgressListener progress) {
+    Plan plan = plan(method, settings);
+    TrainingRun run = run(method, plan, progress);
+    if (run.stopReason() == StopReason.COMPLETED) {
+      run = new Convergence(plan.problem(), plan.settings(), requested, policy).finish(method, run);
+    }
+    return plan.problem().restore(run, settings.target());
+  }
+
+  private static TrainingRun run(TrainingMethod method, Plan plan, ProgressListener progress) {
+    Problem problem = plan.problem();
+    return DivergenceRule.judge(
+        method.train(
+            problem.objective(),
+            problem.data(),
+            problem.convert(plan.settings()),
+            problem.convert(progress)));
+  }
+
+  private Conditioning conditioning() {
+    if (conditioning == null) {
+      conditioning =
+          requested.fixesScale() ? new Conditioning(given, given) : Conditioning.of(given);
+      if (!conditioning.conditioned().conditioning().isEmpty()) {
+        copies.add(conditioning.conditioned().data());
+      }
+    }
+    return conditioning;
+  }
+
+  private Plan plan(TrainingMethod method, RunSettings settings) {
+    String directory = method.resumeDirectory();
+    Plan legacy = directory == null ? null : legacyPlan(method, settings, directory);
+    if (legacy != null) {
+      return legacy;
+    }
+    RunSettings tuned = requested.optimizer() == null ? method.tuned(this::tuning, settings) : null;
+    if (tuned != null) {
+      return new Plan(conditioning().conditioned(), requested.over(tuned));
+    }
+    if (method.isLbfgs() && conditioning == null && !Conditioning.mayHelpLbfgs(given)) {
+      return untuned(method, settings, given);
+    }
+    Conditioning both = conditioning();
+    return untuned(
+        method, settings, method.supportsScaling() ? both.conditioned() : both.original());
+  }
+
+  private Plan untuned(TrainingMethod method, RunSettings settings, Problem problem) {
+    return new Plan(
+        problem,
+        requested.byScale(settings, problem.objective(), problem.data(), method.takesPlainSteps()));
+  }
+
+  /**
+   * Returns the plan of a checkpoint that was written in the variables of {@link Tuning#of}, as the
+   * first releases did, or null for any other checkpoint. A manifest has a checksum of the
+   * transformed data, so a trainer refuses weights in variables other than its own.
+   */
+  private @Nullable Plan legacyPlan(TrainingMethod method, RunSettings settings, String directory) {
+    if (requested.fixesScale()) {
+      return null;
+    }
+    Tuning legacy = Tuning.of(given.objective(), given.data(), seed);
+    RunSettings tuned = method.tuned(() -> legacy, settings);
+    double[] scale = tuned == null ? null : legacy.scale();
+    Problem problem = given;
+    if (scale != null) {
+      Objective scaled = given.objective().ofScaledFeatures(scale);
+      problem = new Problem(scaled, given.data().scaled(scale), scaled::original, 1, "scaled");
+      copies.add(problem.data());
+    }
+    Plan plan =
+        tuned == null ? untuned(method, settings, given) : new Plan(problem, requested.over(tuned));
+    Map<String, String> expected =
+        Fingerprint.of(problem.objective(), problem.data(), plan.settings());
+    Map<String, String> saved =
+        CheckpointDirectory.newestFingerprint(
+            "--resume", directory, given.data().blocks().context().hadoopConfiguration());
+    if (Fingerprint.haveSameVariables(expected, saved)) {
+      return plan;
+    }
+    if (scale != null) {
+      problem.data().unpersist();
+    }
+    return null;
+  }
+
+  /** Unpersists the copies of the data that this session made. */
+  @Override
+  public void close() {
+    copies.forEach(TrainingData::unpersist);
+  }
+}
