@@ -32,7 +32,7 @@ final class RunOptions {
   @Option(
       names = "--workers",
       paramLabel = "N",
-      description = "Logical workers (default: ${DEFAULT-VALUE}).")
+      description = "Logical workers, at most 100000 (default: ${DEFAULT-VALUE}).")
   int workers = 4;
 
   /** Whether the workers are not there, and time is made up. */
@@ -42,7 +42,8 @@ final class RunOptions {
       names = "--epochs",
       paramLabel = "E",
       description =
-          "Passes over the data, counted over all workers together (default: 10; in a comparison"
+          "Passes over the data, counted over all workers together (default: 10, after which"
+              + " train continues an unconverged linear model with L-BFGS; in a comparison"
               + " until --target or .1 %% of the way to the optimum, or ten times as long as the"
               + " first needs for --target or 1 %%).")
   @Nullable Double epochs;

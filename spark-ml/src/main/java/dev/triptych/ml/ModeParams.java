@@ -110,7 +110,11 @@ public interface ModeParams<E> extends Params {
             .toList());
   }
 
-  /** Passes over the data of all workers together, where {@code maxIter} does not count; 10. */
+  /**
+   * Passes over the data of all workers together, where {@code maxIter} does not count. If not set,
+   * 10, after which L-BFGS continues an unconverged linear model for up to {@code maxIter}
+   * iterations.
+   */
   default E setEpochs(double value) {
     return with(epochs(), value);
   }

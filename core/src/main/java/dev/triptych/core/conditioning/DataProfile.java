@@ -12,6 +12,8 @@ public final class DataProfile implements Serializable {
   /** Weights are heavy-tailed when the effective sample size is below this share of the rows. */
   private static final double MIN_EFFECTIVE_SHARE = 0.25;
 
+  private static final double LARGE_VALUE = 100;
+
   final @Nullable Moments features;
   final Moments labels = new Moments(1);
   long numRows;
@@ -47,6 +49,17 @@ public final class DataProfile implements Serializable {
       features.merge(other.features);
     }
     return this;
+  }
+
+  /** Returns true if a mostly non-zero column has values that stall unconditioned training. */
+  public boolean hasLargeColumn() {
+    for (int j = 0; features != null && j < features.numColumns(); j++) {
+      if (2 * features.numNonZeros(j) > numRows
+          && features.meanSquareOfNonZeros(j) > LARGE_VALUE * LARGE_VALUE) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns true if a few rows hold most of the weight; see {@link RowSplitting}. */

@@ -43,6 +43,10 @@ final class Moments implements Serializable {
     }
   }
 
+  int numColumns() {
+    return counts.length;
+  }
+
   long numNonZeros(int j) {
     return counts[j];
   }

@@ -2,12 +2,14 @@ package dev.triptych.ml.training;
 
 import dev.triptych.core.conditioning.DataProfile;
 import dev.triptych.core.conditioning.Standardization;
+import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.spark.data.TrainingData;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * A problem as it was given and in better conditioned variables. For affine models both have the
@@ -16,6 +18,8 @@ import java.util.List;
 record Conditioning(Problem original, Problem conditioned) {
   /** L-BFGS has its own preconditioner, which is enough up to this offset or size. */
   private static final double EXTREME = 100;
+
+  private static final int SAMPLE_ROWS = 64;
 
   /** Profiles the data in a Spark job. The conditioned data is a second persisted copy. */
   static Conditioning of(Problem given) {
@@ -70,6 +74,23 @@ record Conditioning(Problem original, Problem conditioned) {
               return List.of(profile).iterator();
             })
         .treeReduce(DataProfile::merge);
+  }
+
+  /**
+   * Returns true if the model is too wide to be conditioned and a sample shows that it should be.
+   */
+  static boolean isOutOfReach(Problem problem) {
+    return problem.objective().model().numParameters() > TrainingSession.MAX_CONDITIONED_PARAMETERS
+        && problem.data().blocks().map(Conditioning::hasLargeColumn).first();
+  }
+
+  private static boolean hasLargeColumn(ExampleBlock block) {
+    ExampleBlock sample =
+        block.pick(IntStream.range(0, Math.min(SAMPLE_ROWS, block.numRows())).toArray());
+    ExampleBlock rows = sample.isDense() ? sample : CompactBlock.of(sample).rows();
+    DataProfile profile = new DataProfile(rows.numFeatures());
+    profile.add(rows);
+    return profile.hasLargeColumn();
   }
 
   /** Returns false if known statistics show that L-BFGS needs no second copy of the data. */

@@ -59,7 +59,14 @@ record Convergence(
       return refine(run);
     }
     TrainingRun result = method.isLbfgs() ? run : L1Pruning.apply(problem, run);
-    if (!canProbe) {
+    if (!method.isLbfgs() && Conditioning.isOutOfReach(problem)) {
+      policy
+          .warnings()
+          .accept(
+              "training has probably not converged: some features have large values, and models with more than "
+                  + TrainingSession.MAX_CONDITIONED_PARAMETERS
+                  + " weights are not standardized automatically; center and scale the numeric columns");
+    } else if (!canProbe) {
       double decrease = recentDecrease(run);
       if (isLarge(decrease, WARN_ABOVE, run)) {
         warn("the objective still fell by %.0f %% at the end", decrease, run.finalObjective());
