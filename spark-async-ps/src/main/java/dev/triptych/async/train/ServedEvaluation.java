@@ -33,16 +33,17 @@ final class ServedEvaluation {
   /**
    * Every snapshot with its objective and, where there is a test set, its test metric.
    *
+   * @param driver fetches the weights of scaled features, whose penalty the servers' norms miss
    * @param maxWait bound of every call to a server
-   * @param penalties r(w) of each snapshot
    */
   static List<TracePoint> trace(
       Objective objective,
       TrainingData data,
+      DriverClient driver,
       RunLocation location,
       Duration maxWait,
-      List<SnapshotSummary> snapshots,
-      double[] penalties) {
+      List<SnapshotSummary> snapshots)
+      throws InterruptedException {
     long[] versions = snapshots.stream().mapToLong(SnapshotSummary::version).toArray();
     Model model = objective.model();
     int count = versions.length;
@@ -63,7 +64,9 @@ final class ServedEvaluation {
       trace.add(
           new TracePoint(
               ServedParameters.progress(s, data),
-              losses[i] / data.numRows() + penalties[i],
+              objective.isOfScaledFeatures()
+                  ? objective.value(losses[i], data.numRows(), driver.weights(s.version()))
+                  : objective.valueAt(losses[i], data.numRows(), s.squaredNorm(), s.absoluteNorm()),
               test == null ? null : (Double) metric.value(metrics[i], numTestRows),
               null,
               ServedParameters.maxStaleness(s),

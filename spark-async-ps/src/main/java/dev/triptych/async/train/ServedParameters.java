@@ -202,17 +202,8 @@ final class ServedParameters implements Parameters {
   public List<TracePoint> evaluateAfter(long updates) throws InterruptedException {
     List<SnapshotSummary> fresh = client.keepAndList(updates + 1, objective.model().numPenalized());
     if (sparse) {
-      double[] penalties = new double[fresh.size()];
-      for (int i = 0; i < penalties.length; i++) {
-        SnapshotSummary snapshot = fresh.get(i);
-        // The servers' norms do not account for scaled features.
-        penalties[i] =
-            objective.isOfScaledFeatures()
-                ? objective.penalty(client.weights(snapshot.version()))
-                : objective.regularizer().value(snapshot.squaredNorm(), snapshot.absoluteNorm());
-      }
       return ServedEvaluation.trace(
-          objective, data, servers.location(), run.maxWait(), fresh, penalties);
+          objective, data, client, servers.location(), run.maxWait(), fresh);
     }
     return evaluate(client, fresh, objective, data);
   }

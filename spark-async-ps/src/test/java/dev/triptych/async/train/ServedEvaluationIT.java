@@ -59,7 +59,8 @@ class ServedEvaluationIT {
       push(new ParameterClient(endpoint, location, 0, 0, MAX_WAIT), numParameters);
 
       List<SnapshotSummary> kept = control.keepAndList(0, objective.model().numPenalized());
-      List<TracePoint> served = ServedEvaluation.trace(objective, data, location, MAX_WAIT, kept);
+      List<TracePoint> served =
+          ServedEvaluation.trace(objective, data, control, location, MAX_WAIT, kept);
 
       List<Snapshot> whole = whole(control, kept);
       List<TracePoint> expected = SnapshotEvaluator.trace(objective, data, whole);
