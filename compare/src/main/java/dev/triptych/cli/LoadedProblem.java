@@ -42,12 +42,6 @@ record LoadedProblem(
     return new LoadedProblem(objective, data.gathered(numWorkers), input, notes, problem, facts);
   }
 
-  /** The same with features multiplied by {@code factors}; the objective stays what it is. */
-  LoadedProblem scaled(double[] factors) {
-    return new LoadedProblem(
-        objective.ofScaledFeatures(factors), data.scaled(factors), input, notes, problem, facts);
-  }
-
   /** The same, its optimum known. */
   LoadedProblem withOptimum(double optimum) {
     return new LoadedProblem(

@@ -32,7 +32,7 @@ final class RunOptions {
   @Option(
       names = "--workers",
       paramLabel = "N",
-      description = "Logical workers (default: ${DEFAULT-VALUE}).")
+      description = "Logical workers, at most 100000 (default: ${DEFAULT-VALUE}).")
   int workers = 4;
 
   /** Whether the workers are not there, and time is made up. */
@@ -42,7 +42,8 @@ final class RunOptions {
       names = "--epochs",
       paramLabel = "E",
       description =
-          "Passes over the data, counted over all workers together (default: 10; in a comparison"
+          "Passes over the data, counted over all workers together (default: 10, after which"
+              + " train continues an unconverged linear model with L-BFGS; in a comparison"
               + " until --target or .1 %% of the way to the optimum, or ten times as long as the"
               + " first needs for --target or 1 %%).")
   @Nullable Double epochs;
@@ -172,6 +173,11 @@ final class RunOptions {
   /** Checks what can be checked before any data is read. */
   void check() {
     require(workers >= 1, "--workers: expected at least 1, got %d", workers);
+    require(
+        workers <= RunSettings.MAX_WORKERS,
+        "--workers: expected at most %d, got %d; use about one for each core of the cluster",
+        RunSettings.MAX_WORKERS,
+        workers);
     requirePositive("--epochs", epochs);
     require(seeds >= 1, "--seeds: expected at least 1, got %d", seeds);
     require(batch == null || batch >= 0, "--batch: expected 0 (all) or more, got %d", batch);

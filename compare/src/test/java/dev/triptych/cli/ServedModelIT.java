@@ -7,6 +7,7 @@ import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.AsyncTrainer;
 import dev.triptych.async.train.Deployment;
+import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.Losses;
@@ -24,22 +25,28 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.DataDistribution;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.LoadOptions;
+import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.Scale;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.table.InputSchema;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import org.apache.spark.SparkConf;
 import org.apache.spark.ml.classification.LinearSVCModel;
 import org.apache.spark.ml.classification.LogisticRegressionModel;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.regression.LinearRegressionModel;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Models that an executor saves from the servers, read back by MLlib. */
+@Tag("drill")
 @Timeout(120)
 class ServedModelIT {
   private static final int FEATURES = 20_000;
@@ -70,20 +77,33 @@ class ServedModelIT {
     // One worker, so that both runs have the same bits.
     AsyncSettings settings = AsyncSettings.of(settings(), 2, Deployment.DRIVER, Consistency.asp());
     double[] collected = train(model, data, settings).collectedWeights();
-    String path = folder.resolve("model").toUri().toString();
+    Location out = Location.of("--out", folder.toString(), new SparkConf());
+    String path = out.resolve("weights/async").url();
+    // Halving is exact, and shows that the weights are saved for unscaled features.
+    LoadedInput input =
+        new LoadedInput(
+            data,
+            InputSchema.ofVectors(FEATURES, List.of("0", "1"), 1),
+            FeatureScaling.factor(FEATURES, 0.5),
+            null);
     TrainingRun served =
         train(
-            model, data, settings.withWeightsTo(weights -> ModelFiles.save(model, weights, path)));
+            model,
+            data,
+            settings.withWeightsTo(
+                weights -> ModelFiles.save(model, input, weights, out, "async")));
 
     assertThat(served.weights()).isNull();
     Vector coefficients = load(problem, path);
     assertThat(coefficients.size()).isEqualTo(FEATURES);
     for (int j = 0; j < FEATURES; j++) {
-      assertThat(coefficients.apply(j)).as("weight %d", j).isEqualTo(collected[j] + 0.0);
+      assertThat(coefficients.apply(j)).as("weight %d", j).isEqualTo(0.5 * collected[j] + 0.0);
     }
     double offset = intercept ? collected[FEATURES] : 0;
     assertThat(intercept(problem, path)).isCloseTo(offset, within(0.0));
     assertThat(coefficients.numNonzeros()).isPositive();
+    Location stages = SavedPipeline.find(out, null).folder().resolve("stages");
+    assertThat(load(problem, stages.resolve(stages.list().get(1)).url())).isEqualTo(coefficients);
   }
 
   private static Vector load(String problem, String path) {

@@ -202,7 +202,8 @@ final class ServedParameters implements Parameters {
   public List<TracePoint> evaluateAfter(long updates) throws InterruptedException {
     List<SnapshotSummary> fresh = client.keepAndList(updates + 1, objective.model().numPenalized());
     if (sparse) {
-      return ServedEvaluation.trace(objective, data, servers.location(), run.maxWait(), fresh);
+      return ServedEvaluation.trace(
+          objective, data, client, servers.location(), run.maxWait(), fresh);
     }
     return evaluate(client, fresh, objective, data);
   }
