@@ -2,23 +2,37 @@ package dev.triptych.gossip.topology;
 
 import dev.triptych.core.InvalidInputException;
 import java.io.IOException;
-import java.nio.charset.MalformedInputException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a user's graph: one edge {@code from to [weight]} per line, nodes numbered from 0, {@code
- * #} begins a comment. Edges run both ways unless the first line is {@code # directed}.
+ * #} begins a comment. Edges run both ways unless a line {@code # directed} precedes them.
+ *
+ * <p>Fields are separated by whitespace, commas or semicolons. A header such as {@code
+ * source,target} and NetworkX's edge attributes are accepted.
  *
  * <p>Weights stand on every line or on none. The weight of {@code from to w} is the share that
  * {@code to} gives to {@code from}'s value in its average; a line {@code i i w} is the share that
  * node i gives to its own, which otherwise is what is left of 1.
  */
 public final class TopologyFile {
+  private static final Pattern DIRECTED = Pattern.compile("(?i)\"?#\\s*directed\"?[\\s,;]*");
+  private static final Pattern HEADER =
+      Pattern.compile("(?i)(from to|source target|src dst)( weight)?");
+  private static final Pattern FIRST_SEPARATOR = Pattern.compile("[^\\s,;]*+\\s*+([,;])");
+  private static final Pattern ATTRIBUTES =
+      Pattern.compile(
+          "\\{\\s*(?:['\"]weight['\"]\\s*:\\s*(?:np\\.float\\d+\\()?([^\\s,)}]+)\\)?\\s*)?}");
+
   private final String file;
   private final @Nullable Integer numNodes;
   private int lineNumber;
@@ -39,36 +53,73 @@ public final class TopologyFile {
    */
   public static Topology read(Path file, @Nullable Integer numNodes) {
     try {
-      return parse(file.toString(), Files.readAllLines(file), numNodes);
+      return parse(file.toString(), text(file).lines().toList(), numNodes);
     } catch (NoSuchFileException e) {
       throw new InvalidInputException(
           "no such topology or file: '%s'; topologies are %s"
               .formatted(file, String.join(", ", Topologies.names())),
           e);
-    } catch (MalformedInputException e) {
-      throw new InvalidInputException(file + ": is not a text file in UTF-8", e);
     } catch (IOException e) {
       throw new InvalidInputException(file + ": cannot be read (" + e.getMessage() + ")", e);
     }
   }
 
+  /** Decodes leniently: edges are ASCII, so the encoding of a comment does not matter. */
+  private static String text(Path file) throws IOException {
+    byte[] bytes = Files.readAllBytes(file);
+    int mark = bytes.length < 2 ? 0 : ((bytes[0] & 0xff) << 8) | (bytes[1] & 0xff);
+    boolean utf16 = mark == 0xfeff || mark == 0xfffe;
+    String text = new String(bytes, utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
+    if (text.indexOf('\0') >= 0) {
+      throw new InvalidInputException(file + ": is not a text file in UTF-8");
+    }
+    return text;
+  }
+
   /** The graph of a file's lines. */
   public static Topology parse(String file, List<String> lines, @Nullable Integer numNodes) {
-    boolean directed = !lines.isEmpty() && lines.get(0).strip().matches("(?i)#\\s*directed");
+    boolean directed = false;
     TopologyFile read = new TopologyFile(file, numNodes);
-    for (String line : lines) {
+    for (String raw : lines) {
       read.lineNumber++;
-      read.edge(line, directed);
+      // Byte order marks, zero-width spaces and no-break spaces would be invisible in a message.
+      String line = raw.replaceAll("\\p{Cf}", "").replaceAll("\\p{Zs}", " ").strip();
+      if (read.weights.isEmpty() && DIRECTED.matcher(line).matches()) {
+        directed = true;
+      } else {
+        read.edge(line, directed);
+      }
     }
     return read.topology();
   }
 
+  /** Splits at the kind of separator that comes first, which leaves a decimal comma intact. */
+  private String[] fields(String edge) {
+    Matcher first = FIRST_SEPARATOR.matcher(edge);
+    String separator = first.lookingAt() ? first.group(1) : "\\s+";
+    int brace = edge.indexOf('{');
+    String plain = edge;
+    if (brace >= 0) {
+      Matcher attributes = ATTRIBUTES.matcher(edge.substring(brace));
+      if (!attributes.matches() || edge.substring(0, brace).split(separator, -1).length != 3) {
+        throw wrong("expected two nodes, then {} or {'weight': W}, got '" + edge + "'");
+      }
+      plain = edge.substring(0, brace) + attributes.replaceFirst(" $1");
+    }
+    return Arrays.stream(plain.strip().split(separator))
+        .map(field -> field.strip().replaceFirst("^\"(.*)\"$", "$1"))
+        .toArray(String[]::new);
+  }
+
   private void edge(String line, boolean directed) {
     String edge = line.split("#", 2)[0].strip();
-    if (edge.isEmpty()) {
+    if (edge.matches("[\\s,;]*")) {
       return;
     }
-    String[] fields = edge.split("\\s+");
+    String[] fields = fields(edge);
+    if (weights.isEmpty() && HEADER.matcher(String.join(" ", fields)).matches()) {
+      return;
+    }
     if (fields.length < 2 || fields.length > 3) {
       throw wrong("expected 'from to [weight]', got '" + line.strip() + "'");
     }
@@ -111,7 +162,7 @@ public final class TopologyFile {
   private double weight(String field) {
     double weight;
     try {
-      weight = Double.parseDouble(field);
+      weight = Double.parseDouble(field.replace(',', '.'));
     } catch (NumberFormatException e) {
       throw wrong("expected a weight, got '" + field + "'");
     }

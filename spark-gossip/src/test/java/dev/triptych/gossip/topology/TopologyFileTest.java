@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.InvalidInputException;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,6 +28,46 @@ class TopologyFileTest {
     assertThat(topology.isDirected()).isFalse();
     assertThat(topology.numEdges()).isEqualTo(3);
     assertThat(topology.hasWeights()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "\uFEFF0 1\n1 2\n2 0",
+        "0 1 {}\n1 2 {}\n2 0 {}",
+        "0,1\n1, 2\n2,0,{}",
+        "Source;Target\n0;1;\n;;\n1;2\n\"2\";\"0\"",
+        "0\u00a01\n1 2\u200b\n2 0"
+      })
+  void exportedEdgeListsGiveTheSameGraph(String text) {
+    Topology topology = TopologyFile.parse("g", text.lines().toList(), null);
+
+    assertThat(topology.numNodes()).isEqualTo(3);
+    assertThat(topology.numEdges()).isEqualTo(3);
+    assertThat(topology.hasWeights()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "0 1 {'weight': 0.25}",
+        "0 1 {'weight': np.float64(0.25)}",
+        "0,1,0.25",
+        "0;1;0,25",
+        "0\t1\t0,25"
+      })
+  void exportedWeightsAreKept(String line) {
+    assertThat(TopologyFile.parse("g", List.of(line), null).weight(1, 0)).isEqualTo(0.25);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"UTF-8,\uFEFF", "UTF-16LE,\uFEFF", "UTF-16BE,\uFEFF", "ISO-8859-1,'# réseau\n\n'"})
+  void directionSurvivesEncodingAndLeadingLines(
+      Charset charset, String prefix, @TempDir Path folder) throws IOException {
+    Path file =
+        Files.writeString(folder.resolve("g"), prefix + "# directed\r\n0 1\r\n1 2\r\n2 0", charset);
+
+    assertThat(TopologyFile.read(file, null).receivers(0)).containsExactly(1);
   }
 
   @Test
@@ -61,6 +102,11 @@ class TopologyFileTest {
       delimiter = '|',
       value = {
         "0 one|expected a node number of 0 or more, got 'one'",
+        "0,,1|expected a node number of 0 or more, got ''",
+        "0 1,1|expected a node number of 0 or more, got '1,1'",
+        "0,1,0,5|expected 'from to [weight]', got '0,1,0,5'",
+        "0 1 {'w': 1}|expected two nodes, then {} or {'weight': W}, got '0 1 {'w': 1}'",
+        "0 {'weight': 1}|expected two nodes, then {} or {'weight': W}, got '0 {'weight': 1}'",
         "0|expected 'from to [weight]', got '0'",
         "0 1 0.5 7|expected 'from to [weight]', got '0 1 0.5 7'",
         "0 8|node 8 is outside 0..7 (nodes count from 0)",
