@@ -31,6 +31,7 @@
     <module>compare</module>
     <module>notebooks</module>
     <module>benchmarks</module>
+    <module>.ci/tools</module>
   </modules>
 
   <properties>
@@ -515,6 +516,24 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
       </plugin>
+      <!-- The class path for bin/lint and bin/check-api. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>test-classpath</id>
+            <phase>generate-test-sources</phase>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <outputFile>${project.build.directory}/test-classpath.txt</outputFile>
+              <excludeGroupIds>dev.triptych</excludeGroupIds>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
@@ -527,6 +546,28 @@
         <test.excludedGroups/>
         <test.jit>--add-modules jdk.incubator.vector</test.jit>
       </properties>
+    </profile>
+    <!-- Only the jar, without tests and static analysis: the build behind pip install. -->
+    <profile>
+      <id>quick</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.self="override">
+                <arg>-proc:none</arg>
+              </compilerArgs>
+              <annotationProcessorPaths combine.self="override"/>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- Sources, Javadoc and a signature for what is published: RELEASING.md. -->
     <profile>
