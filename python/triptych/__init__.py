@@ -9,9 +9,10 @@
 from __future__ import annotations
 
 import atexit
+import importlib
 import warnings
 from pathlib import Path
-from typing import Optional
+from typing import Any, Optional
 
 from pyspark.sql import DataFrame, SparkSession
 from pyspark.sql.utils import is_remote
@@ -53,3 +54,21 @@ def trace(model: object) -> DataFrame:
     spark = SparkSession.active()
     run = spark._jvm.dev.triptych.ml.RunSummary.of(model._java_obj.summary())
     return DataFrame(run.trace(), spark)
+
+
+_MOVED = {
+    "FMClassifier": "triptych.ml.classification",
+    "LinearSVC": "triptych.ml.classification",
+    "LogisticRegression": "triptych.ml.classification",
+    "MultilayerPerceptronClassifier": "triptych.ml.classification",
+    "FMRegressor": "triptych.ml.regression",
+    "LinearRegression": "triptych.ml.regression",
+}
+
+
+def __getattr__(name: str) -> Any:
+    """Resolves the deprecated top-level names of the estimators."""
+    if name not in _MOVED:
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    warnings.warn(f"triptych.{name} is deprecated; import it from {_MOVED[name]}", FutureWarning, stacklevel=2)
+    return getattr(importlib.import_module(_MOVED[name]), name)
