@@ -67,6 +67,7 @@
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.12.10</nullaway.version>
     <google-java-format.version>1.28.0</google-java-format.version>
+    <static.analysis>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.triptych -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec -XepExcludedPaths:.*/src/test/.* -Xep:StringSplitter:OFF -Xep:EqualsGetClass:OFF</static.analysis>
 
     <!-- What Spark's launchers add on Java 17 (JavaModuleOptions), but for the vector API. -->
     <spark.jvm.options>
@@ -398,7 +399,7 @@
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.triptych -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec -XepExcludedPaths:.*/src/test/.* -Xep:StringSplitter:OFF -Xep:EqualsGetClass:OFF</arg>
+              <arg>${static.analysis}</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path>
@@ -553,21 +554,8 @@
       <properties>
         <maven.test.skip>true</maven.test.skip>
         <spotless.check.skip>true</spotless.check.skip>
+        <static.analysis>-proc:none</static.analysis>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <compilerArgs combine.self="override">
-                <arg>-proc:none</arg>
-              </compilerArgs>
-              <annotationProcessorPaths combine.self="override"/>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
     <!-- Sources, Javadoc and a signature for what is published: RELEASING.md. -->
     <profile>

@@ -1,0 +1,51 @@
+"""The installed ``triptych`` command. bin/check-install trains with it."""
+
+import os
+import select
+import subprocess
+import sysconfig
+from pathlib import Path
+
+import pytest
+
+COMMAND = Path(sysconfig.get_path("scripts"), "triptych")
+pytestmark = pytest.mark.skipif("SPARK_REMOTE" in os.environ, reason="the command does not use Spark Connect")
+
+
+@pytest.mark.parametrize(
+    ("variables", "message"),
+    [
+        ({"JAVA_HOME": "missing"}, "no java in JAVA_HOME"),
+        ({"SPARK_HOME": "missing"}, "SPARK_HOME: there is no"),
+        ({"TRIPTYCH_JAVA_OPTS": "'"}, "TRIPTYCH_JAVA_OPTS: No closing quotation"),
+        ({"TRIPTYCH_JAVA_OPTS": "-Xmx512m -XX:+UseG1GC"}, "512 MB"),
+    ],
+)
+def test_bad_input_gives_one_line_and_status_2(variables, message):
+    environment = os.environ | variables
+    environment.pop("JAVA_TOOL_OPTIONS", None)
+
+    result = subprocess.run(
+        [COMMAND, "server", "--port", "0", "--memory", "1g"],
+        env=environment,
+        capture_output=True,
+        text=True,
+        timeout=120,
+        check=False,
+    )
+
+    assert result.returncode == 2
+    [line] = result.stderr.splitlines()
+    assert message in line
+
+
+def test_server_stops_cleanly_on_sigterm():
+    server = subprocess.Popen([COMMAND, "server", "--port", "0"], stdout=subprocess.PIPE, text=True)
+    try:
+        assert select.select([server.stdout], [], [], 120)[0]
+        assert "listening" in server.stdout.readline()
+    finally:
+        server.terminate()
+
+    assert "stopped" in server.communicate(timeout=60)[0]
+    assert server.returncode == 0
