@@ -53,7 +53,7 @@ class DocumentedCommandsIT {
 
   @Test
   void everyCommandThatCanRunHereRuns() throws Exception {
-    boolean mirror = Files.isDirectory(DatasetMirror.folder());
+    boolean mirror = DatasetMirror.folder().isPresent();
     List<DocumentedCommand> commands = new ArrayList<>();
     List<String> lines = new ArrayList<>();
     TreeSet<String> notRun = new TreeSet<>();
@@ -128,7 +128,6 @@ class DocumentedCommandsIT {
         JavaProcess.of("documented-commands", CommandSequence.class.getName())
             .jvmOptions("-Xmx3g", "-Dlog4j2.configurationFile=triptych-log4j2.properties")
             .directory(Files.createDirectory(folder.resolve("work")))
-            .environment("TRIPTYCH_DATASETS_MIRROR", DatasetMirror.folder().toUri().toString())
             .environment("TRIPTYCH_DATASETS_DIR", folder.resolve("datasets").toString())
             .arguments(file.toString())
             .start()) {

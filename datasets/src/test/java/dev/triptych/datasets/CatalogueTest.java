@@ -2,15 +2,14 @@ package dev.triptych.datasets;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.testing.DatasetMirror;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -106,8 +105,7 @@ class CatalogueTest {
 
   @Test
   void factsAgreeWithTheMirrorsIndex() throws IOException {
-    Path index = Path.of("../../shared/datasets/INDEX.json");
-    assumeTrue(Files.exists(index), "no mirror of the data sets beside the repository");
+    Path index = DatasetMirror.assumePresent("INDEX.json");
     for (JsonNode set : new ObjectMapper().readTree(index.toFile()).get("sets")) {
       Dataset dataset = catalogue.named(set.get("name").asText());
       assertThat(dataset.optima()).hasSize(set.get("f_star").size());

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.testing.DatasetMirror;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -286,8 +287,7 @@ class FetchIT {
 
   @Test
   void theRealMirrorHoldsWhatTheCatalogueSays() {
-    Path mirror = Path.of("../../shared/datasets");
-    assumeTrue(Files.isDirectory(mirror), "no mirror of the data sets in " + mirror);
+    Path mirror = DatasetMirror.assumePresent();
     Fetch fetch = fetch(mirror.toString());
     for (Dataset dataset : Catalogue.load().datasets()) {
       for (DataFile file : dataset.files()) {
