@@ -91,8 +91,9 @@
       -Dio.netty.allocator.type=pooled
     </spark.jvm.options>
     <test.heap>3g</test.heap>
-    <!-- Short tests never become hot: the JVM's second compiler, and with it the vector API, would cost more than it saves. -->
-    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC</test.jit>
+    <!-- Short tests never become hot: the JVM's second compiler, and with it the vector API, would cost more than it saves.
+         The initial sizes avoid full collections while Spark starts. -->
+    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=256m</test.jit>
     <!-- Tests that take long (clusters of processes, kill -9, large data, thousands of seeds) are tagged "drill". -->
     <test.groups/>
     <test.excludedGroups>drill</test.excludedGroups>

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.RawLocalFileSystem;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,7 @@ class SecretsIT {
   @TempDir Path folder;
 
   @Test
+  @Tag("drill")
   void noSecretReachesAFileOrTheTerminal() throws Exception {
     Path data = Files.writeString(folder.resolve("data.libsvm"), ROWS);
     Path properties =

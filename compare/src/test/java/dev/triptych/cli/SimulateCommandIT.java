@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,6 +52,7 @@ class SimulateCommandIT {
   }
 
   @Test
+  @Tag("drill")
   void aSweepDrawsWhoIsFirstWhere() throws IOException {
     Path out = folder.resolve("sweep");
     CommandLineRun run =
@@ -77,6 +79,7 @@ class SimulateCommandIT {
   }
 
   @Test
+  @Tag("drill")
   void adviceNamesAModeAndWhatWouldChangeIt() {
     CommandLineRun run = CommandLineRun.of(on("advise"), "--workers", "8");
     assertThat(run.status()).as(run.err()).isZero();
@@ -88,6 +91,7 @@ class SimulateCommandIT {
   }
 
   @Test
+  @Tag("drill")
   void whatWasMeasuredCanBeSimulatedWith() throws IOException {
     Path costs = folder.resolve("costs.yaml");
     CommandLineRun measured = CommandLineRun.of("measure", "--out", costs.toString());
@@ -99,6 +103,7 @@ class SimulateCommandIT {
   }
 
   @Test
+  @Tag("drill")
   void aComparisonSimulatedWithItsOwnCostsEndsAtTheSameObjectives() throws IOException {
     String[] options = {"--workers", "2", "--modes", "sync,gossip", "--epochs", "4", "--out"};
     Path real = folder.resolve("real");

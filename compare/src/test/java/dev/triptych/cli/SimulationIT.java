@@ -38,6 +38,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +65,7 @@ class SimulationIT {
   /** Rates: n/H_n where all wait for the slowest, n where nobody does. */
   @ParameterizedTest
   @ValueSource(ints = {8, 64, 1000})
+  @Tag("drill")
   void exponentialTimesCostSynchronousTrainingTheHarmonicNumber(int n) {
     double harmonic = 0;
     for (int k = 1; k <= n; k++) {
@@ -87,6 +89,7 @@ class SimulationIT {
   /** After a start that the bound allows, all are as slow as the slowest. */
   @ParameterizedTest
   @ValueSource(ints = {8, 64, 1000})
+  @Tag("drill")
   void aBoundOnStalenessDoesNotHelpAgainstASlowWorker(int n) {
     RunSettings slow = settings(n, 200, Stragglers.of(0, false, Map.of(n - 1, 10.0), 0));
     assertThat(rate(async(ONE_SECOND, slow, Consistency.ssp(10))) / n).isBetween(0.1, 0.115);

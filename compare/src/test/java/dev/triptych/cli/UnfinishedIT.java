@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.apache.spark.SparkConf;
 import org.apache.spark.scheduler.SparkListener;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ class UnfinishedIT {
   @TempDir Path folder;
 
   @Test
+  @Tag("drill")
   void aFullDiskIsToldWithThePathAndTheOtherModesAreTrained() throws IOException {
     Path out = folder.resolve("full");
     CommandLineRun run =

@@ -21,12 +21,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** MLlib minimizes our objective, not a relative of it: at its solution our gradient vanishes. */
 @Timeout(120)
+@Tag("drill")
 class MllibTrainerIT {
   private static final long SEED = 3;
   private static final int FEATURES = 5;

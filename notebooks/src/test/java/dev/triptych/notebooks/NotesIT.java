@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every note of this folder does what it says; a broken one is red. */
 @Timeout(180)
+@Tag("drill")
 class NotesIT {
   private static final String ID = "2TESTNOTE";
 
@@ -68,7 +69,6 @@ class NotesIT {
     fail("no note is called Quick start");
   }
 
-  @Tag("drill")
   @ParameterizedTest
   @MethodSource("notes")
   void everyParagraphRunsAndShowsWhatItClaims(Path file) throws Exception {

@@ -91,6 +91,7 @@ public final class StandaloneCluster implements AutoCloseable {
       String name, String mainClass, String... sparkOptions) {
     return JavaProcess.of(name, mainClass)
         .jvmOptions("-Xmx256m", "-Dlog4j2.configurationFile=log4j2-deploy.properties")
+        .jvmOptions("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC") // These daemons compute nothing.
         .jvmOptions(sparkOptions);
   }
 }

@@ -7,10 +7,12 @@ import java.util.List;
 import java.util.Map;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.SparkSession;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
+@Tag("drill")
 class SparkSessionsIT {
   @Test
   void theSharedSessionIsOneAndComesBackAfterASessionOfOnesOwn() throws IOException {
