@@ -31,6 +31,7 @@
     <module>compare</module>
     <module>notebooks</module>
     <module>benchmarks</module>
+    <module>.ci/tools</module>
   </modules>
 
   <properties>
@@ -66,6 +67,7 @@
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.12.10</nullaway.version>
     <google-java-format.version>1.28.0</google-java-format.version>
+    <static.analysis>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.triptych -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec -XepExcludedPaths:.*/src/test/.* -Xep:StringSplitter:OFF -Xep:EqualsGetClass:OFF</static.analysis>
 
     <!-- What Spark's launchers add on Java 17 (JavaModuleOptions), but for the vector API. -->
     <spark.jvm.options>
@@ -89,8 +91,9 @@
       -Dio.netty.allocator.type=pooled
     </spark.jvm.options>
     <test.heap>3g</test.heap>
-    <!-- Short tests never become hot: the JVM's second compiler, and with it the vector API, would cost more than it saves. -->
-    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC</test.jit>
+    <!-- Short tests never become hot: the JVM's second compiler, and with it the vector API, would cost more than it saves.
+         The initial sizes avoid full collections while Spark starts. -->
+    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=256m</test.jit>
     <!-- Tests that take long (clusters of processes, kill -9, large data, thousands of seeds) are tagged "drill". -->
     <test.groups/>
     <test.excludedGroups>drill</test.excludedGroups>
@@ -397,7 +400,7 @@
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.triptych -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec -XepExcludedPaths:.*/src/test/.* -Xep:StringSplitter:OFF -Xep:EqualsGetClass:OFF</arg>
+              <arg>${static.analysis}</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path>
@@ -515,6 +518,24 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
       </plugin>
+      <!-- The class path for bin/lint and bin/check-api. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>test-classpath</id>
+            <phase>generate-test-sources</phase>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <outputFile>${project.build.directory}/test-classpath.txt</outputFile>
+              <excludeGroupIds>dev.triptych</excludeGroupIds>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
@@ -526,6 +547,15 @@
         <test.groups>drill</test.groups>
         <test.excludedGroups/>
         <test.jit>--add-modules jdk.incubator.vector</test.jit>
+      </properties>
+    </profile>
+    <!-- Only the jar, without tests and static analysis: the build behind pip install. -->
+    <profile>
+      <id>quick</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+        <static.analysis>-proc:none</static.analysis>
       </properties>
     </profile>
     <!-- Sources, Javadoc and a signature for what is published: RELEASING.md. -->
