@@ -29,8 +29,7 @@ class BadInputIT {
       delimiter = '|',
       value = {
         "-1 1:0.5 3;1 | :3: | 3;1",
-        "-1 0:1 | :3: | 0",
-        "-1 3:1 2:1 | :3: | ascend",
+        "-1 3:1 3:1 | :3: | twice",
         "-1 1:nan | :3: | nan",
         "-1 1:inf | :3: | inf",
         "-1 1:1e308 | :3: | at most 1.0e100",
@@ -46,6 +45,13 @@ class BadInputIT {
     CommandLineRun run = run(file.toString());
     assertRefused(run, file.getFileName() + where);
     assertThat(run.err().toLowerCase(java.util.Locale.ROOT)).contains(what);
+  }
+
+  @Test
+  void aModelThatCannotFitNamesTheIndexAndTheMemory() throws IOException {
+    assertRefused(
+        run(write(GOOD[0], GOOD[1], GOOD[2], "1 2000000000:1").toString()),
+        "2000000000 features (the largest index): mode sync needs at least 223.5 GiB");
   }
 
   @Test

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.commons.io.FileUtils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -124,10 +125,13 @@ class DocumentedCommandsIT {
 
   private void run(List<DocumentedCommand> commands, List<String> lines) throws Exception {
     Path file = Files.write(folder.resolve("commands"), lines);
+    Path work = Files.createDirectory(folder.resolve("work"));
+    FileUtils.copyDirectory(
+        Markdown.ROOT.resolve("docs/examples").toFile(), work.resolve("docs/examples").toFile());
     try (JavaProcess process =
         JavaProcess.of("documented-commands", CommandSequence.class.getName())
             .jvmOptions("-Xmx3g", "-Dlog4j2.configurationFile=triptych-log4j2.properties")
-            .directory(Files.createDirectory(folder.resolve("work")))
+            .directory(work)
             .environment("TRIPTYCH_DATASETS_DIR", folder.resolve("datasets").toString())
             .arguments(file.toString())
             .start()) {

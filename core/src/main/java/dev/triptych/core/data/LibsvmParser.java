@@ -110,7 +110,7 @@ public final class LibsvmParser {
             p,
             end);
       }
-      if (feature >= maxIndex && !(ignoreAbove && index <= MAX_INDEX)) {
+      if (feature >= maxIndex && !(ignoreAbove && index <= Integer.MAX_VALUE)) {
         throw refuse(
             field,
             "expected an index of at most " + (ignoreAbove ? MAX_INDEX : maxIndex - 1 + indexBase),

@@ -49,9 +49,9 @@ class LibsvmParserTest {
         "1 1:1e308|field 2: expected a value of at most 1.0E100, got \"1:1e308\"",
         "1 1:0x1p3|field 2: expected index:value with a finite value, got \"1:0x1p3\"",
         "1 1:1d|field 2: expected index:value with a finite value, got \"1:1d\"",
-        "1 0:1|field 2: expected an index of at least 1, got \"0:1\"",
-        "1 2:1 2:1|field 3: expected an index above 2 (indices ascend), got \"2:1\"",
-        "1 5:1 3:1|field 3: expected an index above 5 (indices ascend), got \"3:1\"",
+        "1 0:1|field 2: expected an index of at least 1 (train with --index-base 0 if the data is zero-based), got \"0:1\"",
+        "1 2:1 2:1|expected each index once, got 2 twice",
+        "1 5:0 3:1 5:1|expected each index once, got 5 twice",
         "1 9:1 11:1|field 3: expected an index of at most 10, got \"11:1\"",
         "1 99999999999999999999:1|field 2: expected an index of at most 10, got"
             + " \"99999999999999999999:1\"",

@@ -18,6 +18,7 @@ import org.apache.spark.sql.DataFrameReader;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.internal.SQLConf;
 
 /** The files behind some paths, and their detected format. */
 public final class DataFiles {
@@ -158,15 +159,17 @@ public final class DataFiles {
    * @param expectedNames column names that identify a CSV header; {@code _c0} expects no header
    */
   public RawTable table(Collection<String> expectedNames, InputNotes notes) {
-    return reading(
-        name(),
-        () ->
-            switch (format) {
-              case CSV -> CsvTable.read(this, expectedNames, notes);
-              case JSON -> TypedTables.json(this);
-              case PARQUET, ORC -> TypedTables.columnar(this, notes);
-              case LIBSVM -> throw new IllegalStateException("LIBSVM has no columns");
-            });
+    return SQLConf.withExistingConf(
+        spark.sessionState().conf(), () -> reading(name(), () -> read(expectedNames, notes)));
+  }
+
+  private RawTable read(Collection<String> expectedNames, InputNotes notes) throws IOException {
+    return switch (format) {
+      case CSV -> CsvTable.read(this, expectedNames, notes);
+      case JSON -> TypedTables.json(this);
+      case PARQUET, ORC -> TypedTables.columnar(this, notes);
+      case LIBSVM -> throw new IllegalStateException("LIBSVM has no columns");
+    };
   }
 
   void checkLineLengths() {

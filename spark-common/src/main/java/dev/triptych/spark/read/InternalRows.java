@@ -5,6 +5,7 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.types.StructType;
 
 /** Converts between DataFrames and Spark's internal rows, which avoids an object per cell. */
@@ -13,7 +14,14 @@ public final class InternalRows {
 
   /** Returns the rows of a table. Spark reuses the row objects. */
   public static JavaRDD<InternalRow> of(Dataset<Row> table) {
-    return ((org.apache.spark.sql.classic.Dataset<Row>) table).queryExecution().toRdd().toJavaRDD();
+    // Readers take their settings from the active session, which may be another one.
+    return SQLConf.withExistingConf(
+        table.sparkSession().sessionState().conf(),
+        () ->
+            ((org.apache.spark.sql.classic.Dataset<Row>) table)
+                .queryExecution()
+                .toRdd()
+                .toJavaRDD());
   }
 
   /** Returns the same rows behind a fixed plan, which later queries do not optimize again. */

@@ -1,0 +1,155 @@
+package dev.triptych.spark.data;
+
+import static dev.triptych.spark.data.InputFolder.load;
+import static dev.triptych.spark.data.InputFolder.loader;
+import static dev.triptych.spark.data.InputFolder.rows;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.triptych.core.data.CompactBlock;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.spark.read.Holdout;
+import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.table.ColumnOptions;
+import dev.triptych.spark.table.FeatureColumn;
+import dev.triptych.testing.SparkSessions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Timeout(120)
+class TableEncodingIT {
+  private InputFolder files;
+
+  @BeforeEach
+  void useFolder(@TempDir Path folder) {
+    files = new InputFolder(folder);
+  }
+
+  @Test
+  void encodesTextAndImputesGapsWithTheTrainingMean() throws IOException {
+    InputLoader loader = loader();
+    TrainingData data =
+        load(
+                loader,
+                files.write("train.csv", "label,color,x\nyes,red,1\nno, blue,?\nno,,5\n,red,900"),
+                files.write("test.csv", "x,color,label\nNA,green,yes\n70,red,no"))
+            .data();
+    assertThat(rows(data.blocks()))
+        .containsExactly("-1 [0, 1, 0, 3]", "-1 [1, 0, 0, 5]", "1 [0, 0, 1, 1]");
+    assertThat(rows(data.test())).containsExactly("-1 [0, 0, 1, 70]", "1 [0, 0, 0, 3]");
+    assertThat(String.join("\n", loader.notes().lines()))
+        .contains(
+            "positive class \"yes\"",
+            "color (3 values including missing)",
+            "x (1 cell, mean 3)",
+            "Test unseen: color (1 cell)");
+    assertThat(loader.notes().warnings())
+        .singleElement()
+        .asString()
+        .contains("row 5", "leaving out 1 row");
+  }
+
+  @Test
+  void optionsAssignRolesToNumberedColumns() throws IOException {
+    InputLoader loader =
+        loader(
+            LabelKind.CLASS,
+            new ReadOptions(null, null, false, null, null, null, null, List.of("-999"), null),
+            new ColumnOptions("5", null, "2", List.of("1"), List.of("3"), null, null, null),
+            null);
+    Path file = files.write("f.csv", "11,1,07,2,cat\n12,3,7.0,-999.0,dog\n13,2,8,4,ant");
+    assertThat(rows(load(loader, file, null).data().blocks()))
+        .containsExactly("0 [0, 1, 4] *1", "1 [1, 0, 2] *0.5", "2 [1, 0, 3] *1.5");
+  }
+
+  @Test
+  void hashesManyValuesAndDropsIdentifiers() throws IOException {
+    LoadedInput input =
+        load(
+            loader(),
+            files.write("f.csv", "label,site,name", 3000, i -> i % 2 + ",s" + i % 1500 + ",n" + i),
+            null);
+    assertThat(input.schema().features())
+        .extracting(FeatureColumn::kind)
+        .containsExactly(FeatureColumn.Kind.HASHED);
+    ExampleBlock block = input.data().blocks().first();
+    assertThat(block.numFeatures()).isEqualTo(8192);
+    assertThat(block.numStored()).isEqualTo(3000);
+    assertThat(CompactBlock.featuresOf(block).length).isBetween(1300, 1500);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"40, 40, oops", "10, 45, unknown", "0, 99, $%d.50", "0, 99, %d kg"})
+  void wordsInANumericColumnAreAnErrorThatNamesTheRow(int from, int to, String cell)
+      throws IOException {
+    Path file =
+        files.write(
+            "f.csv",
+            "label,x",
+            60,
+            i -> i % 2 + "," + (i >= from && i <= to ? cell.formatted(i) : String.valueOf(i)));
+    assertThatThrownBy(() -> inSmallSplits(() -> rows(file)))
+        .hasMessageContainingAll(
+            "f.csv: row " + (from + 2) + ": column x",
+            cell.formatted(from),
+            "--categorical-columns");
+  }
+
+  @Test
+  void theHoldoutIsTheSameForAnyFormatAndPartitioning() throws IOException {
+    Path csv = files.write("f.csv", "label,x", 50, i -> i % 2 + "," + (i + 5));
+    Path libsvm = files.write("f.libsvm", "", 50, i -> i % 2 + " 1:" + (i + 5));
+    InputLoader loader =
+        loader(
+            LabelKind.BINARY, ReadOptions.DETECT, ColumnOptions.ofLabel(null), new Holdout(0.2, 3));
+    TrainingData data = load(loader, csv, null).data();
+    List<String> heldOut = rows(data.test());
+    assertThat(heldOut).hasSize(10);
+    assertThat(rows(data.blocks()))
+        .hasSize(40)
+        .doesNotHaveDuplicates()
+        .doesNotContainAnyElementsOf(heldOut);
+    for (Path file : List.of(csv, libsvm)) {
+      assertThat(inSmallSplits(() -> rows(load(loader, file, null).data().test())))
+          .isEqualTo(heldOut);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "7::106::2::1700000000\n9::106::4::1700000001",
+        ",movieId,userId,rating\n0,106,7,2\n1,106,9,4",
+        "{\"userId\":7,\"movieId\":106,\"rating\":2,\"timestamp\":1}\n{\"userId\":9,\"movieId\":106,\"rating\":4,\"timestamp\":2}"
+      })
+  void findsUserItemAndRating(String text) throws IOException {
+    Ratings ratings =
+        RatingsLoader.load(
+            SparkSessions.local2(),
+            DataSource.of(files.write("ratings", text).toString()),
+            LoadOptions.of(1, 7, LabelKind.REAL),
+            0);
+    assertThat(ratings.users()).containsExactly(7, 9);
+    assertThat(ratings.items()).containsExactly(106);
+    assertThat(ratings.mean()).isEqualTo(3);
+  }
+
+  private static List<String> inSmallSplits(Supplier<List<String>> load) {
+    SparkSessions.local2().conf().set("spark.sql.files.maxPartitionBytes", 100);
+    try {
+      return load.get();
+    } finally {
+      SparkSessions.local2().conf().unset("spark.sql.files.maxPartitionBytes");
+    }
+  }
+}

@@ -1,0 +1,41 @@
+package dev.triptych.spark.table;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.triptych.core.loss.Loss.LabelKind;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ClassLabelsTest {
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "BINARY|yes,no|no,yes",
+        "BINARY|10,9,9.0|9,10",
+        "BINARY|True,False|False,True",
+        "BINARY|fraud,not fraud|not fraud,fraud",
+        "BINARY|1|0,1",
+        "CLASS|b,c,a|a,b,c",
+        "CLASS|3,1|0,1,2,3",
+        "CLASS|1,-1,0|-1,0,1"
+      })
+  void ordersTheClasses(LabelKind kind, String values, String expected) {
+    assertThat(ClassLabels.of("f", List.of(values.split(",")), kind, null).names())
+        .containsExactly(expected.split(","));
+  }
+
+  @Test
+  void thePositiveClassCanBeChosen() {
+    ClassLabels classes = ClassLabels.of("f", List.of("0", "1"), LabelKind.BINARY, "0");
+    assertThat(classes.indexOf(" 0.0")).isEqualTo(1);
+    assertThat(classes.rule(LabelKind.BINARY).map())
+        .containsEntry(0.0, 1.0)
+        .containsEntry(1.0, -1.0);
+    assertThatThrownBy(() -> ClassLabels.of("f", List.of("a", "b"), LabelKind.BINARY, "c"))
+        .hasMessageContaining("--positive-class: expected one of a, b");
+  }
+}
