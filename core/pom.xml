@@ -52,7 +52,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>core knows only the JDK, netlib BLAS, slf4j and JSpecify (docs/architecture.md).</message>
+                  <message>core may depend only on the JDK, netlib BLAS, slf4j and JSpecify (docs/architecture.md).</message>
                   <excludes>
                     <exclude>*:*:*:*:compile</exclude>
                     <exclude>*:*:*:*:provided</exclude>

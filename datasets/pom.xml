@@ -47,7 +47,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>datasets knows core and Jackson, never Spark.</message>
+                  <message>datasets may depend on core and Jackson, but not on Spark.</message>
                   <excludes>
                     <exclude>dev.triptych:triptych-spark-*</exclude>
                     <exclude>org.apache.spark:*</exclude>

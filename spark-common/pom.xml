@@ -52,7 +52,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>spark-common knows no trainer (docs/architecture.md).</message>
+                  <message>spark-common must not depend on a trainer (docs/architecture.md).</message>
                   <excludes>
                     <exclude>dev.triptych:triptych-spark-sync</exclude>
                     <exclude>dev.triptych:triptych-spark-async-ps</exclude>

@@ -45,7 +45,7 @@ def session(builder: Optional[SparkSession.Builder] = None) -> SparkSession:
 
 
 def trace(model: object) -> DataFrame:
-    """How the objective fell while a model was trained here.
+    """The objective history of a model trained by Triptych.
 
     One row for each point: seconds, epochs, updates, objective, bytes, ...
 

@@ -16,7 +16,7 @@ _VIEW = "triptych_comparison"
 
 
 class Comparison:
-    """What a comparison found. In a notebook it shows itself as the report."""
+    """The result of a comparison. Notebooks display it as the report."""
 
     def __init__(self, spark: SparkSession, done: Any) -> None:
         self._spark = spark

@@ -1,4 +1,4 @@
-"""What the estimators of this package have beyond MLlib's."""
+"""Params that Triptych adds to MLlib's estimators."""
 from __future__ import annotations
 
 from typing import Any, TypeVar
@@ -21,46 +21,47 @@ def _param(name: str, converter: Any, doc: str) -> Param[Any]:
 
 
 class ModeParams(JavaParams):
-    """How to train: the mode, and what belongs to it.
+    """The training mode and its settings.
 
     mode : ``sync`` (the default), ``async`` (parameter server) or ``gossip``
-    numWorkers : logical workers; by default as many as Spark runs tasks at a time
-    seed : of the data order and of everything else that is drawn
-    syncAlgorithm : of mode sync; ``lbfgs`` (the default) uses maxIter and tol, others epochs and stepSize
-    epochs : passes over the data, counted over all workers together; 10
-    batchSize : examples per worker and mini-batch, 0 for all; by default 4 to 128
-    stepSize : initial step size; by default found on a sample
-    schedule : how the step size falls; by default as the optimizer needs it
-    optimizer : rule that applies gradients; by default AdaGrad with averaged weights
-    consistency : of mode async: ``bsp``, ``ssp`` or ``asp`` (the default)
+    numWorkers : logical workers; defaults to Spark's default parallelism, except that small L-BFGS
+        fits use one worker on a cluster and one per partition in local mode
+    seed : random seed
+    syncAlgorithm : ``lbfgs`` (the default) uses maxIter and tol, others epochs and stepSize
+    epochs : passes over the data, counted over all workers together (default: 10)
+    batchSize : mini-batch size per worker, 0 for full batch; by default 4 to 128
+    stepSize : initial step size; by default tuned on a sample
+    schedule : step-size decay; the default depends on the optimizer
+    optimizer : optimizer for mini-batch updates; by default AdaGrad with averaged weights
+    consistency : consistency model for async mode: ``bsp``, ``ssp`` or ``asp`` (the default)
     staleness : steps that a worker may be ahead of the slowest one with ``ssp``
-    numServers : parameter servers of mode async; 1
-    deployment : where these live: ``driver`` (the default) or ``executors``
-    topology : graph of mode gossip; ``exponential``
-    mixing : averaging weights of mode gossip; by default the usual ones of the topology
-    gossipAlgorithm : of mode gossip; ``gradient-tracking``
-    tracePoints : of ``triptych.trace`` in modes async and gossip; 4
-    maxWait : seconds that workers wait for each other before ``fit`` fails and says for whom
+    numServers : number of parameter servers in async mode (default: 1)
+    deployment : where parameter servers run: ``driver`` (the default) or ``executors``
+    topology : communication graph for gossip mode (default: ``exponential``)
+    mixing : mixing weights for gossip mode; the default depends on the topology
+    gossipAlgorithm : algorithm for gossip mode (default: ``gradient-tracking``)
+    tracePoints : number of ``triptych.trace`` points in async and gossip modes (default: 4)
+    maxWait : worker timeout in seconds
     """
 
     mode = _param("mode", TypeConverters.toString, "sync, async or gossip")
     numWorkers = _param("numWorkers", TypeConverters.toInt, "logical workers (>= 1)")
     seed = _param("seed", TypeConverters.toInt, "random seed")
-    syncAlgorithm = _param("syncAlgorithm", TypeConverters.toString, "algorithm of mode sync")
+    syncAlgorithm = _param("syncAlgorithm", TypeConverters.toString, "algorithm for sync mode")
     epochs = _param("epochs", TypeConverters.toFloat, "passes over the data (> 0)")
-    batchSize = _param("batchSize", TypeConverters.toInt, "examples per mini-batch, 0 for all")
+    batchSize = _param("batchSize", TypeConverters.toInt, "mini-batch size, 0 for full batch")
     stepSize = _param("stepSize", TypeConverters.toFloat, "initial step size (> 0)")
-    schedule = _param("schedule", TypeConverters.toString, "how the step size falls")
-    optimizer = _param("optimizer", TypeConverters.toString, "rule that applies gradients")
+    schedule = _param("schedule", TypeConverters.toString, "step-size decay")
+    optimizer = _param("optimizer", TypeConverters.toString, "optimizer for mini-batch updates")
     consistency = _param("consistency", TypeConverters.toString, "bsp, ssp or asp")
-    staleness = _param("staleness", TypeConverters.toInt, "bound of consistency ssp (>= 0)")
+    staleness = _param("staleness", TypeConverters.toInt, "staleness bound for ssp (>= 0)")
     numServers = _param("numServers", TypeConverters.toInt, "parameter servers (>= 1)")
     deployment = _param("deployment", TypeConverters.toString, "driver or executors")
-    topology = _param("topology", TypeConverters.toString, "graph of mode gossip")
-    mixing = _param("mixing", TypeConverters.toString, "averaging weights of mode gossip")
-    gossipAlgorithm = _param("gossipAlgorithm", TypeConverters.toString, "algorithm of mode gossip")
-    tracePoints = _param("tracePoints", TypeConverters.toInt, "points of the trace (>= 4)")
-    maxWait = _param("maxWait", TypeConverters.toFloat, "seconds that workers wait for each other")
+    topology = _param("topology", TypeConverters.toString, "communication graph for gossip mode")
+    mixing = _param("mixing", TypeConverters.toString, "mixing weights for gossip mode")
+    gossipAlgorithm = _param("gossipAlgorithm", TypeConverters.toString, "algorithm for gossip mode")
+    tracePoints = _param("tracePoints", TypeConverters.toInt, "trace points (>= 4)")
+    maxWait = _param("maxWait", TypeConverters.toFloat, "worker timeout in seconds")
 
     _NAMES = (
         "mode numWorkers seed syncAlgorithm epochs batchSize stepSize schedule optimizer consistency"
@@ -105,11 +106,11 @@ class ModeParams(JavaParams):
         return self._set(**ours)
 
     def setMode(self: Self, value: str) -> Self:
-        """Sets how to train: sync, async or gossip."""
+        """Sets the training mode: sync, async or gossip."""
         return self._set(mode=value)
 
     def getMode(self) -> str:
-        """Returns how to train: sync, async or gossip."""
+        """Returns the training mode: sync, async or gossip."""
         return self.getOrDefault(self.mode)
 
     def setNumWorkers(self: Self, value: int) -> Self:
@@ -129,11 +130,11 @@ class ModeParams(JavaParams):
         return self.getOrDefault(self.seed)
 
     def setSyncAlgorithm(self: Self, value: str) -> Self:
-        """Sets the algorithm of mode sync."""
+        """Sets the algorithm for sync mode."""
         return self._set(syncAlgorithm=value)
 
     def getSyncAlgorithm(self) -> str:
-        """Returns the algorithm of mode sync."""
+        """Returns the algorithm for sync mode."""
         return self.getOrDefault(self.syncAlgorithm)
 
     def setEpochs(self: Self, value: float) -> Self:
@@ -145,11 +146,11 @@ class ModeParams(JavaParams):
         return self.getOrDefault(self.epochs)
 
     def setBatchSize(self: Self, value: int) -> Self:
-        """Sets the examples per worker and mini-batch, 0 for all."""
+        """Sets the mini-batch size per worker, 0 for full batch."""
         return self._set(batchSize=value)
 
     def getBatchSize(self) -> int:
-        """Returns the examples per worker and mini-batch, 0 for all."""
+        """Returns the mini-batch size per worker, 0 for full batch."""
         return self.getOrDefault(self.batchSize)
 
     def setStepSize(self: Self, value: float) -> Self:
@@ -161,35 +162,35 @@ class ModeParams(JavaParams):
         return self.getOrDefault(self.stepSize)
 
     def setSchedule(self: Self, value: str) -> Self:
-        """Sets how the step size falls."""
+        """Sets the step-size decay."""
         return self._set(schedule=value)
 
     def getSchedule(self) -> str:
-        """Returns how the step size falls."""
+        """Returns the step-size decay."""
         return self.getOrDefault(self.schedule)
 
     def setOptimizer(self: Self, value: str) -> Self:
-        """Sets the rule that applies gradients."""
+        """Sets the optimizer for mini-batch updates."""
         return self._set(optimizer=value)
 
     def getOptimizer(self) -> str:
-        """Returns the rule that applies gradients."""
+        """Returns the optimizer for mini-batch updates."""
         return self.getOrDefault(self.optimizer)
 
     def setConsistency(self: Self, value: str) -> Self:
-        """Sets how far workers of mode async may run ahead: bsp, ssp or asp."""
+        """Sets the consistency model for async mode: bsp, ssp or asp."""
         return self._set(consistency=value)
 
     def getConsistency(self) -> str:
-        """Returns how far workers of mode async may run ahead: bsp, ssp or asp."""
+        """Returns the consistency model for async mode: bsp, ssp or asp."""
         return self.getOrDefault(self.consistency)
 
     def setStaleness(self: Self, value: int) -> Self:
-        """Sets the bound of consistency ssp."""
+        """Sets the staleness bound for ssp."""
         return self._set(staleness=value)
 
     def getStaleness(self) -> int:
-        """Returns the bound of consistency ssp."""
+        """Returns the staleness bound for ssp."""
         return self.getOrDefault(self.staleness)
 
     def setNumServers(self: Self, value: int) -> Self:
@@ -201,49 +202,49 @@ class ModeParams(JavaParams):
         return self.getOrDefault(self.numServers)
 
     def setDeployment(self: Self, value: str) -> Self:
-        """Sets where parameter servers live: driver or executors."""
+        """Sets where parameter servers run: driver or executors."""
         return self._set(deployment=value)
 
     def getDeployment(self) -> str:
-        """Returns where parameter servers live: driver or executors."""
+        """Returns where parameter servers run: driver or executors."""
         return self.getOrDefault(self.deployment)
 
     def setTopology(self: Self, value: str) -> Self:
-        """Sets the graph of mode gossip."""
+        """Sets the communication graph for gossip mode."""
         return self._set(topology=value)
 
     def getTopology(self) -> str:
-        """Returns the graph of mode gossip."""
+        """Returns the communication graph for gossip mode."""
         return self.getOrDefault(self.topology)
 
     def setMixing(self: Self, value: str) -> Self:
-        """Sets the averaging weights of mode gossip."""
+        """Sets the mixing weights for gossip mode."""
         return self._set(mixing=value)
 
     def getMixing(self) -> str:
-        """Returns the averaging weights of mode gossip."""
+        """Returns the mixing weights for gossip mode."""
         return self.getOrDefault(self.mixing)
 
     def setGossipAlgorithm(self: Self, value: str) -> Self:
-        """Sets the algorithm of mode gossip."""
+        """Sets the algorithm for gossip mode."""
         return self._set(gossipAlgorithm=value)
 
     def getGossipAlgorithm(self) -> str:
-        """Returns the algorithm of mode gossip."""
+        """Returns the algorithm for gossip mode."""
         return self.getOrDefault(self.gossipAlgorithm)
 
     def setTracePoints(self: Self, value: int) -> Self:
-        """Sets the number of points of the trace."""
+        """Sets the number of trace points."""
         return self._set(tracePoints=value)
 
     def getTracePoints(self) -> int:
-        """Returns the number of points of the trace."""
+        """Returns the number of trace points."""
         return self.getOrDefault(self.tracePoints)
 
     def setMaxWait(self: Self, value: float) -> Self:
-        """Sets the seconds that workers wait for each other."""
+        """Sets the worker timeout in seconds."""
         return self._set(maxWait=value)
 
     def getMaxWait(self) -> float:
-        """Returns the seconds that workers wait for each other."""
+        """Returns the worker timeout in seconds."""
         return self.getOrDefault(self.maxWait)

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -29,15 +30,15 @@ final class A9a {
 
   /** What {@link #load} loads. */
   static String name() {
-    return Files.exists(file()) ? "a9a" : "like a9a (generated)";
+    return file().isPresent() ? "a9a" : "like a9a (generated)";
   }
 
   /** One block per worker. */
   static TrainingData load(SparkSession spark, int workers) {
-    if (Files.exists(file())) {
+    if (file().isPresent()) {
       return DataLoader.load(
           spark,
-          DataSource.of(file().toString()),
+          DataSource.of(file().orElseThrow().toString()),
           LoadOptions.of(workers, 1, new LogisticLoss().labelKind()).withNumFeatures(FEATURES));
     }
     List<ExampleBlock> blocks =
@@ -45,10 +46,11 @@ final class A9a {
     return DataLoader.fromBlocks(JavaSparkContext.fromSparkContext(spark.sparkContext()), blocks);
   }
 
-  private static Path file() {
-    String mirror = System.getenv(Fetch.MIRROR_VARIABLE);
-    Path datasets = Path.of(mirror == null || mirror.isBlank() ? "../shared/datasets" : mirror);
-    return datasets.resolve("a9a/a9a.train.libsvm.gz");
+  private static Optional<Path> file() {
+    return Optional.ofNullable(System.getenv(Fetch.MIRROR_VARIABLE))
+        .filter(mirror -> !mirror.isBlank())
+        .map(mirror -> Path.of(mirror, "a9a/a9a.train.libsvm.gz"))
+        .filter(Files::exists);
   }
 
   private static ExampleBlock generated(int part, int numRows) {

@@ -25,7 +25,7 @@ public final class HandTuned {
   /** Each argument is a value of {@code --data}, perhaps with further options. */
   public static void main(String[] args) throws Exception {
     try (SparkSession spark = LocalSpark.open()) {
-      System.out.println("| data | mode | chosen: 1 %, .1 % | best of 27 | ratios |");
+      System.out.println("| data | mode | chosen: 1%, 0.1% | best of 27 | ratios |");
       System.out.println("|---|---|---|---|---|");
       for (String data : args) {
         double optimum = Defaults.optimum(spark, data);

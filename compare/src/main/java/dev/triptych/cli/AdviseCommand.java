@@ -14,7 +14,9 @@ import picocli.CommandLine.Command;
  */
 @Command(
     name = "advise",
-    description = "Say how to train on a cluster, and what would change the answer.")
+    description =
+        "Recommend a training mode for a simulated cluster, also with a straggler and a"
+            + " slower network.")
 final class AdviseCommand extends SimulateCommand {
   private static final double SLOWER = 5;
   private static final int FEWER = 4;
@@ -26,7 +28,7 @@ final class AdviseCommand extends SimulateCommand {
     }
     checkSimulation();
     requireNoTarget("advice");
-    require(simulation.sweep == null, "--sweep: advise has none, simulate has");
+    require(simulation.sweep == null, "--sweep: not supported by advise; use simulate");
     require(options.out == null, "--out: advise writes no files");
     options.check();
     options.noControl = true; // one kind of workers at a time
@@ -66,8 +68,10 @@ final class AdviseCommand extends SimulateCommand {
       simulation.latency = network.latency() * 10;
       out().println("With a network ten times slower: " + advice(loaded).inShort() + ".");
       out().println();
-      out().println("To train so, give bin/triptych train your data and " + advice.options());
-      out().println("This was simulated; docs/simulation.md says how far such times are off.");
+      out()
+          .println(
+              "To train this way, run bin/triptych train with your data and " + advice.options());
+      out().println("These times are simulated; see docs/simulation.md for their accuracy.");
     }
     return ExitStatus.OK;
   }

@@ -32,42 +32,44 @@ final class AsyncOptions {
       names = "--shards",
       paramLabel = "S",
       description =
-          "Shards of the parameter server (default: 1, or one on each of --servers; more of them"
-              + " spread more evenly when servers join and leave).")
+          "Number of parameter server shards. More shards balance better when servers join"
+              + " or leave (default: 1, or one per server in --servers).")
   @Nullable Integer shards;
 
   @Option(
       names = "--servers",
       paramLabel = "HOST:PORT,...",
-      description = "Stand-alone servers to use, as the command server starts them.")
+      description = "Addresses of standalone servers, started with the server command.")
   @Nullable String servers;
 
   @Option(
       names = "--spare-servers",
       paramLabel = "HOST:PORT,...",
       description =
-          "Stand-alone servers that need not run yet: they get shards and backups when they come.")
+          "Standalone servers that may start later; they receive shards and backups when"
+              + " they join.")
   @Nullable String spareServers;
 
   @Option(
       names = "--deployment",
       paramLabel = "WHERE",
       description =
-          "Where servers live: driver, executors as a Spark plugin, or standalone as processes of"
-              + " their own (default: standalone with --servers, else driver).")
+          "Where parameter servers run: driver, executors (Spark plugin) or standalone"
+              + " (default: standalone with --servers, otherwise driver).")
   @Nullable Deployment deployment;
 
   @Option(
       names = "--consistency",
       paramLabel = "NAME",
       defaultValue = "asp",
-      description = "bsp, ssp (with --staleness) or asp (default: ${DEFAULT-VALUE}).")
+      description =
+          "Consistency model: bsp, ssp (with --staleness) or asp (default: ${DEFAULT-VALUE}).")
   Consistency.Kind consistency = Consistency.Kind.ASP;
 
   @Option(
       names = "--staleness",
       paramLabel = "S",
-      description = "How many clocks a worker may be ahead of the slowest under ssp.")
+      description = "Maximum number of steps by which a worker may lead the slowest under ssp.")
   @Nullable Integer staleness;
 
   @Option(
@@ -75,9 +77,8 @@ final class AsyncOptions {
       paramLabel = "RULE",
       defaultValue = "none",
       description =
-          "What becomes of gradients computed from old weights: none, inverse, mishchenko,"
-              + " koloskova[:L], ringmaster:R, dc-asgd[:LAMBDA] or drop:BOUND (default:"
-              + " ${DEFAULT-VALUE}).")
+          "Staleness-aware update rule: none, inverse, mishchenko, koloskova[:L],"
+              + " ringmaster:R, dc-asgd[:LAMBDA] or drop:BOUND (default: ${DEFAULT-VALUE}).")
   DelayRule delayRule = DelayRules.none();
 
   @Option(
@@ -85,22 +86,21 @@ final class AsyncOptions {
       paramLabel = "FORMAT",
       defaultValue = "float64",
       description =
-          "Numbers between workers, and between them and servers: float64, float32 or int8 (async"
-              + " only); what rounding loses is added to the next message (default:"
-              + " ${DEFAULT-VALUE}).")
+          "Precision of transmitted values, with error feedback: float64, float32 or int8"
+              + " (async only) (default: ${DEFAULT-VALUE}).")
   ValueFormat wire = ValueFormat.FLOAT64;
 
   @Option(
       names = "--kkt-filter",
-      description = "Keep back small gradients of weights that FTRL's L1 threshold keeps at zero.")
+      description = "Withhold small gradients of weights that FTRL's L1 threshold keeps at zero.")
   boolean kktFilter;
 
   @Option(
       names = "--push-every",
       paramLabel = "H",
       description =
-          "Mini-batches behind each push: their gradients, all at the weights of one pull, are"
-              + " averaged and sent once (default: ${DEFAULT-VALUE}).")
+          "Mini-batch gradients to average per push, all computed at the same weights"
+              + " (default: ${DEFAULT-VALUE}).")
   int pushEvery = 1;
 
   @Option(
@@ -115,22 +115,23 @@ final class AsyncOptions {
       names = "--checkpoint-dir",
       paramLabel = "DIR",
       description =
-          "Save the run there, on any file system that Hadoop knows (async; gossip in a folder of"
-              + " its own, gossip-ALGORITHM); the newest two are kept.")
+          "Checkpoint directory for async and gossip, on any Hadoop file system. Gossip"
+              + " uses the subdirectory gossip-ALGORITHM. The latest two checkpoints are kept.")
   @Nullable String checkpointDir;
 
   @Option(
       names = "--checkpoint-every",
       paramLabel = "D",
       description =
-          "How often: a time such as 30s, or 2epochs (default: 60s); needs --checkpoint-dir.")
+          "Checkpoint interval, such as 30s or 2epochs; requires --checkpoint-dir (default:"
+              + " 60s).")
   @Nullable String checkpointEvery;
 
   @Option(
       names = "--resume",
       paramLabel = "DIR",
       description =
-          "Go on with the newest checkpoint there, on the same data and with the same settings.")
+          "Resume from the latest checkpoint in this directory. Data and settings must match.")
   @Nullable String resume;
 
   @Option(
@@ -139,8 +140,8 @@ final class AsyncOptions {
       paramLabel = "HOW",
       defaultValue = "socket",
       description =
-          "How gradients reach the weights: socket, memory (Hogwild: one array without locks, racy"
-              + " by design) or locked; compare takes several (default: ${DEFAULT-VALUE}).")
+          "Gradient transport: socket, memory (lock-free shared memory, Hogwild) or locked;"
+              + " compare accepts several (default: ${DEFAULT-VALUE}).")
   List<Transport> transports = List.of(Transport.SOCKET);
 
   private final RunOptions run;
@@ -185,7 +186,8 @@ final class AsyncOptions {
         "--replicas 2: needs two servers, --servers names one");
     require(
         run.seeds == 1 || (checkpointDir == null && resume == null),
-        "--seeds: not together with --checkpoint-dir or --resume, which are of one run");
+        "--seeds: cannot be combined with --checkpoint-dir or --resume, which apply to a"
+            + " single run");
     Consistency asked = consistency();
     if (used) {
       Optimizer optimizer = run.stochasticOptimizer();

@@ -43,7 +43,7 @@ class CompareCommand extends Subcommand {
     options.check();
     require(
         options.compares || Variant.all(options).size() == options.run.seeds,
-        "%s: train makes one run; compare takes several",
+        "%s: train performs a single run; use compare for several",
         options.modes.size() > 1
             ? "--modes"
             : options.modes.contains(Mode.ASYNC) ? "--transport" : "--gossip-algorithm");

@@ -90,7 +90,8 @@ public final class Comparison {
     for (String option : OF_THE_COMMAND_ONLY) {
       require(
           !parsed.hasMatchedOption(option),
-          "%s: a comparison from code takes the session as it is and writes no files",
+          "%s: not supported in a comparison from code, which uses the existing session and"
+              + " writes no files",
           option);
     }
     CompareCommand command = (CompareCommand) parsed.commandSpec().userObject();
@@ -185,7 +186,7 @@ public final class Comparison {
    */
   public String costs() throws IOException {
     JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
-    require(hosts.size() > 1, "--workers: a single one sends no messages to measure");
+    require(hosts.size() > 1, "--workers: measuring communication requires at least two workers");
     return CostsFile.text(Measurement.costs(context, hosts, 10), context.master());
   }
 

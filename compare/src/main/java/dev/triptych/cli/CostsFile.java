@@ -62,22 +62,22 @@ final class CostsFile {
     Costs.Network network = costs.network();
     return OptionValues.text(
         """
-        # What things take on a cluster, in seconds: for bin/triptych simulate --costs.
-        # Measured on %s. Change what you like.
+        # Cluster cost model, in seconds, for bin/triptych simulate --costs.
+        # Measured on %s. You can edit these values.
         compute:
-          batch: %.2e     # a mini-batch, however small
-          value: %.2e     # each stored value of its examples, times the model's weights for a feature
+          batch: %.2e     # fixed cost per mini-batch
+          value: %.2e     # per non-zero value, times the model's weights per feature
           scatter: %s     # or exponential, pareto:2.5, pauses:0.01
         software:           # messages, without the network
           job: %.2e       # a Spark job
           hop: %.2e       # all-reduce: from one task to the next
-          push: %.2e      # parameter server: a message of a worker and the answer
-          apply: %.2e     # what the server does of that, for one worker after the other
-          gossip: %.2e    # a message to a neighbour
+          push: %.2e      # parameter server: one request and response
+          apply: %.2e     # the server's serial share of a push
+          gossip: %.2e    # a message to a neighbor
           value: %.2e     # each number in a message
         network:            # between two hosts
           latency: %.2e   # one way
-          bandwidth: %.2e # bytes a second, in each direction
+          bandwidth: %.2e # bytes per second, in each direction
           workersPerHost: %d
         """,
         where,

@@ -16,12 +16,10 @@ import picocli.CommandLine.Parameters;
 /** The catalogue of data sets, and generated ones. */
 @Command(
     name = "datasets",
-    description = "List, describe, fetch and generate data sets.",
+    description = "List, describe, fetch and generate datasets.",
     subcommands = {FetchCommand.class, GenerateCommand.class})
 final class DatasetsCommand extends Subcommand {
-  @Command(
-      mixinStandardHelpOptions = true,
-      description = "One line for each data set of the catalogue.")
+  @Command(mixinStandardHelpOptions = true, description = "List the datasets in the catalog.")
   void list() {
     for (Dataset dataset : Catalogue.load().datasets()) {
       out()
@@ -44,11 +42,11 @@ final class DatasetsCommand extends Subcommand {
   @Command(
       mixinStandardHelpOptions = true,
       description =
-          "Source, task, licence, citation, files with checksums and known optima of a data set.")
+          "Show a dataset's source, task, license, citation, files, checksums and known optima.")
   void describe(
       @Parameters(
               paramLabel = "NAME|synthetic:SPEC",
-              description = "A name from datasets list, or generated data.")
+              description = "A name from datasets list, or a generator spec.")
           String name) {
     boolean isKind =
         Arrays.stream(SyntheticSpec.Kind.values()).anyMatch(kind -> kind.optionName().equals(name));
@@ -63,8 +61,8 @@ final class DatasetsCommand extends Subcommand {
     out.printf(
         """
         %s%s: generated data
-        what      %s
-        in full   %s
+        about     %s
+        spec      %s
         rows      %d for training and the next %d for testing; a row depends on its number and the seed only
         """,
         SyntheticSpec.PREFIX,
@@ -83,7 +81,7 @@ final class DatasetsCommand extends Subcommand {
         %s: %s
         task      %s, %,d rows, %,d features%s
         %ssource    %s
-        licence   %s
+        license   %s
         cite      %s
         """,
         dataset.name(),
@@ -92,9 +90,7 @@ final class DatasetsCommand extends Subcommand {
         dataset.numRows(),
         dataset.features(),
         dataset.classes() == null ? "" : ", " + dataset.classes() + " classes",
-        scale == null
-            ? ""
-            : "scale     values times " + scale + ", unless --scale says otherwise\n",
+        scale == null ? "" : "scale     values times " + scale + ", unless --scale is set\n",
         dataset.source(),
         dataset.licence(),
         dataset.citation());

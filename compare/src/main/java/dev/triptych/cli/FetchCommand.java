@@ -16,9 +16,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "fetch",
     description = {
-      "Download data sets and verify their checksums.",
-      "They are kept in ~/.triptych/datasets, or in the folder that TRIPTYCH_DATASETS_DIR names;"
-          + " what is there already is verified and not fetched again."
+      "Download datasets and verify their checksums.",
+      "Files are cached in TRIPTYCH_DATASETS_DIR (default: ~/.triptych/datasets)."
+          + " Cached files are verified, not downloaded again."
     })
 final class FetchCommand extends Subcommand {
 
@@ -29,13 +29,11 @@ final class FetchCommand extends Subcommand {
       names = "--mirror",
       paramLabel = "URL",
       description =
-          "Folder, file: or http(s): address to take files from (default: TRIPTYCH_DATASETS_MIRROR,"
-              + " else the publisher).")
+          "Mirror directory, or file: or http(s): URL (default: TRIPTYCH_DATASETS_MIRROR,"
+              + " otherwise the publisher).")
   @Nullable String mirror;
 
-  @Option(
-      names = "--no-progress",
-      description = "Say nothing on the way: neither a bar in a terminal nor lines in a log.")
+  @Option(names = "--no-progress", description = "Suppress progress output.")
   boolean noProgress;
 
   @Override
@@ -55,7 +53,7 @@ final class FetchCommand extends Subcommand {
         try {
           Fetch.Fetched fetched =
               noProgress ? fetch.fetch(dataset, split) : fetch(fetch, dataset, split, err);
-          out().println(fetched.path() + (fetched.downloaded() ? "" : " (was there)"));
+          out().println(fetched.path() + (fetched.downloaded() ? "" : " (cached)"));
         } catch (InvalidInputException e) {
           // The other files may be had; the status tells that one was not.
           err.println("triptych: " + e.getMessage());

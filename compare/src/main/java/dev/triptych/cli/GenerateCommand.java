@@ -24,10 +24,10 @@ import picocli.CommandLine.Parameters;
     name = "generate",
     description = {
       "Generate examples on Spark and write them as text: LIBSVM, or for ratings CSV.",
-      "SPEC is KIND,key=value,…: clicklog, gaussian, heterogeneous, interactions or ratings;"
-          + " datasets describe KIND says what it is, with its keys and their defaults. A row"
-          + " depends on its number and the seed only. Rows are not kept in memory, so there may be"
-          + " more than fit in it."
+      "SPEC is KIND,key=value,…: clicklog, gaussian, heterogeneous, interactions or"
+          + " ratings; datasets describe KIND lists the keys and their defaults. A row"
+          + " depends on its number and the seed only. Rows are streamed, so the dataset may"
+          + " exceed memory."
     })
 final class GenerateCommand extends Subcommand {
   private static final String FILE_NAMES = ".*\\.(libsvm|svm|txt|csv)(\\.gz)?|.*\\.gz";
@@ -36,7 +36,9 @@ final class GenerateCommand extends Subcommand {
   private static final int MAX_PARTS = 100_000;
   private static final int TRIED_ROWS = 20;
 
-  @Parameters(paramLabel = "SPEC", description = "Such as clicklog,rows=1000000,features=100000.")
+  @Parameters(
+      paramLabel = "SPEC",
+      description = "Generator spec, such as clicklog,rows=1000000,features=100000.")
   String text = "";
 
   @Option(
@@ -44,28 +46,28 @@ final class GenerateCommand extends Subcommand {
       required = true,
       paramLabel = "FOLDER|FILE",
       description =
-          "New folder for the training rows, one file for each part, on any file system that Hadoop"
-              + " knows. A name that ends in .libsvm, .svm, .txt, .csv or .gz is one file.")
+          "New directory for the training rows, one file per partition, on any Hadoop file"
+              + " system. A name ending in .libsvm, .svm, .txt, .csv or .gz produces a single file.")
   String out = "";
 
   @Option(
       names = "--test-out",
       paramLabel = "FOLDER|FILE",
-      description = "The same for the test rows.")
+      description = "Like --out, for the test rows.")
   @Nullable String testOut;
 
   @Option(
       names = "--parts",
       paramLabel = "N",
       description =
-          "How many parts to write side by side (default: one for each core, more when they would"
-              + " be larger than 128 MB).")
+          "Partitions to write in parallel (default: one per core, or more to keep each"
+              + " within 128 MB).")
   @Nullable Integer parts;
 
-  @Option(names = "--gzip", description = "Pack the files of a folder.")
+  @Option(names = "--gzip", description = "Compress the files in the output directory.")
   boolean gzip;
 
-  @Option(names = "--no-progress", description = "Say nothing on the way.")
+  @Option(names = "--no-progress", description = "Suppress progress output.")
   boolean noProgress;
 
   @Mixin SparkOptions spark = new SparkOptions();
@@ -84,10 +86,10 @@ final class GenerateCommand extends Subcommand {
         "--out, --test-out: expected a name, got nothing");
     require(
         test == null || synthetic.testRows() > 0,
-        "--test-out: there are no test rows; say test=ROWS");
+        "--test-out: there are no test rows; set test=ROWS");
     require(
         test == null || !new Path(out).equals(new Path(test)),
-        "--test-out: expected another name than --out, got %s",
+        "--test-out: expected a name different from --out, got %s",
         out);
     try (SparkSession session = spark.open(null)) {
       JavaSparkContext context = JavaSparkContext.fromSparkContext(session.sparkContext());

@@ -23,9 +23,9 @@ import picocli.CommandLine.Option;
 /** Options of the decentralized mode. */
 final class GossipOptions {
   static final String TOPOLOGIES =
-      "ring, path, star, torus[:AxB], hypercube, exponential, one-peer-exponential, base-k[:K] (at"
-          + " most K neighbours a round, K = 1), complete, binary-tree, directed-ring,"
-          + " random-regular[:DEGREE[:SEED]], erdos-renyi[:P[:SEED]],"
+      "ring, path, star, torus[:AxB], hypercube, exponential, one-peer-exponential,"
+          + " base-k[:K] (at most K neighbors per round, K = 1), complete, binary-tree,"
+          + " directed-ring, random-regular[:DEGREE[:SEED]], erdos-renyi[:P[:SEED]],"
           + " small-world[:DEGREE[:P[:SEED]]], or an edge-list file";
 
   @Option(
@@ -38,10 +38,11 @@ final class GossipOptions {
       names = "--mixing",
       paramLabel = "NAME",
       description =
-          "metropolis, uniform, lazy-metropolis, lazy-uniform, symmetrized, fastest or"
-              + " column-stochastic (default:"
-              + " metropolis; uniform on directed and exponential graphs; column-stochastic for"
-              + " push-sum on directed ones).")
+          "Mixing weights: metropolis, uniform, uniform-without-self, lazy-metropolis,"
+              + " lazy-uniform, symmetrized, fastest, column-stochastic or file (default: file"
+              + " for weighted edge lists, uniform on directed and exponential graphs, otherwise"
+              + " metropolis; column-stochastic for push-sum on directed graphs, symmetrized if"
+              + " the algorithm requires it).")
   @Nullable String mixing;
 
   @Option(
@@ -50,10 +51,9 @@ final class GossipOptions {
       paramLabel = "NAME",
       defaultValue = "gradient-tracking",
       description =
-          "One or, to compare them, several of dpsgd (average, then step), dpsgd-atc (step, then"
-              + " average), ad-psgd (pairs of nodes, no rounds: nobody waits for slow nodes),"
-              + " gradient-tracking, extra and d2 (no bias from unlike data), push-sum (directed"
-              + " graphs), choco (compressed"
+          "One or more of dpsgd (average, then step), dpsgd-atc (step, then average),"
+              + " ad-psgd (asynchronous pairwise averaging), gradient-tracking, extra and d2"
+              + " (unbiased on non-IID data), push-sum (directed graphs), choco (compressed"
               + " messages) or quasi-global-momentum (default: ${DEFAULT-VALUE}).")
   List<String> algorithmNames = List.of("gradient-tracking");
 
@@ -61,16 +61,15 @@ final class GossipOptions {
       names = "--gossip-compression",
       paramLabel = "NAME",
       description =
-          "Messages of --gossip-algorithm choco: top-k[:FRACTION], random-k[:FRACTION], sign or"
-              + " int8 (default: top-k:0.1).")
+          "Message compression for --gossip-algorithm choco: top-k[:FRACTION],"
+              + " random-k[:FRACTION], sign or int8 (default: top-k:0.1).")
   @Nullable String compression;
 
   @Option(
       names = "--consensus-step-size",
       paramLabel = "GAMMA",
       description =
-          "How far choco goes towards its neighbours' estimates, at most 1 (default: by"
-              + " compression).")
+          "Consensus step size for choco, at most 1 (default: depends on the compression).")
   @Nullable Double consensusStepSize;
 
   @Option(
@@ -83,20 +82,20 @@ final class GossipOptions {
       names = "--local-steps",
       paramLabel = "H",
       description =
-          "Gossip in every H-th round only; with --sync-algorithm local-sgd, steps of a worker"
-              + " between two averages (default: ${DEFAULT-VALUE}).")
+          "Local steps between averaging rounds, for gossip and --sync-algorithm local-sgd"
+              + " (default: ${DEFAULT-VALUE}).")
   int localSteps = 1;
 
   @Option(
       names = "--global-average-every",
       paramLabel = "ROUNDS",
-      description = "All nodes take the mean of all in every such round (Gossip-PGA).")
+      description = "Rounds between global averages over all nodes (Gossip-PGA).")
   @Nullable Integer globalAverageEvery;
 
   @Option(
       names = "--allow-disconnected",
       fallbackValue = "true",
-      description = "Train even on a graph that cannot reach consensus, to see what happens.")
+      description = "Train even if the graph cannot reach consensus.")
   boolean allowDisconnected;
 
   private final RunOptions run;
@@ -126,8 +125,8 @@ final class GossipOptions {
     }
     require(
         async.wire != ValueFormat.INT8,
-        "--wire int8: gossip's weights travel as float64 or float32; --gossip-algorithm choco"
-            + " compresses more");
+        "--wire int8: gossip sends weights as float64 or float32; --gossip-algorithm"
+            + " choco compresses more");
     if (algorithms.stream().noneMatch(RoundAlgorithm.class::isInstance)) {
       refuseWithoutRounds("--wire", async.wire != ValueFormat.FLOAT64);
       refuseWithoutRounds("--mixing", mixing != null);
@@ -146,7 +145,7 @@ final class GossipOptions {
   private void refuseUnlessChosen(String option, @Nullable Object value, String owner) {
     require(
         value == null || algorithmNames.contains(owner),
-        "%s: only --gossip-algorithm %s has it, chosen is %s",
+        "%s: requires --gossip-algorithm %s, got %s",
         option,
         owner,
         String.join(",", algorithmNames));
@@ -155,7 +154,7 @@ final class GossipOptions {
   private void refuseWithoutRounds(String option, boolean given) {
     require(
         !given,
-        "%s: --gossip-algorithm %s averages two nodes at a time, no rounds",
+        "%s: --gossip-algorithm %s averages two nodes at a time and has no rounds",
         option,
         String.join(",", algorithmNames));
   }

@@ -127,7 +127,7 @@ final class LiveRun implements ProgressListener {
     }
     return text(
         """
-        <svg role="img" aria-label="Objective over seconds" width="%d" height="%d">
+        <svg role="img" aria-label="Objective over time" width="%d" height="%d">
         <polyline fill="none" stroke="#1f77b4" stroke-width="2" points="%s"/></svg>
         <p><small>Objective over %.3g s of training, between %.4g and %.4g.</small></p>
         """,

@@ -17,9 +17,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Finds out what things cost on a cluster, for {@link SimulateCommand}. */
-@Command(
-    name = "measure",
-    description = "Find out what messages and gradients take on a cluster, for simulate --costs.")
+@Command(name = "measure", description = "Calibrate a cluster's cost model for simulate --costs.")
 final class MeasureCommand extends Subcommand {
   private static final int USUAL_WORKERS = 8;
   private static final double SECONDS = 25;
@@ -30,13 +28,15 @@ final class MeasureCommand extends Subcommand {
   @Option(
       names = "--out",
       paramLabel = "FILE",
-      description = "New file for what was found (default: ${DEFAULT-VALUE}).")
+      description = "New file for the cost model (default: ${DEFAULT-VALUE}).")
   String out = CostsFile.NAME;
 
   @Option(
       names = "--workers",
       paramLabel = "N",
-      description = "As many as will train, at least 2 (default: what there is room for, up to 8).")
+      description =
+          "Workers to measure with, at least 2; use as many as in training (default: the"
+              + " available task slots, up to 8).")
   @Nullable Integer workers;
 
   @Override
@@ -54,9 +54,9 @@ final class MeasureCommand extends Subcommand {
       List<String> hosts = NetworkProbe.hosts(context.parallelize(parts, numWorkers));
       Costs costs = Measurement.costs(context, hosts, SECONDS);
       target.write(CostsFile.text(costs, context.master()));
-      out().println("What things take is in " + UrlPasswords.hidden(out) + ".");
+      out().println("Cost model written to " + UrlPasswords.hidden(out) + ".");
       if (costs.network().equals(SimulationOptions.USUAL.network())) {
-        out().println("No network between hosts was found, so it is a usual one.");
+        out().println("No network between hosts was found; using default network costs.");
       }
     }
     return ExitStatus.OK;

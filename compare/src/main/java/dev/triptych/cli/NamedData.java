@@ -51,7 +51,7 @@ record NamedData(String data, @Nullable SyntheticSpec generated, @Nullable Datas
     Dataset catalogued = isThere ? null : catalogue.find(data).orElse(null);
     require(
         isThere || catalogued != null || !data.matches("[A-Za-z0-9_-]+"),
-        "--data: no file and no data set is called \"%s\"%s",
+        "--data: no file or dataset is named \"%s\"%s",
         data,
         Suggestion.of(data, catalogue.datasets().stream().map(Dataset::name).toList()));
     return new NamedData(data, null, catalogued);
@@ -97,7 +97,7 @@ record NamedData(String data, @Nullable SyntheticSpec generated, @Nullable Datas
     if (generated != null) {
       require(
           test == null,
-          "--test: generated data brings its own test set; say test=ROWS in the spec");
+          "--test: generated data includes its own test set; set test=ROWS in the spec");
       return loader.generate(generated.generator(), generated.rows(), generated.testRows());
     }
     if (catalogued == null) {

@@ -64,38 +64,39 @@ final class ProblemOptions {
       names = "--data",
       paramLabel = "NAME|PATH|synthetic:SPEC",
       description =
-          "A catalogue name, a path of LIBSVM, CSV, Parquet, ORC or JSON files, table:NAME for a table"
-              + " that Spark knows, or generated data such as"
+          "A catalog name, a path of LIBSVM, CSV, Parquet, ORC or JSON files, table:NAME"
+              + " for a Spark table, or generated data such as"
               + " synthetic:clicklog,rows=20000,features=10000 (default: ${DEFAULT-VALUE}).")
   String data = "synthetic:clicklog";
 
   @Option(
       names = "--test",
       paramLabel = "NAME:SPLIT|PATH",
-      description = "Test set (default: the catalogue set's own or generated, if any).")
+      description = "Test set (default: the test split of a catalog or generated dataset, if any).")
   @Nullable String test;
 
   @Option(
       names = "--problem",
       paramLabel = "NAME",
       description =
-          "logistic, linear, hinge, squared-hinge, smooth-hinge, huber, poisson, softmax, fm and"
-              + " fm-regression (factorization machine), mf (matrix factorization of ratings), mlp"
-              + " (neural network), or class:NAME of a Loss or Model of your own on the class path"
-              + " (default: ${DEFAULT-VALUE}).")
+          "logistic, linear, hinge, squared-hinge, smooth-hinge, huber, poisson, softmax,"
+              + " fm and fm-regression (factorization machine), mf (matrix factorization of"
+              + " ratings), mlp (multilayer perceptron), or class:NAME for a custom Loss or Model"
+              + " on the class path (default: ${DEFAULT-VALUE}).")
   String problem = "logistic";
 
   @Option(
       names = "--factors",
       paramLabel = "K",
-      description = "fm, mf: factors of each feature, user and item (default: ${DEFAULT-VALUE}).")
+      description = "fm, mf: latent factors per feature, user or item (default: ${DEFAULT-VALUE}).")
   int factors = 10;
 
   @Option(
       names = "--init-scale",
       paramLabel = "S",
       defaultValue = "0.05",
-      description = "fm, mf: factors start uniformly between -S and S (default: ${DEFAULT-VALUE}).")
+      description =
+          "fm, mf: initialize factors uniformly between -S and S (default: ${DEFAULT-VALUE}).")
   double initScale = 0.05;
 
   @Option(
@@ -110,7 +111,7 @@ final class ProblemOptions {
       names = "--lambda",
       paramLabel = "L",
       defaultValue = "1e-4",
-      description = "Weight of the penalty (L/2)|w|^2 (default: ${DEFAULT-VALUE}).")
+      description = "Regularization strength in (L/2)|w|^2 (default: ${DEFAULT-VALUE}).")
   double lambda = 1e-4;
 
   @Option(
@@ -118,16 +119,16 @@ final class ProblemOptions {
       paramLabel = "A",
       defaultValue = "0",
       description =
-          "Share of L1 in the penalty L (A |w|_1 + (1-A)/2 |w|^2): 0 ridge, 1 lasso"
-              + " (default: ${DEFAULT-VALUE}).")
+          "L1 ratio in the penalty L (A |w|_1 + (1-A)/2 |w|^2): 0 ridge, 1 lasso (default:"
+              + " ${DEFAULT-VALUE}).")
   double elasticNet;
 
   @Option(
       names = "--class-weights",
       paramLabel = "HOW",
       description =
-          "How much examples count by class: balanced (every class has the same share of the loss)"
-              + " or weights such as 0=1,1=5 (default: all count the same).")
+          "Class weights: balanced (each class contributes equally to the loss) or a list"
+              + " such as 0=1,1=5 (default: unweighted).")
   @Nullable String classWeights;
 
   @Option(
@@ -140,21 +141,22 @@ final class ProblemOptions {
       names = "--scale",
       paramLabel = "HOW",
       description =
-          "none, minmax, standard or a factor such as 1/255 (default: none; the catalogue's for its"
-              + " sets).")
+          "Feature scaling: none, minmax, standard or a factor such as 1/255 (default: the"
+              + " catalog's setting, otherwise none).")
   @Nullable String scale;
 
   @Option(
       names = "--features",
       paramLabel = "D",
-      description = "Number of features, when the file does not show the largest index.")
+      description = "Number of features, if the largest index does not occur in the file.")
   @Nullable Integer features;
 
   @Option(
       names = "--label-column",
       paramLabel = "NAME",
       description =
-          "Label column; a number from 1 if there is no header (default: label, else the first column of a CSV file).")
+          "Label column; a 1-based index if there is no header (default: label, else the"
+              + " first column of a CSV file).")
   @Nullable String labelColumn;
 
   @Mixin final TableOptions table = new TableOptions();
@@ -165,9 +167,8 @@ final class ProblemOptions {
       paramLabel = "HOW",
       defaultValue = "iid",
       description =
-          "How examples are dealt to workers: iid, by-label, or dirichlet:ALPHA (shares of the"
-              + " labels drawn per worker, the more alike the larger ALPHA) (default:"
-              + " ${DEFAULT-VALUE}).")
+          "Partitioning of examples among workers: iid, by-label or dirichlet:ALPHA (random"
+              + " label proportions, closer to IID for larger ALPHA) (default: ${DEFAULT-VALUE}).")
   DataDistribution partition = DataDistribution.IID;
 
   /** Refuses what can be refused before Spark starts; a user's class is found here. */
@@ -288,8 +289,8 @@ final class ProblemOptions {
   private LoadedProblem loadRatings(NamedData named, InputLoader loader, RunOptions run) {
     require(
         test == null,
-        "--test: of ratings a fifth is held out, drawn by --seed, or test=ROWS are generated; mf"
-            + " takes no other test set");
+        "--test: not supported by mf, which holds out a fifth of the ratings (sampled"
+            + " with --seed) or generates test=ROWS");
     LoadedInput input =
         named.loadRatings(loader, Objects.requireNonNullElse(table.holdoutShare, TEST_SHARE));
     Ratings ratings = Objects.requireNonNull(input.ratings());

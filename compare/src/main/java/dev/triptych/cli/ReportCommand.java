@@ -18,27 +18,26 @@ import picocli.CommandLine.Parameters;
 /** Renders or merges {@code runs.json} files again; needs no Spark. */
 @Command(
     name = "report",
-    description = "Render runs.json again, or merge several of the same problem into one report.")
+    description = "Render a report from one or more runs.json files of the same problem.")
 final class ReportCommand extends Subcommand {
   @Option(
       names = "--merge",
       description =
-          "Put the runs of several files, of one problem on the same data, into one report (this is"
-              + " what happens with several files anyway).")
+          "Merge runs of the same problem and data into one report (implied by several files).")
   boolean merge;
 
   @Parameters(
       arity = "1..*",
       paramLabel = "RUNS",
       description =
-          "runs.json files, or the folders they are in; LABEL=PATH names a file's runs in the"
-              + " report (default: the folder's name).")
+          "runs.json files, or their directories; LABEL=PATH names a file's runs in the"
+              + " report (default: the directory name).")
   List<String> runs = List.of();
 
   @Option(
       names = "--out",
       paramLabel = "DIR",
-      description = "New or empty folder (default: triptych-out, …).")
+      description = "New or empty output directory (default: triptych-out, …).")
   @Nullable String out;
 
   @Override

@@ -42,18 +42,18 @@ final class RunOptions {
       names = "--epochs",
       paramLabel = "E",
       description =
-          "Passes over the data, counted over all workers together (default: 10, after which"
-              + " train continues an unconverged linear model with L-BFGS; in a comparison"
-              + " until --target or .1 %% of the way to the optimum, or ten times as long as the"
-              + " first needs for --target or 1 %%).")
+          "Passes over the data by all workers together (default: 10, after which train"
+              + " continues an unconverged linear model with L-BFGS; a comparison runs to"
+              + " --target or 0.1%% relative suboptimality, for at most ten times the fastest"
+              + " time to --target or 1%%).")
   @Nullable Double epochs;
 
   @Option(
       names = "--batch",
       paramLabel = "B",
       description =
-          "Examples per worker and mini-batch; 0 for all (default: 256 mini-batches in a pass, half"
-              + " as many in mode async, of 4 to 128 examples).")
+          "Mini-batch size per worker; 0 for full batch (default: 4 to 128, aiming at 256"
+              + " mini-batches per epoch, or 128 in async mode).")
   @Nullable Integer batch;
 
   @Option(
@@ -62,7 +62,7 @@ final class RunOptions {
       defaultValue = "auto",
       converter = AutoOrNumber.class,
       description =
-          "Initial step size, or auto: found by short trainings on a sample; with --optimizer from"
+          "Initial step size, or auto: tuned on a sample or, with --optimizer, derived from"
               + " the scale of the data (default: ${DEFAULT-VALUE}).")
   @Nullable Double stepSize;
 
@@ -70,7 +70,7 @@ final class RunOptions {
       names = "--schedule",
       paramLabel = "NAME",
       description =
-          "How the step size falls: constant, inverse, inverse-sqrt (default: inverse-sqrt for sgd,"
+          "Step-size decay: constant, inverse, inverse-sqrt (default: inverse-sqrt for sgd,"
               + " momentum, nesterov and adam, else constant).")
   StepSize.@Nullable Schedule schedule;
 
@@ -88,36 +88,34 @@ final class RunOptions {
       hideParamSyntax = true,
       paramLabel = "BETA,L1,L2",
       description =
-          "Constants of --optimizer ftrl: beta and its own L1 and L2, which are no part of the"
-              + " objective (default: 1,0,0).")
+          "Parameters of --optimizer ftrl: beta, L1 and L2. These penalties are not part of"
+              + " the objective (default: 1,0,0).")
   double @Nullable [] ftrl;
 
   @Option(
       names = "--target",
       paramLabel = "F",
-      description = "Stop when the objective is at most F; the time to it is reported.")
+      description = "Stop when the objective is at most F, and report the time to reach it.")
   @Nullable Double target;
 
-  @Option(
-      names = "--seed",
-      description = "Seed of everything that is drawn (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--seed", description = "Random seed (default: ${DEFAULT-VALUE}).")
   long seed = 1;
 
   @Option(
       names = "--seeds",
       paramLabel = "K",
       description =
-          "Runs per mode, with the seeds --seed, --seed + 1, ...: mini-batches, initial weights and"
-              + " drawn delays differ, the placement of the data does not; the model of the first"
-              + " is saved (default: ${DEFAULT-VALUE}).")
+          "Runs per mode, with consecutive seeds from --seed. Mini-batches, initial weights"
+              + " and random delays vary; partitioning does not. The first run's model is saved"
+              + " (default: ${DEFAULT-VALUE}).")
   int seeds = 1;
 
   @Option(
       names = "--slow-worker",
       paramLabel = "W:Kx",
       description =
-          "Make worker W K times slower, such as 3:10x; may be repeated (default: in a comparison"
-              + " without --epochs the last one 5 times).",
+          "Make worker W a straggler, K times slower, such as 3:10x; repeatable (default:"
+              + " the last worker at 5x in a comparison without --epochs).",
       split = ",")
   List<String> slowWorkers = List.of();
 
@@ -125,31 +123,30 @@ final class RunOptions {
       names = "--pace",
       paramLabel = "D",
       description =
-          "Every worker takes at least D (200ms) for a pass over its examples, so that many workers"
-              + " on few cores behave like machines of their own (default: none; chosen in a"
-              + " comparison without --epochs that has more workers than cores).")
+          "Throttle workers to a minimum epoch time, such as 200ms, to emulate separate"
+              + " machines (default: none; automatic in a comparison without --epochs if workers"
+              + " outnumber cores).")
   @Nullable Duration pace;
 
   @Option(
       names = "--compute-delay",
       paramLabel = "D",
       description =
-          "Every mini-batch takes at least D (5ms), or an exponential time of mean D (exp:5ms).")
+          "Minimum time per mini-batch: fixed (5ms) or exponentially distributed with mean"
+              + " D (exp:5ms).")
   @Nullable ComputeDelay computeDelay;
 
   @Option(
       names = "--max-wait",
       paramLabel = "D",
       defaultValue = "60s",
-      description =
-          "Longest time anything waits for anyone before the run fails and says for whom (default:"
-              + " ${DEFAULT-VALUE}).")
+      description = "Timeout for any wait during a run (default: ${DEFAULT-VALUE}).")
   Duration maxWait = Duration.ofMinutes(1);
 
   @Option(
       names = "--snapshots",
       paramLabel = "K",
-      description = "Trace points to aim at (default: ${DEFAULT-VALUE}).")
+      description = "Approximate number of trace points (default: ${DEFAULT-VALUE}).")
   int snapshots = 60;
 
   /** Null stands for auto. */
@@ -187,7 +184,7 @@ final class RunOptions {
         "--target: expected a finite number, got %s",
         target);
     requirePositive("--step-size", stepSize);
-    require(!maxWait.isZero(), "--max-wait: expected more than nothing, got 0");
+    require(!maxWait.isZero(), "--max-wait: expected a positive duration, got 0");
     if (schedule != null) {
       Steps.check(stochasticOptimizer(), schedule);
     }
@@ -245,7 +242,9 @@ final class RunOptions {
           text);
       factors.put(Integer.valueOf(slow.group(1)), Double.valueOf(slow.group(2)));
     }
-    require(pace == null || computeDelay == null, "--pace and --compute-delay: only one of them");
+    require(
+        pace == null || computeDelay == null,
+        "--pace and --compute-delay: specify only one of them");
     if (pace != null) {
       return Stragglers.paced(pace.toNanos(), factors);
     }

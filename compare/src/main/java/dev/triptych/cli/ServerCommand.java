@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 /** A parameter server in a process of its own; runs until it is told to stop. */
 @Command(
     name = "server",
-    description = "A stand-alone parameter server, for --deployment standalone.")
+    description = "Start a standalone parameter server, for --deployment standalone.")
 final class ServerCommand extends Subcommand {
   /** Kubernetes kills after 30 s unless told otherwise. */
   private static final Duration MAX_STOP = Duration.ofSeconds(20);
@@ -31,41 +31,43 @@ final class ServerCommand extends Subcommand {
   @Option(
       names = "--host",
       description =
-          "Where to listen; beyond this machine only with spark.authenticate (default:"
+          "Bind address; non-loopback addresses require spark.authenticate (default:"
               + " ${DEFAULT-VALUE}).")
   String host = "127.0.0.1";
 
   @Option(
       names = "--port",
-      description = "Where to listen, 0 for any free port (default: ${DEFAULT-VALUE}).")
+      description = "Port to listen on; 0 for any free port (default: ${DEFAULT-VALUE}).")
   int port = 7171;
 
   @Option(
       names = "--memory",
       paramLabel = "SIZE",
       converter = ByteSize.class,
-      description = "For the parameters of all runs, such as 512m or 4g (default: half the heap).")
+      description =
+          "Memory limit for the parameters of all runs, such as 512m or 4g (default: half"
+              + " the heap).")
   @Nullable Long memory;
 
   @Option(
       names = "--threads",
-      description = "Event loops for connections (default: ${DEFAULT-VALUE}).")
+      description = "Number of network event-loop threads (default: ${DEFAULT-VALUE}).")
   int threads = 2;
 
   @Option(
       names = "--health-port",
       paramLabel = "PORT",
       description =
-          "Answer /healthz, /readyz and /metrics over HTTP on the same host, 0 for any free port"
-              + " (default: do not).")
+          "HTTP port for /healthz, /readyz and /metrics; 0 for any free port (default:"
+              + " disabled).")
   @Nullable Integer healthPort;
 
   @Option(
       names = "--snapshot-dir",
       paramLabel = "DIR",
       description =
-          "When told to stop, leave all shards here; when started, go on with those that were left"
-              + " (default: they move to other servers of their runs; without any the runs end).")
+          "Save shards here on shutdown and restore them on startup (default: shards"
+              + " migrate to their runs' other servers; runs with no other server fail).")
   @Nullable Path snapshotDir;
 
   @Mixin SparkConfOptions settings = new SparkConfOptions();
@@ -98,7 +100,7 @@ final class ServerCommand extends Subcommand {
       if (snapshotDir != null) {
         int left = server.takeUp(snapshotDir);
         if (left > 0) {
-          out().println("going on with %d shards from %s".formatted(left, snapshotDir));
+          out().println("restored %d shards from %s".formatted(left, snapshotDir));
         }
       }
       try (HealthServer healthServer =
@@ -132,7 +134,7 @@ final class ServerCommand extends Subcommand {
       if (snapshotDir == null) {
         int left = server.leave(MAX_STOP);
         if (left > 0) {
-          out().println("%d shards end here, no other server takes them".formatted(left));
+          out().println("%d shards are lost: no other server can take them".formatted(left));
         }
       }
       Duration rest = Duration.ofNanos(Math.max(MIN_STOP_NANOS, deadline - System.nanoTime()));

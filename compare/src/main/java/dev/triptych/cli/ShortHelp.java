@@ -14,13 +14,10 @@ final class ShortHelp {
 
   /** Titles, each with its options. */
   private static final String[][] GROUPS = {
-    {
-      "The problem",
-      "--data --label-column --ignore-columns --holdout --problem --lambda --intercept"
-    },
-    {"How to train", "--modes --workers --epochs --target --seeds --slow-worker --pace"},
-    {"The cluster that is not there", "--costs --network --sweep"},
-    {"Where", "--master --conf --out --config --help " + ALL}
+    {"Problem", "--data --label-column --ignore-columns --holdout --problem --lambda --intercept"},
+    {"Training", "--modes --workers --epochs --target --seeds --slow-worker --pace"},
+    {"Simulated cluster", "--costs --network --sweep"},
+    {"General", "--master --conf --out --config --help " + ALL}
   };
 
   private ShortHelp() {}

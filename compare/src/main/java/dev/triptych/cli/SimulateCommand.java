@@ -19,10 +19,7 @@ import picocli.CommandLine.Mixin;
  * The comparison on a cluster that is not there: gradients and messages are real, time is made up
  * from what things cost.
  */
-@Command(
-    name = "simulate",
-    description =
-        "Compare the modes on a cluster that is not there, a thousand workers if you like.")
+@Command(name = "simulate", description = "Compare the modes on a simulated cluster.")
 class SimulateCommand extends CompareCommand {
   @Mixin final SimulationOptions simulation = new SimulationOptions();
 
@@ -34,7 +31,8 @@ class SimulateCommand extends CompareCommand {
   /** Refuses what cannot be simulated, before Spark starts. */
   final void checkSimulation() {
     require(
-        !options.modes.contains(Mode.MLLIB), "--modes mllib: only our own modes can be simulated");
+        !options.modes.contains(Mode.MLLIB),
+        "--modes mllib: only Triptych's modes can be simulated");
     require(
         options.async.transports.equals(List.of(Transport.SOCKET)),
         "--transport: shared memory cannot be simulated; expected socket");
@@ -87,7 +85,7 @@ class SimulateCommand extends CompareCommand {
   final void requireNoTarget(String what) {
     require(
         options.run.target == null,
-        "--target: %s is about 1 %% of the way to the optimum, not a target",
+        "--target: not supported by %s, which uses 1%% relative suboptimality",
         what);
   }
 

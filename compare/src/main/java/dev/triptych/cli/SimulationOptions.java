@@ -26,24 +26,24 @@ final class SimulationOptions {
       names = "--costs",
       paramLabel = "FILE",
       description =
-          "What things take, as compare and measure write it (default: those of a machine with 2 cores).")
+          "Cost model written by compare or measure (default: a built-in model of a 2-core"
+              + " machine).")
   @Nullable Path costs;
 
   @Option(
       names = "--network",
       paramLabel = "RATE,LATENCY",
       description =
-          "Between hosts, such as 10Gbit,0.2ms or 100Mbit,20ms (default: as --costs has it, else"
-              + " 10Gbit,0.1ms).")
+          "Bandwidth and latency between hosts, such as 10Gbit,0.2ms or 100Mbit,20ms"
+              + " (default: from --costs, otherwise 10Gbit,0.1ms).")
   @Nullable String network;
 
   @Option(
       names = "--sweep",
       paramLabel = "NAME=FROM..TO",
       description =
-          "Simulate again and again, with 4 to 4096 workers (workers=4..4096), a slower worker"
-              + " (slowness=1,10,100), or another bandwidth (in Mbit/s) or latency (in ms), and draw"
-              + " who is first where.")
+          "Plot training time over a range of worker counts (workers=4..4096), straggler"
+              + " slowdowns (slowness=1,10,100), bandwidth (Mbit/s) or latency (ms).")
   @Nullable Sweep sweep;
 
   // Of a sweep, instead of what --network and --costs say.

@@ -21,14 +21,15 @@ final class SparkConfOptions {
       paramLabel = "KEY=VALUE",
       hideParamSyntax = true,
       description =
-          "A Spark setting; may be repeated. Others on this machine see a command line: secrets"
-              + " belong into --properties-file.")
+          "Spark property; repeatable. Command lines are visible to other users, so put"
+              + " secrets in --properties-file.")
   List<String> pairs = List.of();
 
   @Option(
       names = "--properties-file",
       paramLabel = "FILE",
-      description = "Spark settings, one \"key value\" or \"key=value\" a line; may hold secrets.")
+      description =
+          "Spark settings, one \"key value\" or \"key=value\" per line; may hold secrets.")
   @Nullable Path file;
 
   /**

@@ -21,11 +21,11 @@ record Sweep(Axis axis, List<Double> values) {
     /** N. */
     WORKERS("workers"),
     /** Times that the last worker is slower. */
-    SLOWNESS("times that one worker is slower"),
+    SLOWNESS("straggler slowdown factor"),
     /** Of each host. */
-    BANDWIDTH("Mbit/s between hosts"),
+    BANDWIDTH("bandwidth (Mbit/s)"),
     /** One way. */
-    LATENCY("ms between hosts");
+    LATENCY("latency (ms)");
 
     final String words;
 
@@ -84,7 +84,7 @@ record Sweep(Axis axis, List<Double> values) {
     require(
         !values.isEmpty() && values.stream().allMatch(axis::accepts),
         "expected %s, got \"%s\"",
-        axis == Axis.WORKERS ? "whole numbers from 1 on" : "positive numbers, slowness from 1 on",
+        axis == Axis.WORKERS ? "positive integers" : "positive numbers (at least 1 for slowness)",
         given);
     return new Sweep(axis, List.copyOf(values));
   }

@@ -16,30 +16,29 @@ final class SyncOptions {
       names = "--sync-algorithm",
       paramLabel = "NAME",
       description =
-          "lbfgs (quasi-Newton steps over all examples, after a few passes of every worker by"
-              + " itself), gd (all examples in every step), gd-line-search (finds its step size),"
-              + " sgd (a mini-batch of every worker), local-sgd (--local-steps of every worker,"
-              + " then an average of the weights) or svrg (variance reduced by full gradients)"
-              + " (default: lbfgs; sgd with --optimizer).")
+          "lbfgs (L-BFGS with a local-SGD warm start), gd (full-batch gradient descent),"
+              + " gd-line-search (gd with line search), sgd (mini-batch SGD), local-sgd (averages"
+              + " weights every --local-steps) or svrg (variance-reduced SGD) (default: lbfgs;"
+              + " sgd with --optimizer).")
   @Nullable Algorithm algorithm;
 
   @Option(
       names = "--aggregation",
       paramLabel = "NAME",
       description =
-          "How gradients are summed: tree (Spark's tasks and the driver), reduce-scatter (tasks"
-              + " that stay; each updates a slice of the weights) or all-reduce (tasks that stay;"
-              + " each has all weights); the last two for gd and sgd, all-reduce for lbfgs too,"
-              + " with nothing as large as the model on the driver (default: tree; a comparison"
-              + " without --epochs also has all-reduce).")
+          "Gradient aggregation: tree (a Spark job per step), reduce-scatter (long-running"
+              + " tasks that each update a slice of the weights; for gd and sgd) or all-reduce"
+              + " (long-running tasks that each hold all weights; for gd, sgd and lbfgs). The"
+              + " last two keep model-sized data off the driver (default: tree; a comparison"
+              + " without --epochs adds all-reduce).")
   @Nullable Aggregation aggregation;
 
   @Option(
       names = "--backup-workers",
       paramLabel = "B",
       description =
-          "With reduce-scatter or all-reduce: each step takes the first workers - B mini-batches"
-              + " and drops the slowest (default: ${DEFAULT-VALUE}).")
+          "Drop the B slowest mini-batches of each step; requires reduce-scatter or"
+              + " all-reduce (default: ${DEFAULT-VALUE}).")
   int backupWorkers = 0;
 
   @Option(
@@ -47,8 +46,8 @@ final class SyncOptions {
       paramLabel = "TOL",
       defaultValue = "1e-6",
       description =
-          "When lbfgs has converged, as MLlib's tol: relative change of the objective (default:"
-              + " ${DEFAULT-VALUE}).")
+          "Convergence tolerance for lbfgs: the relative change in the objective, like"
+              + " MLlib's tol (default: ${DEFAULT-VALUE}).")
   double tolerance;
 
   private final RunOptions run;

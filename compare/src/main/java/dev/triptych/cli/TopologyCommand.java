@@ -35,22 +35,25 @@ final class TopologyCommand extends Subcommand {
   @Option(
       names = "--nodes",
       paramLabel = "N",
-      description = "Number of nodes; a file may leave it out.")
+      description = "Number of nodes; optional for an edge-list file.")
   @Nullable Integer nodes;
 
   @Option(
       names = "--mixing",
       paramLabel = "NAME",
       description =
-          "metropolis, uniform, uniform-without-self, lazy-metropolis, lazy-uniform, fastest,"
-              + " column-stochastic or file (default: the file's weights, metropolis on undirected"
-              + " and uniform on directed graphs).")
+          "Mixing weights: metropolis, uniform, uniform-without-self, lazy-metropolis,"
+              + " lazy-uniform, symmetrized, fastest, column-stochastic or file (default: file"
+              + " for weighted edge lists, uniform on directed and exponential graphs, otherwise"
+              + " metropolis).")
   @Nullable String mixing;
 
   @Option(
       names = "--parameters",
       paramLabel = "P",
-      description = "Weights of the model, for bytes per round (default: ${DEFAULT-VALUE}).")
+      description =
+          "Number of model parameters, used to compute bytes per round (default:"
+              + " ${DEFAULT-VALUE}).")
   long parameters = 1_000_000;
 
   @Option(

@@ -39,9 +39,7 @@ final class TrainingOptions {
   @Option(
       names = "--no-control",
       fallbackValue = "true",
-      description =
-          "With --slow-worker: skip the runs on even workers, one per mode, that tell what slow"
-              + " ones cost.")
+      description = "With --slow-worker, skip the baseline runs on homogeneous workers.")
   boolean noControl;
 
   @Mixin final ProblemOptions problem = new ProblemOptions();
@@ -60,7 +58,8 @@ final class TrainingOptions {
       names = "--out",
       paramLabel = "DIR",
       description =
-          "New or empty folder for the results: a local path or a Hadoop URL (default: triptych-out, triptych-out-2, …).")
+          "New or empty directory for the results: a local path or a Hadoop URL (default:"
+              + " triptych-out, triptych-out-2, …).")
   @Nullable String out;
 
   @Option(
@@ -73,7 +72,8 @@ final class TrainingOptions {
       names = "--config",
       paramLabel = "FILE",
       description =
-          "YAML file with option names (without dashes) and values; the command line wins.")
+          "YAML file with option names (without dashes) and values; the command line takes"
+              + " precedence.")
   @Nullable Path config;
 
   @Option(names = ShortHelp.ALL, fallbackValue = "true", description = "Show all options.")
@@ -132,8 +132,8 @@ final class TrainingOptions {
             || aggregation == Aggregation.TREE
             || noWeights
             || numParameters <= MAX_COLLECTED,
-        "--aggregation %s: %d weights are not brought to the driver, which saves at most %d; add"
-            + " --no-weights",
+        "--aggregation %s: %d weights cannot be collected on the driver, which saves at"
+            + " most %d; add --no-weights",
         aggregation.optionName(),
         numParameters,
         MAX_COLLECTED);

@@ -44,8 +44,8 @@ final class TrainingTab extends SparkUITab {
   }
 
   private static String html(List<LiveRun> runs) {
-    return "<p>The objective is evaluated while the training clock stands still: during a run with"
-        + " --target, else when it is done. Load the page again to see more.</p>"
+    return "<p>The objective is evaluated during a run with --target, otherwise afterwards."
+        + " Training time excludes evaluation. Reload the page to update it.</p>"
         + (runs.isEmpty() ? "<p>No run has begun.</p>" : "")
         + runs.stream().map(LiveRun::html).collect(Collectors.joining());
   }

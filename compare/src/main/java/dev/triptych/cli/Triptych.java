@@ -17,7 +17,8 @@ import picocli.CommandLine.ParseResult;
 @Command(
     name = "triptych",
     versionProvider = Triptych.Version.class,
-    description = "Train one model on Apache Spark in three ways and see which wins, and why.",
+    description =
+        "Train models on Apache Spark in sync, async and gossip modes, and find the fastest.",
     subcommands = {
       CompareCommand.class,
       TrainCommand.class,
@@ -68,8 +69,9 @@ public final class Triptych extends Subcommand {
     } catch (OutOfMemoryError e) {
       complain(
           err,
-          "out of memory; give it more with TRIPTYCH_JAVA_OPTS=-Xmx8g or spark.driver.memory,"
-              + " unless a wrong index in the data makes the model too large");
+          "out of memory; increase the heap with TRIPTYCH_JAVA_OPTS=-Xmx8g or"
+              + " spark.driver.memory, or check whether a wrong feature index makes the model too"
+              + " large");
       return ExitStatus.INTERNAL_ERROR;
     }
   }
@@ -111,7 +113,7 @@ public final class Triptych extends Subcommand {
     if (System.getenv("TRIPTYCH_TRACE") != null) {
       Utils.exceptionString(e).lines().forEach(line -> err.println(withoutSecrets(line)));
     } else {
-      complain(err, "set TRIPTYCH_TRACE=1 to see where this happened");
+      complain(err, "set TRIPTYCH_TRACE=1 for a stack trace");
     }
     return ExitStatus.INTERNAL_ERROR;
   }

@@ -41,7 +41,7 @@ public record Advice(List<String> first, double seconds, String reason, String o
     double bytes = level.reachedAt(run, point -> Objects.requireNonNullElse(point.bytes(), 0L));
     StringBuilder words =
         new StringBuilder(
-            "It takes %s until 1 %% of the way to the optimum is left, and sends %s MB"
+            "It takes %s to reach 1%% relative suboptimality and sends %s MB"
                 .formatted(fastest.result(), Words.significant(bytes / 1e6, 2)));
     contest.entries().stream()
         .filter(entry -> entry != fastest && entry.seconds() != null)
@@ -57,7 +57,7 @@ public record Advice(List<String> first, double seconds, String reason, String o
 
   /** Such as {@code async or gossip, 140 ms}. */
   public String inShort() {
-    return first.isEmpty() ? "no mode comes near" : Words.or(first) + ", " + Words.seconds(seconds);
+    return first.isEmpty() ? "no mode converges" : Words.or(first) + ", " + Words.seconds(seconds);
   }
 
   private static String options(Run run) {

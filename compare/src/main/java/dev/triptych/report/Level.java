@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param share of the way from the start to the optimum that is left; 0 for a target that the user
  *     gave
  * @param objective F at or below which a run has reached it
- * @param words what a run did that reached it, such as {@code came within 1 % of the optimum}
+ * @param words what a run did that reached it, such as {@code reached 1% relative suboptimality}
  */
 public record Level(double share, double objective, String words) {
   /** The one that a verdict speaks of. */
@@ -56,14 +56,15 @@ public record Level(double share, double objective, String words) {
     if (target != null) {
       return List.of(new Level(0, target, "reached the target F ≤ " + Words.objective(target)));
     }
-    String where = way.isKnown ? "the optimum" : "the lowest objective of any run";
+    String where =
+        way.isKnown ? "relative suboptimality" : "suboptimality relative to the best run";
     return Arrays.stream(SHARES)
         .mapToObj(
             share ->
                 new Level(
                     share,
                     objective(way.end, way.start, share),
-                    "came within %s of %s".formatted(Words.percent(share), where)))
+                    "reached %s %s".formatted(Words.percent(share), where)))
         .toList();
   }
 

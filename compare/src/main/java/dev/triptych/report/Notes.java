@@ -19,12 +19,12 @@ final class Notes {
     int seeds = all.stream().mapToInt(series -> series.runs().size()).min().orElse(1);
     notes.add(
         seeds == 1
-            ? "One run each: a mode counts as slower only if it took at least 1.5 times as long."
-                + " With --seeds 5 less is enough."
+            ? "One run per mode: only differences of 1.5 times or more count. Use --seeds 5 to"
+                + " resolve smaller ones."
             : "Medians of " + seeds + " runs with different seeds.");
     RunsFile.Environment environment = file.environment();
     if (environment != null && environment.isSimulated()) {
-      notes.add("Nothing here was measured: " + environment.master() + ".");
+      notes.add("Times are not measured: " + environment.master() + ".");
     }
     addPace(notes, file, runs);
     addBound(notes, runs);
@@ -34,8 +34,7 @@ final class Notes {
     }
     if (runs.stream().anyMatch(Run::isYardstick)) {
       notes.add(
-          "MLlib is timed as one fit, at full speed and without slow workers; it is no rival"
-              + " here.");
+          "MLlib is an unranked baseline, timed as one fit without throttling or stragglers.");
     }
     return notes.stream().distinct().toList();
   }
@@ -46,7 +45,7 @@ final class Notes {
     Integer cores = file.environment() == null ? null : file.environment().cores();
     if (paces.size() == 1 && !paces.get(0).isEmpty()) {
       notes.add(
-          "Each worker took at least %s, so that %d workers%s behave like machines of their own."
+          "Workers were throttled to at least %s, so that %d workers%s emulate separate machines."
               .formatted(
                   paces.get(0),
                   runs.stream().mapToInt(run -> run.workers().size()).max().orElse(0),
@@ -61,9 +60,7 @@ final class Notes {
         .map(run -> run.settings().get("epochs"))
         .filter(epochs -> epochs != null)
         .findFirst()
-        .ifPresent(
-            epochs ->
-                notes.add("Each mode had at most %s passes over the data.".formatted(epochs)));
+        .ifPresent(epochs -> notes.add("Each mode ran for at most %s epochs.".formatted(epochs)));
   }
 
   private static void addIncidents(List<String> notes, Run run) {
@@ -76,11 +73,11 @@ final class Notes {
     String nodes = run.settings().get("missed-nodes");
     if (nodes != null) {
       notes.add(
-          "During %s the nodes %s could not be reached for a while; the others went on."
+          "During %s the nodes %s were temporarily unreachable; the others continued."
               .formatted(run.mode(), nodes));
     }
     if (run.algorithm().equals("hogwild")) {
-      notes.add("Hogwild changes weights without locks: no run is like another.");
+      notes.add("Hogwild updates weights without locks, so runs are not reproducible.");
     }
   }
 
@@ -92,7 +89,7 @@ final class Notes {
         && "constant".equals(run.settings().get("schedule"))
         && BIASED.contains(run.algorithm())) {
       notes.add(
-          "%s can end beside the optimum where workers hold unlike data (partition %s); gradient-tracking does not."
+          "%s can converge to a biased point on non-IID data (partition %s); gradient-tracking does not."
               .formatted(run.algorithm(), partition));
     }
   }

@@ -21,15 +21,15 @@ final class SlowWorkers {
     return switch (factors.size()) {
       case 0 -> null;
       case 1 -> "one worker " + Words.times(factors.get(0)) + " slower";
-      default -> factors.size() + " slow workers";
+      default -> factors.size() + " stragglers";
     };
   }
 
-  /** Such as {@code 150 ms a pass}; empty where workers went as fast as they could. */
+  /** Such as {@code 150 ms per pass}; empty where workers went as fast as they could. */
   static String pace(Run run) {
     Matcher pace = PACE.matcher(words(run));
     return pace.find()
-        ? Words.seconds(Double.parseDouble(pace.group(2)) / 1e3) + " a " + pace.group(1)
+        ? Words.seconds(Double.parseDouble(pace.group(2)) / 1e3) + " per " + pace.group(1)
         : "";
   }
 

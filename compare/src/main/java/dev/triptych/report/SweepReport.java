@@ -45,7 +45,8 @@ public final class SweepReport {
   /** A table: a line for each mode, a column for each value. */
   public String inWords() {
     int width = seconds.keySet().stream().mapToInt(String::length).max().orElse(0) + 2;
-    StringBuilder text = new StringBuilder("Seconds to 1 % of the way, by " + axis + "\n");
+    StringBuilder text =
+        new StringBuilder("Seconds to 1% relative suboptimality, by " + axis + "\n");
     text.append(" ".repeat(width));
     values.forEach(value -> text.append("%10s".formatted(number(value))));
     seconds.forEach(

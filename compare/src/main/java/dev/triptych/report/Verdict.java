@@ -31,7 +31,7 @@ public record Verdict(
     List<Level> levels,
     List<Contest> contests,
     List<String> notes) {
-  private static final String EVEN = "even workers";
+  private static final String EVEN = "homogeneous workers";
 
   /** The verdict on some runs. */
   public static Verdict of(RunsFile file) {
@@ -87,7 +87,7 @@ public record Verdict(
 
   private static String nothing(List<Run> runs) {
     if (!runs.stream().allMatch(Run::diverged)) {
-      return "No run improved on its start. Try more --epochs or another --step-size.";
+      return "No run improved on the initial objective. Try more --epochs or another --step-size.";
     }
     List<String> when =
         runs.stream()
@@ -108,7 +108,7 @@ public record Verdict(
       StringBuilder words = new StringBuilder(alone(level, even));
       for (Contest contest : contests) {
         if (contest.first().isEmpty()) {
-          words.append(" With ").append(contest.workers()).append(" nobody got there.");
+          words.append(" With ").append(contest.workers()).append(" no mode reached it.");
         } else if (contest != even) {
           words.append(" With ").append(contest.workers()).append(" it took ");
           words.append(contest.entries().get(0).result()).append('.');
@@ -129,13 +129,13 @@ public record Verdict(
     if (firstOnEven) {
       sentence =
           firstOnSlowed
-              ? "Use %s: it was first on %s and with %s."
-              : "Use %s: it was first on %s, and nobody was clearly faster with %s.";
+              ? "Use %s: it was fastest on %s and with %s."
+              : "Use %s: it was fastest on %s and tied for fastest with %s.";
     } else {
       sentence =
           firstOnSlowed
-              ? "Use %1$s: it was first with %3$s, and nobody was clearly faster on %2$s."
-              : "Use %s: nobody was clearly faster, neither on %s nor with %s.";
+              ? "Use %1$s: it was fastest with %3$s and tied for fastest on %2$s."
+              : "Use %s: no mode was clearly faster on %s or with %s.";
     }
     return sentence.formatted(Words.or(both), even.workers(), slowed.workers());
   }
@@ -194,7 +194,7 @@ public record Verdict(
     if (other.seconds() == null) {
       return run.diverged()
           ? "%s %s.".formatted(other.label(), other.result())
-          : "%s did not get there%s."
+          : "%s did not reach the target%s."
               .formatted(other.label(), other.result().substring("not".length()));
     }
     String ratio = Words.times(other.orNever() / first.orNever());
@@ -209,22 +209,22 @@ public record Verdict(
     double communicating = spent.communicating() - first.communicating();
     double waiting = spent.waiting() - first.waiting();
     if (waiting >= Math.max(computing, communicating)) {
-      return "its workers waited %s of the time, for %s"
+      return "its workers spent %s of the time waiting for %s"
           .formatted(
               Words.share(spent.waiting() / spent.all()),
-              run.algorithm().equals("asp") ? "the server" : "the slowest of them");
+              run.algorithm().equals("asp") ? "the server" : "the slowest worker");
     }
     if (communicating >= computing) {
       boolean jobs = "tree".equals(run.settings().get("aggregation"));
       return "%s took %s of the time"
           .formatted(
-              jobs ? "starting Spark tasks and moving weights" : "messages",
+              jobs ? "launching Spark tasks and transferring weights" : "communication",
               Words.share(spent.communicating() / spent.all()));
     }
     return slowest.passes() == null || fastest.passes() == null
-        ? "its workers computed %s of the time"
+        ? "its workers spent %s of the time computing"
             .formatted(Words.share(spent.computing() / spent.all()))
-        : "it needed %s over the data, %s only %s"
+        : "it needed %s over the data, while %s needed %s"
             .formatted(
                 Words.passes(slowest.passes()),
                 fastest.label(),

@@ -29,9 +29,9 @@ final class Words {
     return significant(objective, 5);
   }
 
-  /** Such as {@code 88.7 %}. */
+  /** Such as {@code 88.7%}. */
   static String percent(double fraction) {
-    return significant(fraction * 100, 3) + " %";
+    return significant(fraction * 100, 3) + "%";
   }
 
   /** Such as {@code five times} or {@code 2.5 times}. */
@@ -41,9 +41,9 @@ final class Words {
         + " times";
   }
 
-  /** A share of the whole, to two digits, such as {@code 74 %}. */
+  /** A share of the whole, to two digits, such as {@code 74%}. */
   static String share(double fraction) {
-    return significant(fraction * 100, 2) + " %";
+    return significant(fraction * 100, 2) + "%";
   }
 
   /** Such as {@code 2.5 passes}. */

@@ -48,7 +48,7 @@ function workerStalenessOption(i) {
     grid: { ...plainGrid, top: 24 },
     tooltip: {
       ...tooltipStyle(t),
-      formatter: ({ value: [x, y] }) => tip("worker " + workers[y].worker + ", staleness " + bins[y][x].label, count(bins[y][x].sum) + " gradients, " + percent(bins[y][x].share) + " of its own",
+      formatter: ({ value: [x, y] }) => tip("worker " + workers[y].worker + ", staleness " + bins[y][x].label, count(bins[y][x].sum) + " gradients, " + percent(bins[y][x].share) + " of this worker's total",
         "mean " + number(workers[y].staleness.mean, 3) + ", at most " + count(workers[y].staleness.max)),
     },
     xAxis: acrossAxis(t, { type: "category", data: bins[0].map((bin) => bin.label), name: "staleness τ in updates", axisTick: { show: false } }),
@@ -83,7 +83,7 @@ function stepsOption(i) {
 
 function stepsNote(i) {
   const { rule, mean, initial } = groups[i].effectiveStep;
-  return "Rule " + rule + ", as set " + number(initial, 4) + ". In the mean over the gradients: " + number(mean, 4) + "." + (series[i].run.settings.optimizer === "sgd" ? "" : " The optimizer scales it further.");
+  return "Rule " + rule + ", base step size " + number(initial, 4) + ". Mean effective step size: " + number(mean, 4) + "." + (series[i].run.settings.optimizer === "sgd" ? "" : " The optimizer scales it further.");
 }
 
 /** Received and sent by each shard. */
@@ -214,7 +214,7 @@ const graphTable = (i) => ({ columns: ["round", "from", "to"], rows: series[i].r
 
 function graphNote(graph) {
   const exact = graph.exactAfterRounds ? ", exact after " + graph.exactAfterRounds + (graph.exactAfterRounds === 1 ? " round" : " rounds") : "";
-  const slow = graph.spectralGap > 0 ? ": averaging alone leaves " + percent(1 - graph.spectralGap) + " of a disagreement per round" : ": nodes never agree";
+  const slow = graph.spectralGap > 0 ? ": averaging alone leaves " + percent(1 - graph.spectralGap) + " of the consensus distance per round" : ": no consensus";
   return "Spectral gap " + number(graph.spectralGap, 3) + (exact || slow) + ".";
 }
 
@@ -251,19 +251,19 @@ function drawBehaviour() {
   const small = (key, parts) => chart(key, parent, { ...parts, plotClass: "small" });
   const having = (test) => everySeries.filter((i) => test(series[i].run));
   for (const i of having((run) => (run.workers || []).length > 0 && !run.timeline)) {
-    small("workers" + i, { title: "Time of the workers: " + labels[i], note: "Solid is computing, pale is waiting for others.", option: () => workersOption(i), table: () => workersTable(i) });
+    small("workers" + i, { title: "Time per worker: " + labels[i], note: "Solid is computing, pale is waiting for others.", option: () => workersOption(i), table: () => workersTable(i) });
   }
   for (const i of having((run) => run.staleness)) {
     const { mean, max } = series[i].run.staleness;
     small("staleness" + i, {
-      title: "Gradients of " + labels[i] + " were " + number(mean, 2) + " updates old",
-      note: "How many updates old a gradient was when applied: mean " + number(mean, 3) + ", at most " + count(max) + "." + (groups[i].effectiveStep?.rule === "none" ? " No delay rule: old gradients count in full." : ""),
+      title: "Mean staleness of " + labels[i] + ": " + number(mean, 2) + " updates",
+      note: "Updates between a pull and its push: mean " + number(mean, 3) + ", at most " + count(max) + "." + (groups[i].effectiveStep?.rule === "none" ? " No delay rule: stale gradients have full weight." : ""),
       option: () => stalenessOption(i),
       table: () => stalenessTable(i),
     });
   }
   for (const i of having((run) => (run.workers || []).some((each) => each.staleness))) {
-    small("staleness-workers" + i, { title: "Staleness by worker: " + labels[i], note: "Darker: more of the worker's gradients. A slow worker's are older.", option: () => workerStalenessOption(i), table: () => workerStalenessTable(i) });
+    small("staleness-workers" + i, { title: "Staleness by worker: " + labels[i], note: "Darker cells hold more of a worker's gradients. Stragglers have higher staleness.", option: () => workerStalenessOption(i), table: () => workerStalenessTable(i) });
   }
   for (const i of everySeries.filter((j) => groups[j].effectiveStep && groups[j].effectiveStep.rule !== "none")) {
     small("steps" + i, {
@@ -274,7 +274,7 @@ function drawBehaviour() {
     });
   }
   for (const i of having((run) => (run.shards || []).length > 1)) {
-    small("shards" + i, { title: "Load of the servers: " + labels[i], note: shardsNote(i), option: () => shardsOption(i), table: () => shardsTable(i) });
+    small("shards" + i, { title: "Shard load: " + labels[i], note: shardsNote(i), option: () => shardsOption(i), table: () => shardsTable(i) });
   }
   const gossiped = having((run) => run.trace.some((point) => point.consensusDistance > 0));
   if (gossiped.length > 0) {
@@ -282,9 +282,9 @@ function drawBehaviour() {
   }
   drawGraphs(small, having((run) => run.graph && run.graph.nodes > 1));
   for (const i of having((run) => run.trace.some((point) => point.nodeObjectives))) {
-    small("nodes" + i, { title: "Each node by itself: " + labels[i], note: "The objective of every node's own weights, and (dark) of their mean, which is the run's model.", option: () => nodesOption(i), table: () => nodesTable(i) });
+    small("nodes" + i, { title: "Objective per node: " + labels[i], note: "The objective of every node's own weights, and (dark) of their mean, which is the run's model.", option: () => nodesOption(i), table: () => nodesTable(i) });
   }
-  byId("behaviour-title").textContent = series.length > 1 ? "What made the difference" : "Inside the run";
+  byId("behaviour-title").textContent = series.length > 1 ? "Diagnostics by mode" : "Diagnostics";
   byId("behaviour-section").hidden = parent.children.length === 0;
   parent.classList.toggle("thirds", parent.children.length !== 2 && parent.children.length !== 4);
   for (const key of Object.keys(charts)) charts[key].resize();
@@ -301,6 +301,6 @@ function drawGraphs(small, drawn) {
     const i = same[0];
     const graph = series[i].run.graph;
     const who = same.map((j) => labels[j]).join(", ");
-    small("graph" + i, { title: "Who hears whom: " + who, note: graphNote(graph), option: () => graphOption(i), table: () => graphTable(i) });
+    small("graph" + i, { title: "Communication graph: " + who, note: graphNote(graph), option: () => graphOption(i), table: () => graphTable(i) });
   }
 }

@@ -43,7 +43,7 @@ function levelLine(metric, low, high) {
   const level = verdict.level;
   if (!level || metric.key === "test" || !(level.share === 0 || series.length > 1)) return [];
   const y = metric.of({ objective: level.objective });
-  return y > (low ?? 0) && y < high ? [{ yAxis: y, label: { formatter: level.share === 0 ? "target" : "compared here" } }] : [];
+  return y > (low ?? 0) && y < high ? [{ yAxis: y, label: { formatter: level.share === 0 ? "target" : "ranking threshold" } }] : [];
 }
 
 /** The area between the lowest and the highest seed. */
@@ -201,8 +201,8 @@ function drawConvergence() {
     keyboard(metric, plot);
   }
   parent.classList.toggle("thirds", METRICS.length === 3);
-  byId("convergence-help").textContent = "Hover or use the arrow keys for the values of every mode: between two measured points on the straight line from one to the other, after a run's end its last value."
-    + (severalSeeds ? " Lines are medians over the seeds, bands reach from the lowest seed to the highest; a seed that ended counts with its last value." : "")
+  byId("convergence-help").textContent = "Hover or use the arrow keys to read values. They are interpolated linearly between trace points and held constant after a run ends."
+    + (severalSeeds ? " Lines are medians over seeds, and bands show the range; finished runs contribute their last value." : "")
     + " Zoom with the handles, Ctrl and the wheel, or + and −.";
   drawSelector();
   drawLegend();

@@ -1,10 +1,10 @@
 // What the charts of convergence show, as numbers: no drawing here.
 
 const AXES = [
-  { key: "seconds", title: "Seconds", name: "seconds of training", note: "Training time; evaluation is not on this clock.", words: seconds, label: (x) => number(x, 4) },
+  { key: "seconds", title: "Seconds", name: "training time (s)", note: "Training time, excluding evaluation.", words: seconds, label: (x) => number(x, 4) },
   { key: "epochs", title: "Epochs", name: "epochs", note: "Examples processed by all workers, divided by the size of the data.", words: (x) => number(x, 3) + " epochs", label: (x) => number(x, 4) },
-  { key: "updates", title: "Updates", name: "updates", note: "Asynchronous: one mini-batch each. Otherwise one of every worker.", words: (x) => compact(x) + " updates", label: compact },
-  { key: "bytes", title: "Bytes", name: "bytes sent", note: "What crossed the wire, all parties together.", words: bytes, label: bytes },
+  { key: "updates", title: "Updates", name: "updates", note: "An update uses one mini-batch in async mode, otherwise one per worker.", words: (x) => compact(x) + " updates", label: compact },
+  { key: "bytes", title: "Bytes", name: "bytes sent", note: "Total network traffic.", words: bytes, label: bytes },
 ].filter((axis) => runs.some((run) => run.trace.some((point) => point[axis.key] > 0)));
 
 const optimumKnown = problem.optimum !== undefined;
@@ -34,13 +34,13 @@ const METRICS = [
     symbol: quantity,
     short: quantity,
     note: optimumKnown
-      ? "Distance from the optimum, F* = " + number(reference, 6) + "."
-      : "The optimum is not known: distance from the lowest F of any run, " + number(reference, 6) + ".",
+      ? "Gap to the optimum, F* = " + number(reference, 6) + "."
+      : "The optimum is unknown: gap to the lowest F of any run, " + number(reference, 6) + ".",
     of: (point) => point.objective - reference,
     words: (y) => number(y, 4),
     canLog: true,
   },
-  { key: "test", title: testName === "metric" ? "Test metric" : "Test " + testName, symbol: testName, short: testName, note: "On data that no worker trains on.", of: (point) => point.testMetric, words: (y) => number(y, 4), canLog: false },
+  { key: "test", title: testName === "metric" ? "Test metric" : "Test " + testName, symbol: testName, short: testName, note: "Evaluated on the test set.", of: (point) => point.testMetric, words: (y) => number(y, 4), canLog: false },
 ].filter((metric) => metric.key !== "test" || tested);
 
 /** [x, y] of a run by ascending x; all that were measured. */

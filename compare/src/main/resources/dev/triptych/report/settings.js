@@ -26,7 +26,7 @@ function drawSettings() {
   }
   table.append(body);
   byId("settings").append(table);
-  byId("settings-note").textContent = common.length > 0 ? "Only what differs. The same for all: " + common.join(", ") + "." : "";
+  byId("settings-note").textContent = common.length > 0 ? "The table shows settings that differ. Shared settings: " + common.join(", ") + "." : "";
 }
 
 function facts(id, entries) {

@@ -29,8 +29,8 @@ function raceOption(contest) {
     animation: false,
     grid: { ...plainGrid, right: 122 },
     tooltip: { ...tooltipStyle(t), trigger: "axis", axisPointer: { lineStyle: { color: t.muted } }, valueFormatter: percent },
-    xAxis: acrossAxis(t, { type: "value", name: "seconds of training", min: 0, max: finish, splitLine: { show: false }, axisLabel: { formatter: (x) => number(x, 3), showMaxLabel: false } }),
-    yAxis: valueAxis(t, { type: "log", min: LOWEST, max: 1, name: "left of the way", axisLabel: { formatter: percent, showMinLabel: false }, splitLine: { show: false } }),
+    xAxis: acrossAxis(t, { type: "value", name: "training time (s)", min: 0, max: finish, splitLine: { show: false }, axisLabel: { formatter: (x) => number(x, 3), showMaxLabel: false } }),
+    yAxis: valueAxis(t, { type: "log", min: LOWEST, max: 1, name: "relative suboptimality", axisLabel: { formatter: percent, showMinLabel: false }, splitLine: { show: false } }),
     series: contest.entries.map((entry, k) => ({
       name: entry.label,
       type: "line",
@@ -63,7 +63,7 @@ const raceTable = (contest) => ({
 function drawRaces() {
   verdict.contests.forEach((contest, k) => chart("race" + k, byId("race"), {
     title: contest.title,
-    note: "What is left of the way to " + (way.isKnown ? "the optimum." : "the lowest objective of any run."),
+    note: "(F − F*)/(F₀ − F*), where F* is " + (way.isKnown ? "the optimum." : "the lowest objective of any run."),
     option: () => raceOption(contest),
     table: () => raceTable(contest),
   }));
@@ -83,7 +83,7 @@ function drawScores() {
   }
   const columns = [
     ...verdict.contests.map((contest) => ({ title: contest.title, of: (row) => row[contest.title]?.result, best: (label) => contest.first.includes(label) })),
-    { title: verdict.contests.length > 1 ? "Waiting, with the slow worker" : "Waiting", of: (row) => row[last.title]?.waited },
+    { title: verdict.contests.length > 1 ? "Waiting, with straggler" : "Waiting", of: (row) => row[last.title]?.waited },
     ...(metric ? [{ title: "Test " + metric, of: (row) => {
       const x = series[Object.values(row)[0].series].run.finalTestMetrics?.[metric];
       return x === undefined ? undefined : number(x, 3);

@@ -64,7 +64,7 @@ function timelineOption(i, width) {
     grid: grids,
     tooltip: { ...tooltipStyle(t), trigger: "item" },
     xAxis: [
-      { ...across, type: "value", gridIndex: 0, min: 0, max: end || 1, name: "seconds of training", axisLabel: { ...across.axisLabel, formatter: (x) => number(x, 5), showMaxLabel: false } },
+      { ...across, type: "value", gridIndex: 0, min: 0, max: end || 1, name: "training time (s)", axisLabel: { ...across.axisLabel, formatter: (x) => number(x, 5), showMaxLabel: false } },
       { ...across, type: "value", gridIndex: 1, min: 0, max: 1, interval: 0.5, name: "share of the whole run", axisLabel: { ...across.axisLabel, formatter: percent } },
     ],
     yAxis: [
@@ -165,8 +165,8 @@ function timelineNote(i) {
     ? "Worker " + least.worker + " waited least, " + percent(least.waitingShare) + ", worker " + most.worker + " most, " + percent(most.waitingShare) + ". "
     : "";
   return spread
-    + (run.timeline.sampled ? "The lanes hold " + (run.timeline.windows?.length > 1 ? count(run.timeline.windows.length) + " stretches" : "a part") + " of the run, which is empty between them; the shares count all of it. " : "")
-    + (series[i].runs.length > 1 ? "Seed " + run.seed + ", the median in time." : "");
+    + (run.timeline.sampled ? "The timeline samples " + (run.timeline.windows?.length > 1 ? count(run.timeline.windows.length) + " windows" : "a part") + " of the run; percentages cover the whole run. " : "")
+    + (series[i].runs.length > 1 ? "Seed " + run.seed + ", the run with the median time." : "");
 }
 
 function kindKey(i) {

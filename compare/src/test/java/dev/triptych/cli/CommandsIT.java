@@ -131,7 +131,7 @@ class CommandsIT {
       assertThat(run.get("finalObjective").asDouble()).isLessThan(0.69);
     }
     assertThat(Files.readString(out.resolve("report.html")))
-        .contains("Hogwild changes weights without locks");
+        .contains("Hogwild updates weights without locks");
   }
 
   @Tag("drill")
@@ -276,7 +276,7 @@ class CommandsIT {
         CommandLineRun.of(
             "topology", "--topology", "base-k", "--nodes", "6", "--mixing", "uniform");
     assertThat(own.status()).isEqualTo(ExitStatus.BAD_INPUT);
-    assertThat(own.err()).contains("comes with weights of its own").hasLineCount(1);
+    assertThat(own.err()).contains("defines its own weights").hasLineCount(1);
   }
 
   @Test

@@ -36,7 +36,7 @@ class SimulateCommandIT {
     assertThat(first.get("environment").get("master").asText())
         .isEqualTo("simulated, 20 workers on hosts with 1000 Mbit/s and 2 ms");
     assertThat(Files.readString(folder.resolve("first/report.html")))
-        .contains("Nothing here was measured");
+        .contains("Times are not measured");
   }
 
   /** What a run tells but what it took this process. */
@@ -59,7 +59,8 @@ class SimulateCommandIT {
         CommandLineRun.of(
             on("simulate"), "--sweep", "slowness=1,10", "--workers", "4", "--out", out + "");
     assertThat(run.status()).as(run.err()).isZero();
-    assertThat(run.out()).contains("Seconds to 1 % of the way, by times that one worker is slower");
+    assertThat(run.out())
+        .contains("Seconds to 1% relative suboptimality, by straggler slowdown factor");
     List<String> lines = Files.readAllLines(out.resolve("sweep.csv"));
     assertThat(lines).hasSize(1 + 2 * 4).startsWith("value,mode,seconds");
     assertThat(seconds(lines, "10.0,sync,")).isGreaterThan(seconds(lines, "1.0,sync,"));
@@ -87,7 +88,7 @@ class SimulateCommandIT {
         .containsPattern("(?m)^Use (sync|async|gossip)")
         .contains("With one worker five times slower: ")
         .contains("With a network ten times slower: ")
-        .containsPattern("train your data and --modes (sync|async|gossip) ");
+        .containsPattern("train with your data and --modes (sync|async|gossip) ");
   }
 
   @Test
@@ -154,9 +155,9 @@ class SimulateCommandIT {
         "--network | 10Gbit | --network: expected RATE,LATENCY",
         "--sweep | workers | --sweep: expected NAME=FROM..TO",
         "--sweep | hosts=1..8 | --sweep: ",
-        "--sweep | workers=0.5 | --sweep: expected whole numbers from 1 on",
+        "--sweep | workers=0.5 | --sweep: expected positive integers",
         "--replicas | 2 | a simulation has no real servers",
-        "--modes | mllib | --modes mllib: only our own modes can be simulated",
+        "--modes | mllib | --modes mllib: only Triptych's modes can be simulated",
         "--transport | memory | --transport: shared memory cannot be simulated",
       })
   void badOptionsAreRefusedInOneLine(String option, String value, String expected) {

@@ -153,7 +153,7 @@ class StandaloneServersIT {
 
       try (ServerProcess after =
           ServerProcess.start(run.servers().get(0).port(), Map.of(), snapshots)) {
-        assertThat(after.process().output()).contains("going on with 1 shards");
+        assertThat(after.process().output()).contains("restored 1 shards");
         assertThat(folder.resolve("shards")).isEmptyDirectory();
         DriverClient.join(workers[1].pushPull(0, 1, null, new double[] {4, 8}, null, weights[1]));
         DriverClient.join(waiting);

@@ -41,8 +41,8 @@ final class OptionsPage {
     }
     StringBuilder page =
         new StringBuilder(
-            "# Options\n\nAll options of all commands, as `--help-all` shows them; `train` has those of"
-                + " `compare`, but one `--mode`, `simulate` and `advise` have more. This page is"
+            "# Options\n\nThe options shown by `--help-all`. `train` accepts those of"
+                + " `compare` with a single `--mode`; `simulate` and `advise` add their own. This page is"
                 + " generated from the code.\n");
     Set<String> ofCompare = all.get("compare").getCommandSpec().optionsMap().keySet();
     for (String command : commands.keySet()) {
@@ -56,7 +56,7 @@ final class OptionsPage {
       if (options.isEmpty()) {
         continue;
       }
-      page.append("\n## ").append(command).append("\n\n| option | meaning |\n|---|---|\n");
+      page.append("\n## ").append(command).append("\n\n| Option | Description |\n|---|---|\n");
       options.forEach(option -> page.append(row(option)));
     }
     return page.toString();

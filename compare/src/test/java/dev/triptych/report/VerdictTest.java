@@ -19,7 +19,8 @@ class VerdictTest {
             file(
                 null, 0.0, run("sync", 4, .5, .01), run("async", 1, .5, .01), run("mllib", .1, 0)));
 
-    assertThat(verdict.headline()).isEqualTo("async came within 1 % of the optimum first, in 2 s.");
+    assertThat(verdict.headline())
+        .isEqualTo("async reached 1% relative suboptimality first, in 2 s.");
     assertThat(verdict.contests().get(0).entries())
         .extracting(Contest.Entry::result)
         .containsExactly("8 s", "2 s", "99 ms");
@@ -66,9 +67,10 @@ class VerdictTest {
   void notReachedIsAResult() {
     Verdict verdict = Verdict.of(file(null, 0.0, run("sync", 1, .01), run("gossip", 2, .5, .3)));
 
-    assertThat(verdict.headline()).startsWith("sync came within 1 %");
+    assertThat(verdict.headline()).startsWith("sync reached 1%");
     assertThat(verdict.contests().get(0).entries().get(1).result()).isEqualTo("not within 4 s");
-    assertThat(verdict.reason()).startsWith("On even workers, gossip did not get there within 4 s");
+    assertThat(verdict.reason())
+        .startsWith("On homogeneous workers, gossip did not reach the target within 4 s");
   }
 
   @Test
@@ -90,11 +92,11 @@ class VerdictTest {
                 run("async", 2.5, .01).settings(SLOW).timeline(2.4, .1, 0)));
 
     assertThat(verdict.headline())
-        .isEqualTo("Use sync on even workers, but async with one worker five times slower.");
+        .isEqualTo("Use sync on homogeneous workers, but async with one worker five times slower.");
     assertThat(verdict.reason())
         .isEqualTo(
-            "With one worker five times slower, sync took two times as long as async: its workers waited"
-                + " 78 % of the time, for the slowest of them.");
+            "With one worker five times slower, sync took two times as long as async: its"
+                + " workers spent 78% of the time waiting for the slowest worker.");
   }
 
   @Test
@@ -111,7 +113,7 @@ class VerdictTest {
 
     assertThat(verdict.headline())
         .isEqualTo(
-            "Use async: it was first on even workers and with one worker five times slower.");
+            "Use async: it was fastest on homogeneous workers and with one worker five times slower.");
   }
 
   @Test
@@ -127,17 +129,17 @@ class VerdictTest {
     Verdict verdict = Verdict.of(file(null, null, run("sync", 1, .5, .3), run("async", 1, .6, .4)));
 
     assertThat(verdict.headline())
-        .startsWith("sync came within 1 % of the lowest objective of any run first");
+        .startsWith("sync reached 1% suboptimality relative to the best run first");
   }
 
   @Test
   void runsThatNeverImproveHaveNoWinner() {
     assertThat(Verdict.of(file(null, 0.0, run("sync", 1, 1.5))).headline())
-        .startsWith("No run improved on its start.");
+        .startsWith("No run improved on the initial objective.");
     assertThat(Verdict.of(file(null, 0.0, run("sync", 1, 90).divergedAt(7))).headline())
         .startsWith("sync diverged at update 7.");
     assertThat(Verdict.of(file(null, 0.0, run("sync", 1, .5), run("async", 1, .6))).headline())
-        .isEqualTo("No run came within 1 % of the optimum; sync was closest with F = 0.5.");
+        .isEqualTo("No run reached 1% relative suboptimality; sync was closest with F = 0.5.");
   }
 
   private static List<String> first(HandMade... runs) {

@@ -40,7 +40,7 @@ public record Catalogue(List<Dataset> datasets) {
             () -> {
               List<String> names = datasets.stream().map(Dataset::name).toList();
               return new InvalidInputException(
-                  "unknown data set \"%s\"%s (known: %s)"
+                  "unknown dataset \"%s\"%s (known: %s)"
                       .formatted(name, Suggestion.of(name, names), String.join(", ", names)));
             });
   }

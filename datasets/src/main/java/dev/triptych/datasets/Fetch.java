@@ -105,7 +105,7 @@ public record Fetch(Path folder, @Nullable String mirror, Duration maxSilence, P
     String name = dataset.name();
     require(
         !dataset.files().isEmpty(),
-        "%s: is described, not given out, because its licence is %s; get it from %s and give the"
+        "%s: cannot be downloaded because its license is %s; get it from %s and give the"
             + " file's path to --data",
         name,
         dataset.licence(),
@@ -128,7 +128,7 @@ public record Fetch(Path folder, @Nullable String mirror, Duration maxSilence, P
     DataFile.Original source = mirror == null ? published : mirrored;
     if (source == null) {
       throw new InvalidInputException(
-          "%s: %s has no download that Triptych can check; name a mirror with %s (described at %s)"
+          "%s: %s has no verifiable download; set a mirror with %s (described at %s)"
               .formatted(name, file.fileName(), MIRROR_VARIABLE, dataset.source()));
     }
     Path target = folder.resolve(name).resolve(source.fileName());

@@ -43,12 +43,13 @@ public record SyntheticSpec(Kind kind, Map<String, Number> values) {
             + " or -1 and +1 by a logistic model (classes=2)",
         "rows,test,features,condition,noise,classes,seed"),
     HETEROGENEOUS(
-        "GROUPS dense clusters at the distance SHIFT from the origin, nine tenths of each with one label:"
-            + " with --partition by-label workers see different worlds",
+        "GROUPS dense clusters at the distance SHIFT from the origin, nine tenths of each"
+            + " with one label: with --partition by-label the data is non-IID",
         "rows,test,features,groups,shift,seed"),
     INTERACTIONS(
-        "one feature of each of GROUPS fields; labels depend on pairs of features only, as a"
-            + " factorization machine of rank 4 says; -1 and +1, or real with NOISE z (classes=1)",
+        "one feature of each of GROUPS fields; labels depend on pairs of features only,"
+            + " following a factorization machine of rank 4; -1 and +1, or real with NOISE z"
+            + " (classes=1)",
         "rows,test,features,groups,noise,classes,seed"),
     RATINGS(
         "ratings of USERS and ITEMS: 3.5 + biases + a product of FACTORS numbers each + NOISE z, so that"

@@ -68,10 +68,10 @@ class CatalogueTest {
     assertThatThrownBy(() -> fetch.fetch(catalogue.named("news20"), "train"))
         .isInstanceOf(InvalidInputException.class)
         .hasMessage(
-            "news20: is described, not given out, because its licence is not clear: none is stated"
+            "news20: cannot be downloaded because its license is not clear: none is stated"
                 + " for the postings; get it from"
-                + " https://www.csie.ntu.edu.tw/~cjlin/libsvmtools/datasets/binary.html and give the"
-                + " file's path to --data");
+                + " https://www.csie.ntu.edu.tw/~cjlin/libsvmtools/datasets/binary.html and give"
+                + " the file's path to --data");
   }
 
   @Test
@@ -100,7 +100,7 @@ class CatalogueTest {
     assertThatThrownBy(() -> catalogue.named("mushroom"))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageStartingWith(
-            "unknown data set \"mushroom\"; did you mean mushrooms? (known: a9a,");
+            "unknown dataset \"mushroom\"; did you mean mushrooms? (known: a9a,");
   }
 
   @Test

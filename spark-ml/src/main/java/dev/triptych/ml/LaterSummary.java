@@ -38,7 +38,8 @@ public final class LaterSummary<S> extends Option<S> {
       summary = made;
       maker = null; // holds the data set's plan
     }
-    return Objects.requireNonNull(summary, "the summary has stayed where the model was fitted");
+    return Objects.requireNonNull(
+        summary, "the summary is only available in the process that fitted the model");
   }
 
   private Object writeReplace() {

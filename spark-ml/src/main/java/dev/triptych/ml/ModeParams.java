@@ -57,8 +57,8 @@ public interface ModeParams<E> extends Params {
   default Param<String> mode() {
     return choice(
         "mode",
-        "how the model is trained: sync (bulk-synchronous), async (parameter server) or gossip"
-            + " (neighbours average)",
+        "training mode: sync (bulk-synchronous), async (parameter server) or gossip"
+            + " (decentralized)",
         List.of("sync", "async", "gossip"));
   }
 
@@ -75,7 +75,9 @@ public interface ModeParams<E> extends Params {
     return new IntParam(
         this,
         "numWorkers",
-        "number of logical workers (1 to 100000); if not set, as many as Spark's default parallelism",
+        "number of logical workers (1 to 100000); if not set, Spark's default"
+            + " parallelism, except that small L-BFGS fits use one worker on a cluster and one"
+            + " per partition in local mode",
         ParamValidators.inRange(1, RunSettings.MAX_WORKERS));
   }
 
@@ -104,7 +106,7 @@ public interface ModeParams<E> extends Params {
   default Param<String> syncAlgorithm() {
     return choice(
         "syncAlgorithm",
-        "algorithm of mode sync; lbfgs uses maxIter and tol, the others epochs and stepSize",
+        "algorithm for sync mode; lbfgs uses maxIter and tol, the others epochs and stepSize",
         Arrays.stream(SyncSettings.Algorithm.values())
             .map(SyncSettings.Algorithm::optionName)
             .toList());
@@ -144,8 +146,8 @@ public interface ModeParams<E> extends Params {
     return new IntParam(
         this,
         "batchSize",
-        "examples per worker and mini-batch (>= 0), 0 for all of a worker's examples; if not set,"
-            + " chosen by the number of examples",
+        "mini-batch size per worker (>= 0), 0 for full batch; if not set, chosen from the"
+            + " number of examples",
         ParamValidators.gtEq(0));
   }
 
@@ -162,7 +164,7 @@ public interface ModeParams<E> extends Params {
     return new DoubleParam(
         this,
         "stepSize",
-        "initial step size (> 0); if not set, it is found from the data",
+        "initial step size (> 0); if not set, tuned on the data",
         ParamValidators.gt(0));
   }
 
@@ -178,7 +180,7 @@ public interface ModeParams<E> extends Params {
   default Param<String> schedule() {
     return choice(
         "schedule",
-        "how the step size falls; if not set, constant for adagrad and ftrl, else inverse-sqrt",
+        "step-size decay; if not set, constant for adagrad and ftrl, else inverse-sqrt",
         Arrays.stream(StepSize.Schedule.values()).map(StepSize.Schedule::optionName).toList());
   }
 
@@ -194,7 +196,7 @@ public interface ModeParams<E> extends Params {
   default Param<String> optimizer() {
     return choice(
         "optimizer",
-        "rule that applies gradients of mini-batches; if not set, AdaGrad with averaged weights",
+        "optimizer for mini-batch updates; if not set, AdaGrad with averaged weights",
         Optimizers.names());
   }
 
@@ -210,8 +212,8 @@ public interface ModeParams<E> extends Params {
   default Param<String> consistency() {
     return choice(
         "consistency",
-        "how far a worker of mode async may run ahead: bsp (not at all), ssp (see staleness) or asp"
-            + " (as far as it likes)",
+        "consistency model for async mode: bsp (bulk-synchronous), ssp (bounded by"
+            + " staleness) or asp (fully asynchronous)",
         List.of("bsp", "ssp", "asp"));
   }
 
@@ -243,7 +245,10 @@ public interface ModeParams<E> extends Params {
 
   default IntParam numServers() {
     return new IntParam(
-        this, "numServers", "parameter servers of mode async (>= 1)", ParamValidators.gtEq(1));
+        this,
+        "numServers",
+        "number of parameter servers in async mode (>= 1)",
+        ParamValidators.gtEq(1));
   }
 
   /** Where the servers live: {@code driver} (the default) or {@code executors}. */
@@ -258,7 +263,7 @@ public interface ModeParams<E> extends Params {
   default Param<String> deployment() {
     return choice(
         "deployment",
-        "where the parameter servers of mode async live; executors need the plugin",
+        "where parameter servers run in async mode; executors requires the Spark plugin",
         List.of("driver", "executors"));
   }
 
@@ -275,7 +280,8 @@ public interface ModeParams<E> extends Params {
     return new Param<>(
         this,
         "topology",
-        "graph of mode gossip, such as ring, torus, exponential, one-peer-exponential or complete");
+        "communication graph for gossip mode, such as ring, torus, exponential,"
+            + " one-peer-exponential or complete");
   }
 
   /** Averaging weights of mode gossip; not set: the usual ones of the topology. */
@@ -290,7 +296,7 @@ public interface ModeParams<E> extends Params {
   default Param<String> mixing() {
     return choice(
         "mixing",
-        "averaging weights of mode gossip; if not set, the usual ones of the topology",
+        "mixing weights for gossip mode; if not set, the topology's default",
         MixingRules.names());
   }
 
@@ -304,7 +310,7 @@ public interface ModeParams<E> extends Params {
   }
 
   default Param<String> gossipAlgorithm() {
-    return choice("gossipAlgorithm", "algorithm of mode gossip", GossipAlgorithms.names());
+    return choice("gossipAlgorithm", "algorithm for gossip mode", GossipAlgorithms.names());
   }
 
   /** Points of the trace of modes async and gossip; 4. */
@@ -320,8 +326,8 @@ public interface ModeParams<E> extends Params {
     return new IntParam(
         this,
         "tracePoints",
-        "points of the trace (>= 4) of modes async and gossip; each costs an evaluation of the"
-            + " objective after training",
+        "number of trace points (>= 4) in async and gossip modes; each costs an"
+            + " evaluation of the objective after training",
         ParamValidators.gtEq(4));
   }
 
@@ -338,8 +344,8 @@ public interface ModeParams<E> extends Params {
     return new DoubleParam(
         this,
         "maxWait",
-        "seconds (> 0) that workers wait for each other before fit fails and says for whom; if not"
-            + " set, 300, and a day for the Spark jobs of mode sync",
+        "timeout in seconds (> 0) for waits between workers; if not set, 300, or one day"
+            + " for the Spark jobs of sync mode",
         ParamValidators.gt(0));
   }
 

@@ -34,7 +34,7 @@ public record RunSummary(TrainingRun run) {
     TrainingRun run = RUNS.get(summary);
     if (run == null) {
       throw new IllegalArgumentException(
-          "no run of Triptych belongs to this summary: MLlib solved the problem itself, as it does"
+          "this summary has no Triptych run: MLlib solved the problem itself, as it does"
               + " with LinearRegression's normal equations, constant labels and constant features");
     }
     return new RunSummary(run);

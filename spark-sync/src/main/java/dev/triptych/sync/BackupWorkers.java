@@ -92,7 +92,7 @@ final class BackupWorkers implements AutoCloseable {
       TaskWait.forValue(
           desk.ask(endpoint, "a failure", new Arrivals.Failed(), Duration.ofSeconds(5)));
     } catch (TransportException e) {
-      log.warn("run {}: the driver did not hear of a failure", desk.runId(), e);
+      log.warn("run {}: the driver was not notified of a failure", desk.runId(), e);
     }
   }
 

@@ -39,7 +39,7 @@ record StayingTask(
     int attempt = workers.get(0).attempt();
     if (attempt > 0) {
       throw new IllegalStateException(
-          "run %s: task %d was lost, with weights that the others cannot go on without"
+          "run %s: task %d was lost, and training cannot continue without its weights"
               .formatted(runId, task));
     }
     RunSettings run = plan.settings().run();

@@ -62,7 +62,7 @@ public record SyncSettings(
             || (algorithm.searchesLines() && aggregation == Aggregation.ALL_REDUCE);
     if (aggregation != Aggregation.TREE && !fits) {
       throw new InvalidInputException(
-          "--aggregation %s: --sync-algorithm %s goes with %s"
+          "--aggregation %s: --sync-algorithm %s requires %s"
               .formatted(
                   aggregation.optionName(),
                   algorithm.optionName(),
@@ -75,8 +75,8 @@ public record SyncSettings(
     }
     if (backupWorkers > 0 && aggregation == Aggregation.TREE) {
       throw new InvalidInputException(
-          "--backup-workers: a Spark stage ends with its last task;"
-              + " choose --aggregation reduce-scatter or all-reduce");
+          "--backup-workers: a Spark stage waits for its slowest task; choose --aggregation"
+              + " reduce-scatter or all-reduce");
     }
     if (backupWorkers > 0 && (algorithm != Algorithm.SGD || batchSize == 0)) {
       throw new InvalidInputException(

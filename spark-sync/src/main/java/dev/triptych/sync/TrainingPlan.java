@@ -71,7 +71,7 @@ record TrainingPlan(
     SyncSettings.Algorithm algorithm = settings.algorithm();
     if (algorithm == SyncSettings.Algorithm.GD_LINE_SEARCH && objective.regularizer().l1() > 0) {
       throw new InvalidInputException(
-          "--sync-algorithm gd-line-search: an L1 penalty has kinks; choose lbfgs");
+          "--sync-algorithm gd-line-search: an L1 penalty is not differentiable; choose lbfgs");
     }
     Model model = objective.model();
     boolean helps =

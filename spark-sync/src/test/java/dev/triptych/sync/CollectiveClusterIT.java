@@ -58,7 +58,7 @@ class CollectiveClusterIT {
       TrainingData deadly = data(spark, DEADLY);
       assertThatThrownBy(() -> train(deadly, new DeadlyLoss(), Aggregation.ALL_REDUCE))
           .isInstanceOf(RunStoppedException.class)
-          .hasMessageContaining("was lost, with weights that the others cannot go on without");
+          .hasMessageContaining("was lost, and training cannot continue without its weights");
     }
   }
 

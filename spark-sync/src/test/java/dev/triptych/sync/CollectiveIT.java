@@ -175,7 +175,7 @@ class CollectiveIT {
                 new SyncSettings(run, SyncSettings.Algorithm.LBFGS)
                     .with(Aggregation.REDUCE_SCATTER))
         .hasMessageContaining("--aggregation reduce-scatter: --sync-algorithm lbfgs")
-        .hasMessageContaining("goes with tree and all-reduce");
+        .hasMessageContaining("requires tree and all-reduce");
   }
 
   /** Fails at the label that only the last worker has. */

@@ -26,7 +26,7 @@ public final class StateReader {
   public StateReader(InputStream in) throws IOException {
     this.in = in;
     if (readLong() != StateWriter.MAGIC) {
-      throw new DamagedStateException("this is no saved state");
+      throw new DamagedStateException("this is not a saved state");
     }
     int version = readInt();
     if (version != StateWriter.VERSION) {

@@ -34,7 +34,7 @@ public record RunSettings(
   public RunSettings {
     check(numWorkers >= 1, "workers must be at least 1, got %s", numWorkers);
     if (maxWait.isNegative() || maxWait.isZero()) {
-      throw new IllegalArgumentException("the longest wait must be positive, got " + maxWait);
+      throw new IllegalArgumentException("the timeout must be positive, got " + maxWait);
     }
   }
 
@@ -72,8 +72,8 @@ public record RunSettings(
       throw new InvalidInputException(
           "--optimizer "
               + optimizer().name()
-              + ": its weights are a function of its sums and start at 0, where this model or warm"
-              + " start does not");
+              + ": requires weights that start at 0, but this model or warm start has nonzero"
+              + " initial weights");
     }
   }
 

@@ -31,7 +31,7 @@ public record Steps(int batchSize, StepSize stepSize, Optimizer optimizer) imple
   public static void check(Optimizer optimizer, StepSize.Schedule schedule) {
     if (optimizer.ownsWeights() && schedule != StepSize.Schedule.CONSTANT) {
       throw new InvalidInputException(
-          "--schedule: --optimizer %s needs constant, it falls by itself; got %s"
+          "--schedule: --optimizer %s needs constant because it adapts its own step size; got %s"
               .formatted(optimizer.name(), schedule.optionName()));
     }
   }

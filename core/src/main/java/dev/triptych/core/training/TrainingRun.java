@@ -134,7 +134,7 @@ public record TrainingRun(
    */
   public double[] collectedWeights() {
     if (weights == null) {
-      throw new IllegalStateException("the run left its weights where they were trained");
+      throw new IllegalStateException("the run did not collect its weights on the driver");
     }
     return weights;
   }

@@ -67,7 +67,7 @@ public record Costs(Compute compute, Software software, Network network) {
     public Network {
       requireTime("network.latency", latency);
       require(
-          bandwidth > 0, "network.bandwidth: expected bytes a second above 0, got %s", bandwidth);
+          bandwidth > 0, "network.bandwidth: expected bytes per second above 0, got %s", bandwidth);
       require(
           workersPerHost >= 1,
           "network.workersPerHost: expected at least 1, got %d",

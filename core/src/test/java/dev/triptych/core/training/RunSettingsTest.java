@@ -58,7 +58,9 @@ class RunSettingsTest {
   void anOptimizerThatOwnsTheWeightsNeedsAConstantStepAndZerosToStartFrom() {
     assertThatThrownBy(() -> ftrl(StepSize.Schedule.INVERSE))
         .isInstanceOf(InvalidInputException.class)
-        .hasMessage("--schedule: --optimizer ftrl needs constant, it falls by itself; got inverse");
+        .hasMessage(
+            "--schedule: --optimizer ftrl needs constant because it adapts its own step size;"
+                + " got inverse");
 
     RunSettings run = ftrl(StepSize.Schedule.CONSTANT);
     Objective objective = new Objective(new LinearModel(new SquaredLoss(), 2, false), 0);

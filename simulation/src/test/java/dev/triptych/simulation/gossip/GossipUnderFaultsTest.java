@@ -167,7 +167,7 @@ class GossipUnderFaultsTest {
 
       assertThat(simulation.epochs().stopReason())
           .as("seed %d", seed)
-          .startsWith("without nodes [2] the graph falls apart into [[0, 1], [3, 4]]");
+          .startsWith("without nodes [2] the graph splits into [[0, 1], [3, 4]]");
     }
   }
 

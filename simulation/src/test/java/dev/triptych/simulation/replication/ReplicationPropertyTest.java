@@ -43,7 +43,7 @@ class ReplicationPropertyTest {
       assertThat(done).as("seed %d: everybody comes to the end: %s", seed, cluster).isTrue();
       assertThat(cluster.coordinator.refusals())
           .as("seed %d: it was asked once", seed)
-          .containsExactly("parameter server s1 does not take shard 0: full");
+          .containsExactly("parameter server s1 rejected shard 0: full");
       assertThat(cluster.coordinator.places().get(0).backup()).as("seed %d", seed).isEqualTo("s2");
       assertNothingLost(cluster, seed);
     }

@@ -21,7 +21,7 @@ public record RunHandle(RunLocation location, int numWorkers, Duration maxWait)
    */
   public WorkerClient connect() {
     if (TaskContext.get() == null) {
-      throw new IllegalStateException("no Spark task runs here; say which worker this is");
+      throw new IllegalStateException("not inside a Spark task; specify the worker index");
     }
     return connect(TaskContext.getPartitionId());
   }

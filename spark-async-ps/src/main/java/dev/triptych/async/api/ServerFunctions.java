@@ -124,8 +124,7 @@ public final class ServerFunctions {
           className
               + (result == null
                   ? " gave no result"
-                  : " gave %d numbers, at most %d may travel"
-                      .formatted(result.length, MAX_RESULT)));
+                  : " returned %d numbers, the limit is %d".formatted(result.length, MAX_RESULT)));
     }
     return result;
   }

@@ -242,7 +242,7 @@ public final class DriverClient {
 
   /** Opens them again. */
   public void release() throws InterruptedException {
-    all(shard -> new Request.Release(), Answer.Done.class, "going on");
+    all(shard -> new Request.Release(), Answer.Done.class, "continuing");
   }
 
   /** How far every worker is at every shard. */

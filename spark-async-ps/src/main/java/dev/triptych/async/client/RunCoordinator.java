@@ -151,7 +151,7 @@ public final class RunCoordinator implements RequestHandler {
         && asked.to().run() == run) {
       reply.success(Message.encode(located()));
     } else {
-      reply.failure("this driver says where the shards of its run are, nothing else");
+      reply.failure("the driver only serves shard location requests");
     }
   }
 
@@ -168,7 +168,7 @@ public final class RunCoordinator implements RequestHandler {
       servers.get().forEach(address -> all.add(address.toString()));
       tick(all);
     } catch (RuntimeException e) {
-      LOG.error("the coordinator could not do its round", e);
+      LOG.error("the coordinator's periodic check failed", e);
     }
   }
 
@@ -206,7 +206,7 @@ public final class RunCoordinator implements RequestHandler {
     for (; numFailovers < failovers.size(); numFailovers++) {
       Coordinator.Failover failover = failovers.get(numFailovers);
       LOG.warn(
-          "parameter server {} was lost; shard {} goes on at {} after {} ms",
+          "parameter server {} was lost; shard {} failed over to {} after {} ms",
           failover.lost(),
           failover.shard(),
           failover.promoted(),

@@ -92,7 +92,7 @@ public final class ShardCalls implements Shards {
     if (Message.decode(bytes) instanceof Answer answer) {
       return answer;
     }
-    throw new IllegalArgumentException("a server answers, it does not ask");
+    throw new IllegalArgumentException("expected a response from the server, got a request");
   }
 
   /**
@@ -162,7 +162,7 @@ public final class ShardCalls implements Shards {
     Runnable look =
         () -> {
           if (!servers.get(shard).equals(server)) {
-            String why = server + " says nothing and was replaced";
+            String why = server + " is unresponsive and was replaced";
             sent.complete(new Rejected(Reason.NOT_PRIMARY, why));
           }
         };
@@ -218,7 +218,7 @@ public final class ShardCalls implements Shards {
                     mine.completeExceptionally(
                         new ParameterServerException(lost.message(), lost.reason()));
                   } else {
-                    LOG.info("the driver does not say where the shards are: {}", failure);
+                    LOG.info("could not get shard locations from the driver: {}", failure);
                   }
                   mine.complete(null);
                 });

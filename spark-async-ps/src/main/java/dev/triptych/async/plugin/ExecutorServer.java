@@ -41,7 +41,7 @@ final class ExecutorServer implements ExecutorPlugin {
   private void start(PluginContext context, ServerMetrics metrics) {
     try {
       if (!hostIsKnown()) {
-        LOG.error("no parameter server here: the executor did not learn its host in time");
+        LOG.error("no parameter server started: timed out waiting for the executor's host name");
         return;
       }
       ParameterServer started = ParameterServer.start("parameter server", EVENT_LOOPS, metrics);
@@ -88,7 +88,7 @@ final class ExecutorServer implements ExecutorPlugin {
     try {
       int left = server.leave(MAX_LEAVE);
       if (left > 0) {
-        LOG.warn("{} shards end with this executor, no other server takes them", left);
+        LOG.warn("{} shards are lost with this executor: no other server can take them", left);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

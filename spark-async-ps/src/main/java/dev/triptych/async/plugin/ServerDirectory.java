@@ -139,7 +139,7 @@ public final class ServerDirectory implements DriverPlugin {
       long left = deadline - System.nanoTime();
       if (left <= 0) {
         throw new IllegalStateException(
-            "waited %d s for %d executors with a parameter server, only %d came: %s"
+            "waited %d s for %d executors with a parameter server, only %d registered: %s"
                 .formatted(maxWait.toSeconds(), enough, servers.size(), servers));
       }
       everySecond.run();

@@ -249,7 +249,7 @@ public final class Coordinator {
     }
     if (state.refusing().contains(candidate.name) && candidate.refused.add(shard.index)) {
       refusals.add(
-          "parameter server %s does not take shard %d: %s"
+          "parameter server %s rejected shard %d: %s"
               .formatted(candidate.name, shard.index, state.refusal()));
     }
     if (state.inSync().contains(candidate.name) && shard.command == null) {

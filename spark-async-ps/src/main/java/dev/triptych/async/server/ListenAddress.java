@@ -35,7 +35,7 @@ final class ListenAddress {
         throw new InvalidInputException(
             "--host "
                 + host
-                + ": others can reach this address, so it needs spark.authenticate=true and a"
+                + ": other hosts can reach this address, so it needs spark.authenticate=true and a"
                 + " secret (spark.authenticate.secret in --properties-file,"
                 + " spark.authenticate.secret.file, or _SPARK_AUTH_SECRET in the environment)");
       }

@@ -49,7 +49,7 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
 
   private static final long LEAVE_POLL_NANOS = MILLISECONDS.toNanos(100);
   private static final Rejected LEAVING =
-      new Rejected(Reason.LEAVING, "this server is leaving and takes no shard");
+      new Rejected(Reason.LEAVING, "this server is leaving and accepts no shards");
 
   private final ShardMemory memory;
   private final ServerMetrics metrics;
@@ -159,7 +159,7 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
       handle(asked.to(), asked.request(), numBytes, new TimedReply(to, asked.request(), metrics));
     } else {
       metrics.malformed.inc();
-      to.failure("a server takes requests, no answers");
+      to.failure("expected a request, got a response");
     }
   }
 
@@ -241,7 +241,7 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
           });
     }
     for (ShardId id : abandoned) {
-      LOG.warn("{} was closed: nobody has asked for it for {} s", id, Lease.LENGTH.toSeconds());
+      LOG.warn("{} was closed: no requests for {} s", id, Lease.LENGTH.toSeconds());
       stop(remove(id));
     }
   }
@@ -254,12 +254,12 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
       owner = owners.get(id);
       long epoch = owner == null ? -1 : owner.state().epoch();
       if (epoch > install.epoch()) {
-        refusal = new Rejected(Reason.NOT_PRIMARY, "a newer epoch is here");
+        refusal = new Rejected(Reason.NOT_PRIMARY, "this server has a newer term");
       } else if (epoch < install.epoch() && stopping) {
         refusal = LEAVING;
       } else if (epoch < install.epoch() && owner != null && owner.isAlive()) {
         owner.stop(null); // the new state needs its memory; the primary asks again
-        refusal = new Rejected(Reason.OUT_OF_ORDER, "a copy that is out of date is ending");
+        refusal = new Rejected(Reason.OUT_OF_ORDER, "an outdated replica is shutting down");
       } else if (epoch < install.epoch()) {
         owner = ShardOwner.ofBackup(id, this, install.epoch());
         owners.put(id, owner);

@@ -131,7 +131,7 @@ final class Replication {
       return take(batch);
     } else if (order instanceof Request.Promote promote) {
       boolean promoted = replica.promote(promote.epoch());
-      LOG.info("{}: {} primary of epoch {}", id, promoted ? "now" : "not", promote.epoch());
+      LOG.info("{}: {} primary in term {}", id, promoted ? "now" : "not", promote.epoch());
     } else if (!isPrimary()) {
       return notPrimary();
     } else if (order instanceof Request.Unfollow unfollow) {
@@ -234,11 +234,12 @@ final class Replication {
       } else {
         endPrimary(replicated.epoch());
         if (replica.role() == Role.DEPOSED) {
-          LOG.info("{}: {} was promoted, this server is no primary any more", id, follower);
+          LOG.info("{}: {} was promoted, this server is no longer the primary", id, follower);
         }
       }
     } else if (replica.followers().contains(follower) && pausing.add(follower)) {
-      LOG.info("{}: {} did not take events: {}", id, follower, failure == null ? answer : failure);
+      LOG.info(
+          "{}: {} did not accept events: {}", id, follower, failure == null ? answer : failure);
       later(
           () -> {
             pausing.remove(follower);
@@ -264,7 +265,7 @@ final class Replication {
         MAX_READING,
         (answer, failure) -> {
           if (!replica.needsState(to.follower(), to.epoch())) {
-            LOG.info("{}: {} was given up", id, to.follower());
+            LOG.info("{}: {} was dropped", id, to.follower());
           } else if (!(answer instanceof Answer.Done)) {
             notTaken(to, lastTaken, answer, failure);
           } else if (next < to.state().total()) {
@@ -282,7 +283,7 @@ final class Replication {
     boolean isFinal = rejected != null && rejected.reason() == Reason.INVALID;
     if (isFinal || System.nanoTime() - lastTaken > MAX_SILENCE.toNanos()) {
       refusal = rejected == null ? String.valueOf(failure) : rejected.message();
-      LOG.warn("{}: {} does not take the state: {}", id, to.follower(), refusal);
+      LOG.warn("{}: {} did not accept the state: {}", id, to.follower(), refusal);
       replica.refuseState(to.follower(), to.epoch());
     } else {
       later(

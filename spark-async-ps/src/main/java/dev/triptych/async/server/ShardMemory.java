@@ -18,7 +18,7 @@ final class ShardMemory {
 
   /** One line for whoever is refused. */
   String refusal(Object whom) {
-    return "%s needs more memory than this server gives: %d MB are used, at most %d MB"
+    return "%s needs more memory than this server allows: %d MB are used, at most %d MB"
         .formatted(whom, allocatedBytes.get() >> 20, maxBytes >> 20);
   }
 

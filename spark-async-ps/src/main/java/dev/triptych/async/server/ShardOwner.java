@@ -313,10 +313,10 @@ final class ShardOwner implements Runnable {
     boolean unused = Thread.interrupted(); // or files could not be written
     try {
       ShardFiles.write(folder, id, served.copy(0));
-      LOG.info("{} is kept in {}", id, folder);
+      LOG.info("{} was saved to {}", id, folder);
       return true;
     } catch (IOException | RuntimeException e) {
-      LOG.error("{} could not be kept in {}", id, folder, e);
+      LOG.error("{} could not be saved to {}", id, folder, e);
       return false;
     }
   }

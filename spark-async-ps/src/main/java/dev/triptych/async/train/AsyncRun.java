@@ -144,14 +144,14 @@ final class AsyncRun {
     long stillFor = silent.stillFor(shards, now);
     if (stillFor > run.maxWait().toNanos()) {
       throw new IllegalStateException(
-          "nothing moved for %d s at update %d; waiting for workers %s"
+          "no progress for %d s at update %d; waiting for workers %s"
               .formatted(run.maxWait().toSeconds(), first.version(), silent.missing(first)),
           stillRunning);
     }
     if (stillFor > run.maxWait().toNanos() / 2) {
       for (int worker : silent.giveUp(shards)) {
         LOG.warn(
-            "others have waited {} s for worker {}: they go on without it",
+            "timed out after {} s waiting for worker {}; continuing without it",
             run.maxWait().toSeconds() / 2,
             worker);
         parameters.removeWorker(worker);

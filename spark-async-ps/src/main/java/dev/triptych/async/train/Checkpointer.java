@@ -116,7 +116,7 @@ final class Checkpointer implements AutoCloseable {
         (shard, out) -> client.fetchState(shard, number, bytes.get(shard), out))) {
       numWritten++;
       LOG.info(
-          "checkpoint {} after {} epochs; workers stood still for {} ms",
+          "checkpoint {} after {} epochs; workers paused for {} ms",
           numWritten,
           (double) examples / numRows,
           TimeUnit.NANOSECONDS.toMillis(stoodStill));
@@ -136,7 +136,7 @@ final class Checkpointer implements AutoCloseable {
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
-    LOG.warn("no checkpoint: workers did not come to the gate in {} s", maxWait.toSeconds());
+    LOG.warn("no checkpoint: workers did not reach the barrier within {} s", maxWait.toSeconds());
     return false;
   }
 

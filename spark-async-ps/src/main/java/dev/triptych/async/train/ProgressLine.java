@@ -44,7 +44,7 @@ final class ProgressLine {
     int parked = shards.stream().mapToInt(ShardStatus::numParked).sum();
     return String.format(
         Locale.ROOT,
-        "%.2f of %s epochs, update %d, %.1f updates/s, objective unknown before the end,"
+        "%.2f of %s epochs, update %d, %.1f updates/s, objective not yet evaluated,"
             + " staleness mean %.2f max %d, queue depth %d%s",
         (double) first.numExamples() / numRows,
         epochs == Math.rint(epochs) ? String.valueOf((long) epochs) : String.valueOf(epochs),

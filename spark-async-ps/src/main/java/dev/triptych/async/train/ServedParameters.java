@@ -146,7 +146,7 @@ final class ServedParameters implements Parameters {
       throw new InvalidInputException("--resume: " + from + ": " + e.getMessage(), e);
     }
     client.resume(budget);
-    LOG.info("going on from {} after {} examples", from, from.manifest().examples());
+    LOG.info("resuming from {} after {} examples", from, from.manifest().examples());
   }
 
   @Override
@@ -183,8 +183,8 @@ final class ServedParameters implements Parameters {
       throw new IllegalStateException(
           failure
               + (checkpoints == null
-                  ? "; --replicas 2 or --checkpoint-dir would have kept it"
-                  : "; go on with --resume " + checkpoints.directory()));
+                  ? "; --replicas 2 or --checkpoint-dir would have prevented the loss"
+                  : "; continue with --resume " + checkpoints.directory()));
     }
   }
 

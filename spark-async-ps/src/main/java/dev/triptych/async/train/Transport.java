@@ -39,7 +39,7 @@ public enum Transport implements OptionName {
     String transport = "--transport " + optionName();
     require(
         consistency.kind() == Consistency.Kind.ASP,
-        "%s: nobody waits in shared memory; expected --consistency asp, got %s",
+        "%s: shared memory has no synchronization; expected --consistency asp, got %s",
         transport,
         consistency.kind().optionName());
     require(

@@ -22,6 +22,7 @@ class ServerDirectoryTest {
     assertThat(directory.receive("0 host-a:7171")).isEqualTo("registered");
     assertThatThrownBy(() -> directory.await(2, Duration.ofMillis(1), () -> {}))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("for 2 executors with a parameter server, only 1 came: {0=host-a");
+        .hasMessageContaining(
+            "for 2 executors with a parameter server, only 1 registered: {0=host-a");
   }
 }

@@ -99,7 +99,7 @@ final class LargeStoreMain {
         refusal = String.valueOf(e.getMessage());
       }
     }
-    check(refusal.contains("needs more memory than this server gives"), "got " + refusal);
+    check(refusal.contains("needs more memory than this server allows"), "got " + refusal);
     check(driver.status().get(0).version() == 3, "three million keys fit");
     driver.close();
   }

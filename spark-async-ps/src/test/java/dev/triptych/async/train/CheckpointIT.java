@@ -102,7 +102,7 @@ class CheckpointIT {
     Arrays.fill(labels, 1);
     others.set(
         2, ExampleBlock.dense(Problems.FEATURES, labels, new double[100 * Problems.FEATURES]));
-    assertRefused(LOGISTIC, others, run(false), resuming, "is of a run with data ");
+    assertRefused(LOGISTIC, others, run(false), resuming, "is from a run with data ");
     RunSettings adaGrad = Problems.settings(3, 12, 10, 0.05, new AdaGrad());
     assertRefused(
         LOGISTIC, blocks(), adaGrad, resuming, "optimizer Adam[beta1=0.9, beta2=0.999], this one");

@@ -45,7 +45,7 @@ class ProgressLineTest {
     assertThat(line.isDue(10 * SECOND)).isTrue();
     assertThat(line.next(List.of(machine.status()), 7, 10 * SECOND))
         .isEqualTo(
-            "0.30 of 2.5 epochs, update 3, 0.3 updates/s, objective unknown before the end,"
+            "0.30 of 2.5 epochs, update 3, 0.3 updates/s, objective not yet evaluated,"
                 + " staleness mean 0.67 max 1, queue depth 7");
     push(machine, 1, 2, 3);
     machine.pull(new Request.Pull(1, 1, 3, Selection.all()), 3, 0);

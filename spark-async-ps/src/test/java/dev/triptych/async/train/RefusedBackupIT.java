@@ -45,8 +45,8 @@ class RefusedBackupIT {
                       ProgressListener.SILENT))
           .isInstanceOf(InvalidInputException.class)
           .hasMessageStartingWith(
-              "--replicas 2: parameter server " + full.address() + " does not take shard 0: ")
-          .hasMessageContaining("needs more memory than this server gives");
+              "--replicas 2: parameter server " + full.address() + " rejected shard 0: ")
+          .hasMessageContaining("needs more memory than this server allows");
     }
   }
 

@@ -208,7 +208,7 @@ class SharedMemoryIT {
         Problems.settings(3, 5, 10, 0.1, new Sgd(), null, Stragglers.none(), Duration.ofSeconds(2));
     assertThatThrownBy(() -> train(objective, blocks, run, Transport.MEMORY))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("nothing moved for 2 s at update 0; waiting for workers [0, 1, 2]");
+        .hasMessageContaining("no progress for 2 s at update 0; waiting for workers [0, 1, 2]");
   }
 
   @Test

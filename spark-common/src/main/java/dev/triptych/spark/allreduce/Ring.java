@@ -27,7 +27,8 @@ final class Ring {
         (id, existing) -> {
           Ring ring = existing == null ? new Ring() : existing;
           if (ring.nodes.putIfAbsent(node, joining) != null) {
-            throw new IllegalStateException("run " + runId + ": node " + node + " is here already");
+            throw new IllegalStateException(
+                "run " + runId + ": node " + node + " is already registered");
           }
           return ring;
         });

@@ -100,7 +100,7 @@ public final class RingAllReduce implements AutoCloseable {
     // All nodes come to the same answer, so that they cut arrays alike.
     boolean here = true;
     for (int other = 0; other < numNodes; other++) {
-      check(everybody.containsKey(other), "%s: node %s is nowhere", this, other);
+      check(everybody.containsKey(other), "%s: node %s has no address", this, other);
       here &= ring.find(other) != null;
     }
     inOneProcess = here;
@@ -124,7 +124,7 @@ public final class RingAllReduce implements AutoCloseable {
    */
   public void sum(double[] values, Completion completion) throws InterruptedException {
     if (addresses.isEmpty()) {
-      throw new IllegalStateException(this + ": connect() comes first");
+      throw new IllegalStateException(this + ": call connect() first");
     }
     RingPlan plan = plan(values.length);
     Share begun = begin(plan, values, completion);
@@ -241,9 +241,9 @@ public final class RingAllReduce implements AutoCloseable {
     int missing = begun.numToReceive();
     String whom =
         missing > 0
-            ? "node %d before it, from which %d pieces have not come"
+            ? "its predecessor, node %d (%d chunks missing)"
                 .formatted(Math.floorMod(node - 1, numNodes), missing)
-            : "node %d after it to read".formatted((node + 1) % numNodes);
+            : "its successor, node %d, to read".formatted((node + 1) % numNodes);
     AllReduceException late =
         new AllReduceException(
             "%s: node %d waited %d ms in all-reduce %d for %s"
@@ -260,7 +260,7 @@ public final class RingAllReduce implements AutoCloseable {
       RingAllReduce to = ring.find(receiver);
       if (to == null) {
         throw new IllegalStateException(
-            "%s: node %d has gone while pieces were on their way to it".formatted(this, receiver));
+            "%s: node %d disconnected with chunks in flight".formatted(this, receiver));
       }
       Share current = to.turnOrKeep(piece);
       piece = current == null ? null : to.take(current, piece);
@@ -299,14 +299,14 @@ public final class RingAllReduce implements AutoCloseable {
     }
     Address peer = addresses.get(next);
     if (peer == null) {
-      current.fail(new IllegalStateException("node " + next + " is nowhere"));
+      current.fail(new IllegalStateException("node " + next + " has no address"));
       return null;
     }
     CompletableFuture<Void> unused =
         endpoint
             .upload(
                 peer,
-                "node %d's piece for node %d in all-reduce %d".formatted(node, next, at.sequence()),
+                "node %d's chunk for node %d in all-reduce %d".formatted(node, next, at.sequence()),
                 PieceHeader.CODEC.encode(at),
                 new ValuesSource(
                     new Values.Doubles(current.values),
@@ -343,7 +343,8 @@ public final class RingAllReduce implements AutoCloseable {
   private final class Pieces implements RequestHandler {
     @Override
     public void handle(ByteBuffer request, Reply reply) {
-      throw new IllegalArgumentException(RingAllReduce.this + ": nothing is asked here");
+      throw new IllegalArgumentException(
+          RingAllReduce.this + ": this endpoint accepts no requests");
     }
 
     /** Values go straight into the node's array if it has begun, else into a buffer. */
@@ -352,11 +353,11 @@ public final class RingAllReduce implements AutoCloseable {
       PieceHeader at = PieceHeader.CODEC.decode(bytes);
       if (!at.runId().equals(runId) || at.receiver(numNodes) != node) {
         throw new IllegalArgumentException(
-            "here is run %s with node %s, the piece is for run %s"
+            "this endpoint serves run %s with node %s, the chunk is for run %s"
                 .formatted(runId, node, at.runId()));
       }
       RingPlan plan = plan(at.length());
-      check(plan.has(at), "no such piece: %s", at);
+      check(plan.has(at), "no such chunk: %s", at);
       int begin = plan.begin(at.chunk(), at.piece());
       int length = plan.end(at.chunk(), at.piece()) - begin;
       Share current = turn(at.sequence());
@@ -401,7 +402,7 @@ public final class RingAllReduce implements AutoCloseable {
         int before = Math.floorMod(node - 1, numNodes);
         current.fail(
             new IllegalStateException(
-                "the connection from node " + before + " was lost inside a piece", cause));
+                "the connection from node " + before + " was lost inside a chunk", cause));
       }
     }
   }

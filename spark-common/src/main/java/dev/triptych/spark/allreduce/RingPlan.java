@@ -20,7 +20,7 @@ record RingPlan(int numNodes, int length, int pieceLength) {
   RingPlan {
     if (numNodes < 1 || length < 0 || pieceLength < 1) {
       throw new IllegalArgumentException(
-          "ring of " + numNodes + " nodes, " + length + " values, pieces of " + pieceLength);
+          "ring of " + numNodes + " nodes, " + length + " values, chunks of " + pieceLength);
     }
   }
 

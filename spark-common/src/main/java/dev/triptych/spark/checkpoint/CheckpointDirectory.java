@@ -95,7 +95,7 @@ public final class CheckpointDirectory {
       failing = false;
     } catch (IOException | FSError e) { // Hadoop's local file system throws FSError on a full disk
       if (!failing) {
-        warn("no checkpoint could be written to {}, the next ones are tried again: {}", e);
+        warn("no checkpoint could be written to {}; retrying at the next interval: {}", e);
       }
       failing = true;
       return false;
@@ -176,7 +176,7 @@ public final class CheckpointDirectory {
         (name, value) -> {
           if (!value.equals(before.get(name))) {
             throw new InvalidInputException(
-                "%s: the checkpoint %s is of a run with %s %s, this one has %s"
+                "%s: the checkpoint %s is from a run with %s %s, this one has %s"
                     .formatted(option, saved, name, before.get(name), value));
           }
         });

@@ -17,6 +17,6 @@ public record Checkpoints(String directory, @Nullable Duration every, double eve
     implements Serializable {
   public Checkpoints {
     boolean timed = every != null && !every.isNegative() && !every.isZero();
-    check(timed != (everyEpochs > 0), "either a time or epochs between checkpoints");
+    check(timed != (everyEpochs > 0), "expected a checkpoint interval in either time or epochs");
   }
 }

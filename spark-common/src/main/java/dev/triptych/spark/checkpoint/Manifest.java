@@ -49,7 +49,7 @@ public record Manifest(long examples, Map<String, String> fingerprint, List<Part
     }
     String[] lines = facts.split("\n");
     if (!lines[0].equals(FIRST_LINE)) {
-      throw new DamagedStateException("it is of another version: " + lines[0]);
+      throw new DamagedStateException("unsupported version: " + lines[0]);
     }
     long examples = 0;
     Map<String, String> fingerprint = new HashMap<>();

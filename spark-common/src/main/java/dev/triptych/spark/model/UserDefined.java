@@ -87,7 +87,7 @@ public final class UserDefined {
     Model model = isSized() ? (Model) made : ((Model) made).withNumFeatures(numFeatures);
     if (model.numFeatures() != numFeatures) {
       throw new InvalidInputException(
-          "%s: the data has %d features, the model says %d"
+          "%s: the data has %d features, the model expects %d"
               .formatted(problem, numFeatures, model.numFeatures()));
     }
     return model;

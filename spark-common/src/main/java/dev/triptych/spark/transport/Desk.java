@@ -41,7 +41,7 @@ public final class Desk implements AutoCloseable {
    * @throws IllegalStateException if Spark does not run in this process
    */
   public static Desk open(String runId) {
-    return open(runId, handler -> Endpoint.open("the desk of run " + runId, 1, handler));
+    return open(runId, handler -> Endpoint.open("the driver endpoint of run " + runId, 1, handler));
   }
 
   /** Opens a desk on an endpoint of the caller's making. */
@@ -79,11 +79,12 @@ public final class Desk implements AutoCloseable {
     Envelope asked = ENVELOPES.decode(request);
     if (!asked.runId().equals(runId)) {
       throw new IllegalArgumentException(
-          "here is run " + runId + ", the message is for run " + asked.runId());
+          "this endpoint serves run " + runId + ", the message is for run " + asked.runId());
     }
     Function<byte[], CompletableFuture<ByteBuffer>> answer = answers.get(asked.question());
     if (answer == null) {
-      throw new IllegalArgumentException("run " + runId + " has no answer to " + asked.question());
+      throw new IllegalArgumentException(
+          "run " + runId + " has no handler for " + asked.question());
     }
     CompletableFuture<ByteBuffer> unused =
         answer
@@ -123,7 +124,8 @@ public final class Desk implements AutoCloseable {
         .filter(type -> type.getRawType() == Question.class)
         .map(type -> (Class<A>) type.getActualTypeArguments()[0])
         .findFirst()
-        .orElseThrow(() -> new IllegalArgumentException(question + " does not name its answer"));
+        .orElseThrow(
+            () -> new IllegalArgumentException(question + " does not declare its response type"));
   }
 
   @SuppressWarnings("unchecked")

@@ -130,7 +130,7 @@ public final class Endpoint implements AutoCloseable {
    * Like {@link #open(String, int, RequestHandler)}, for one that asks others and serves nobody.
    */
   public static Endpoint open(String role) {
-    return open(role, 1, (request, reply) -> reply.failure("this " + role + " serves nobody"));
+    return open(role, 1, (request, reply) -> reply.failure("this " + role + " is not a server"));
   }
 
   /**

@@ -25,6 +25,6 @@ public interface RequestHandler {
    * @return where the body goes; it has to hold to what the header promises
    */
   default UploadSink upload(ByteBuffer header) throws Exception {
-    throw new UnsupportedOperationException("uploads are not taken here");
+    throw new UnsupportedOperationException("this endpoint accepts no uploads");
   }
 }

@@ -129,7 +129,7 @@ public final class Rendezvous implements AutoCloseable {
         int latest = joined.containsKey(worker) ? joined.get(worker).attempt() : 0;
         if (latest > join.attempt()) {
           throw new IllegalArgumentException(
-              "worker %d joined in attempt %d already, attempt %d comes too late"
+              "worker %d joined in attempt %d already, attempt %d is outdated"
                   .formatted(worker, latest, join.attempt()));
         }
       }

@@ -152,10 +152,10 @@ class RingAllReduceIT {
 
     assertThatThrownBy(() -> ring.get(0).sum(new double[9]))
         .isInstanceOf(AllReduceException.class)
-        .hasMessageContaining("node 0 waited 200 ms in all-reduce 0 for node 2 before it");
+        .hasMessageContaining("node 0 waited 200 ms in all-reduce 0 for its predecessor, node 2");
     assertThatThrownBy(() -> other.get(20, TimeUnit.SECONDS))
         .cause()
-        .hasMessageContaining("node 2 waited 200 ms in all-reduce 0 for node 1 before it");
+        .hasMessageContaining("node 2 waited 200 ms in all-reduce 0 for its predecessor, node 1");
   }
 
   @Test
@@ -169,7 +169,8 @@ class RingAllReduceIT {
         .satisfies(
             failure -> // its process may have gone already, or be about to go
             assertThat(failure.getMessage())
-                    .containsAnyOf(ring.get(1).endpoint().address().toString(), "node 1 has gone"));
+                    .containsAnyOf(
+                        ring.get(1).endpoint().address().toString(), "node 1 disconnected"));
   }
 
   @Test

@@ -60,7 +60,7 @@ class RendezvousIT {
     Rendezvous.join(desk, endpoint(), new int[] {0}, 1, LONG);
 
     assertThatThrownBy(() -> Rendezvous.join(desk, endpoint(), new int[] {0}, 0, LONG))
-        .hasMessage("worker 0 joined in attempt 1 already, attempt 0 comes too late");
+        .hasMessage("worker 0 joined in attempt 1 already, attempt 0 is outdated");
     assertThatThrownBy(() -> Rendezvous.join(desk, endpoint(), new int[] {1}, 0, LONG))
         .hasMessage("no worker 1 in a run of 1 workers");
   }
@@ -94,7 +94,7 @@ class RendezvousIT {
 
     assertThatThrownBy(() -> Rendezvous.join(stray, endpoint(), new int[] {0}, 0, LONG))
         .isInstanceOf(RemoteFailureException.class)
-        .hasMessage("here is run r1, the message is for run r0");
+        .hasMessage("this endpoint serves run r1, the message is for run r0");
     assertThatThrownBy(
             () -> endpoint().call(here.driver(), ByteBuffer.wrap(new byte[] {99}), LONG).get())
         .cause()

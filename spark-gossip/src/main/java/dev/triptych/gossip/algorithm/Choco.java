@@ -28,8 +28,8 @@ record Choco(String name, Compressor compressor, double consensusStepSize)
   @Override
   public @Nullable String obstacle(MixingSequence mixing) {
     return mixing.isTimeVarying()
-        ? "choco needs the same weights in every round: what a node believes of its neighbours is"
-            + " kept as one weighted sum"
+        ? "choco needs the same weights in every round: a node stores its neighbor"
+            + " estimates as one weighted sum"
         : null;
   }
 

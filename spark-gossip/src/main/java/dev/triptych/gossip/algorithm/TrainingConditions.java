@@ -31,7 +31,7 @@ public final class TrainingConditions {
       throw new InvalidInputException(
           "gossip cannot reach consensus: "
               + disconnected
-              + " (--allow-disconnected trains all the same)");
+              + " (--allow-disconnected trains anyway)");
     }
   }
 
@@ -43,7 +43,7 @@ public final class TrainingConditions {
   public static void checkOptimizer(GossipAlgorithm algorithm, Optimizer optimizer) {
     if (optimizer.ownsWeights()) {
       throw new InvalidInputException(
-          "--optimizer %s: gossip averages weights, which it keeps as a function of its sums; choose"
+          "--optimizer %s: gossip averages weights, which this optimizer derives from its accumulators; choose"
                   .formatted(optimizer.name())
               + " another one, or train sync or async");
     }

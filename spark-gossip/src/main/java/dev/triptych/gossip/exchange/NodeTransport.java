@@ -130,7 +130,11 @@ public final class NodeTransport implements AutoCloseable {
     Address peer = address(envelope.receiver());
     if (peer == null) {
       throw new IllegalStateException(
-          "run " + runId + ": node " + envelope.receiver() + " is nowhere; connect() comes first");
+          "run "
+              + runId
+              + ": node "
+              + envelope.receiver()
+              + " has no address; call connect() first");
     }
     CompletableFuture<?> unused =
         request(peer, envelope)
@@ -205,7 +209,7 @@ public final class NodeTransport implements AutoCloseable {
       if (!envelope.runId().equals(runId) || mailbox == null) {
         throw new IllegalArgumentException(
             String.format(
-                "here is run %s with nodes %s, the message is for run %s and node %d",
+                "this endpoint serves run %s with nodes %s, the message is for run %s and node %d",
                 runId, hosted.keySet(), envelope.runId(), envelope.receiver()));
       }
       return mailbox;

@@ -209,7 +209,8 @@ public final class PairMailbox implements NodeTransport.Mailbox {
                 (accepted, failure) -> {
                   underWay.remove(sent);
                   if (failure != null) {
-                    log.debug("{}: node {} misses node {}", transport.runId(), node.node(), to);
+                    log.debug(
+                        "{}: node {} cannot reach node {}", transport.runId(), node.node(), to);
                     during(outbox -> node.waitNoMore(to, outbox));
                   }
                 });

@@ -132,7 +132,7 @@ public final class RoundMailbox implements NodeTransport.Mailbox {
       if (left <= 0) {
         List<Integer> missing = Arrays.stream(inbox.missing()).boxed().toList();
         throw new NeighbourTimeoutException(
-            "run %s: node %d waited %d ms in round %d for its neighbours %s"
+            "run %s: node %d waited %d ms in round %d for its neighbors %s"
                 .formatted(
                     transport.runId(),
                     node,

@@ -53,7 +53,7 @@ final class FastestMixing {
         topology.name());
     require(
         topology.numNodes() <= MAX_NODES,
-        "fastest mixing is optimised for up to %d nodes and %s has %d: use metropolis mixing",
+        "fastest mixing is optimized for up to %d nodes and %s has %d: use metropolis mixing",
         MAX_NODES,
         topology.name(),
         topology.numNodes());

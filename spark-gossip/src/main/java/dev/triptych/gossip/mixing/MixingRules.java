@@ -98,7 +98,7 @@ public final class MixingRules {
               .sorted()
               .toArray();
       throw new InvalidInputException(
-          "%s mixing needs a graph whose nodes all have the same number of neighbours, and %s has nodes with %d and nodes with %d: %s"
+          "%s mixing needs a graph whose nodes all have the same number of neighbors, and %s has nodes with %d and nodes with %d: %s"
               .formatted(
                   self ? "uniform" : "uniform-without-self",
                   topology.name(),
@@ -189,7 +189,7 @@ public final class MixingRules {
       double self = own > 0 ? own : 1 - others;
       if (self < -MixingMatrix.SUM_TOLERANCE) {
         throw new InvalidInputException(
-            "%s: the weights that node %d gives its neighbours add up to %s, more than 1"
+            "%s: the weights that node %d gives its neighbors add up to %s, more than 1"
                 .formatted(topology.name(), i, others));
       }
       if (Math.abs(others + self - 1) > MixingMatrix.SUM_TOLERANCE) {

@@ -52,7 +52,7 @@ public final class MixingSequence implements Serializable {
         throw new IllegalArgumentException("the rounds' matrices differ in size");
       }
       if (rounds.size() > 1 && !mixing.countsEveryNodeItself()) {
-        throw new IllegalArgumentException("some node does not count itself in every round");
+        throw new IllegalArgumentException("some node lacks a self-loop in some round");
       }
     }
     return new MixingSequence(rounds.get(0).rule(), rounds.toArray(MixingMatrix[]::new));
@@ -111,7 +111,7 @@ public final class MixingSequence implements Serializable {
     for (MixingMatrix mixing : rounds) {
       if (!mixing.countsEveryNodeItself()) {
         throw new InvalidInputException(
-            mixing.rule() + " weights: expected every node to count itself in every round");
+            mixing.rule() + " weights: expected every node to have a self-loop in every round");
       }
     }
     return rounds;

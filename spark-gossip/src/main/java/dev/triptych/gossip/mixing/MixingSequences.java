@@ -45,7 +45,7 @@ public final class MixingSequences {
   }
 
   private static List<RoundWeights> baseGraph(GraphName name, int numNodes) {
-    int maxDegree = name.count(0, "number of neighbours", 1, Topology.MAX_NODES, 1);
+    int maxDegree = name.count(0, "number of neighbors", 1, Topology.MAX_NODES, 1);
     Topology.checkSize(name.text(), numNodes, 2L * maxDegree * numNodes);
     return BaseGraph.rounds(numNodes, maxDegree);
   }

@@ -23,15 +23,14 @@ public final class Obstacles {
       while (component[other] == component[0]) {
         other++;
       }
-      return ("%s has %d components (nodes 0 and %d never hear of each other): each reaches a"
-              + " consensus of its own; add an edge between them")
+      return ("%s has %d components (nodes 0 and %d are not connected): each reaches a separate"
+              + " consensus; add an edge between them")
           .formatted(topology.name(), connectivity.numComponents(), other);
     }
     return connectivity.period() == 1
         ? null
-        : ("%s with %s weights is periodic (every cycle's length is a multiple of %d), so averaging"
-                + " oscillates for ever: add a self-loop, that is give some node's own value a"
-                + " weight")
+        : ("%s with %s weights is periodic (every cycle's length is a multiple of %d), so"
+                + " averaging oscillates forever: add a self-loop to at least one node")
             .formatted(topology.name(), mixing.rule(), connectivity.period());
   }
 
@@ -80,7 +79,7 @@ public final class Obstacles {
             + " weights "
             + (column.isEmpty()
                 ? "has negative weights"
-                : ("does not keep the sum (column %d adds up to %s): push-sum needs"
+                : ("does not preserve the sum (column %d adds up to %s): push-sum needs"
                         + " column-stochastic weights")
                     .formatted(column.getAsInt(), columns[column.getAsInt()]));
       }

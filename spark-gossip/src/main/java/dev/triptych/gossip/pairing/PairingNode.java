@@ -253,7 +253,7 @@ public final class PairingNode {
         return neighbour;
       }
     }
-    throw new IllegalArgumentException("node " + number + " is no neighbour of node " + node);
+    throw new IllegalArgumentException("node " + number + " is not a neighbor of node " + node);
   }
 
   /** What a node knows of one neighbour. */

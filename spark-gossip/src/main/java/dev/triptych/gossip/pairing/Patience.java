@@ -14,7 +14,7 @@ public record Patience(long retry, long patience) {
   public Patience {
     if (retry <= 0 || patience <= 0) {
       throw new IllegalArgumentException(
-          "waiting takes time, got " + retry + " and " + patience + " ns");
+          "timeouts must be positive, got " + retry + " and " + patience + " ns");
     }
   }
 

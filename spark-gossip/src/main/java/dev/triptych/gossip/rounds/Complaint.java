@@ -12,7 +12,7 @@ import java.util.List;
 public record Complaint(int node, long round, List<Integer> others) {
   public Complaint {
     if (others.isEmpty()) {
-      throw new IllegalArgumentException("node " + node + " complains about nobody");
+      throw new IllegalArgumentException("node " + node + " reported no missing neighbors");
     }
     others = List.copyOf(others);
   }

@@ -26,7 +26,7 @@ public record EpochSettings(
       throw new IllegalArgumentException("rounds [" + firstRound + ", " + endRound + ")");
     }
     if (maxWaitNanos <= 0 || silenceNanos <= 0 || graceNanos <= 0) {
-      throw new IllegalArgumentException("waits must be positive");
+      throw new IllegalArgumentException("timeouts must be positive");
     }
   }
 

@@ -111,12 +111,12 @@ public final class MembershipEpochs {
       }
       if (nodes[node].latestLife > life) {
         throw new IllegalArgumentException(
-            "node " + node + " lives in a later task; task " + life + " comes too late");
+            "node " + node + " runs in a newer task; task " + life + " is outdated");
       }
     }
     Task task = new Task(hosted.clone());
     for (int node : hosted) {
-      lost(nodes[node].latestLife, "Spark has started its task anew", now);
+      lost(nodes[node].latestLife, "Spark restarted its task", now);
     }
     for (int node : hosted) {
       nodes[node].task = task;
@@ -183,7 +183,7 @@ public final class MembershipEpochs {
     for (long life : List.copyOf(tasks.keySet())) {
       Task task = tasks.get(life);
       if (task != null && now - task.heard > settings.silenceNanos()) {
-        lost(life, "the driver has not heard of it for " + seconds(now - task.heard), now);
+        lost(life, "the driver has not heard from it for " + seconds(now - task.heard), now);
       }
     }
     if (phase == Phase.GATHERING && !complaints.isEmpty()) {
@@ -378,7 +378,7 @@ public final class MembershipEpochs {
     }
     end(
         from.isEmpty()
-            ? "node %d waited in vain in round %d for its neighbours %s, which are alive: too slow, or stuck"
+            ? "node %d timed out in round %d waiting for its neighbors %s, which are alive: too slow, or stuck"
                 .formatted(first.node(), first.round(), first.others())
             : "network partition: nodes %s cannot reach nodes %s although the driver reaches both"
                 .formatted(from, to));
@@ -391,7 +391,7 @@ public final class MembershipEpochs {
           .formatted(nodes.length, seconds(waited), missing);
     }
     if (phase == Phase.OPENING) {
-      return "nodes %s have not opened epoch %d within %s"
+      return "nodes %s have not entered membership view %d within %s"
           .formatted(
               which(node -> node.task != null && node.task.ready != current().number()),
               current().number(),
@@ -399,15 +399,15 @@ public final class MembershipEpochs {
     }
     List<Integer> late = which(node -> node.task != null && !node.isHere());
     if (!late.isEmpty()) {
-      return "nodes %s have not come to the end of epoch %d within %s"
+      return "nodes %s have not finished membership view %d within %s"
           .formatted(late, current().number(), seconds(waited));
     }
     List<Integer> here = which(node -> node.task != null);
     if (here.equals(which(Node::isNew))) {
-      return "all nodes that had weights are lost, and nodes %s have not come back within %s (%s)"
+      return "all nodes that had weights are lost, and nodes %s have not rejoined within %s (%s)"
           .formatted(missing, seconds(waited), whyLost(missing));
     }
-    return "without nodes %s the graph falls apart into %s, and they have not come back within %s (%s)"
+    return "without nodes %s the graph splits into %s, and they have not rejoined within %s (%s)"
         .formatted(missing, islands(here), seconds(waited), whyLost(missing));
   }
 
@@ -435,7 +435,7 @@ public final class MembershipEpochs {
 
   private Epoch current() {
     if (epoch == null) {
-      throw new IllegalStateException("no epoch has been announced");
+      throw new IllegalStateException("no membership view has been announced");
     }
     return epoch;
   }

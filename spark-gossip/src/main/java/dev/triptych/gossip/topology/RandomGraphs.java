@@ -31,12 +31,12 @@ final class RandomGraphs {
     Topology.checkSize(name.text(), numNodes, (long) numNodes * degree);
     if (degree >= numNodes) {
       throw new InvalidInputException(
-          "topology %s: a node of %d has at most %d neighbours, expected a degree of 0 to %d"
+          "topology %s: a node of %d has at most %d neighbors, expected a degree of 0 to %d"
               .formatted(name.text(), numNodes, numNodes - 1, numNodes - 1));
     }
     if (numNodes % 2 == 1 && degree % 2 == 1) {
       throw new InvalidInputException(
-          "topology %s: no graph has %d nodes with %d neighbours each, one of the two numbers must be even"
+          "topology %s: no graph has %d nodes with %d neighbors each, one of the two numbers must be even"
               .formatted(name.text(), numNodes, degree));
     }
     int[][] neighbours = circulant(numNodes, degree);
@@ -133,7 +133,7 @@ final class RandomGraphs {
     Topology.checkSize(name.text(), numNodes, (long) numNodes * degree);
     if (degree % 2 == 1 || degree >= numNodes) {
       throw name.expected(
-          "an even number of neighbours below %d, got %d".formatted(numNodes, degree));
+          "an even number of neighbors below %d, got %d".formatted(numNodes, degree));
     }
     List<Set<Integer>> neighbours = new ArrayList<>();
     for (int[] row : circulant(numNodes, degree)) {

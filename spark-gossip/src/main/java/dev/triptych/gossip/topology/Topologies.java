@@ -111,7 +111,7 @@ public final class Topologies {
       throw new InvalidInputException(
           "a torus is a grid of a x b nodes with a and b at least 2, and "
               + numNodes
-              + " is no such product: choose another number of nodes, or a ring");
+              + " is not such a product: choose another number of nodes, or a ring");
     }
     return torus("torus", rows, numNodes / rows);
   }

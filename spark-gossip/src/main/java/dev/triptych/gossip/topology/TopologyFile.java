@@ -126,7 +126,7 @@ public final class TopologyFile {
     int from = node(fields[0]);
     int to = node(fields[1]);
     if (weighted != null && weighted != (fields.length == 3)) {
-      throw wrong("weights must stand on every line or on none, got '" + line.strip() + "'");
+      throw wrong("weights must appear on every line or on none, got '" + line.strip() + "'");
     }
     weighted = fields.length == 3;
     double weight = weighted ? weight(fields[2]) : 1;

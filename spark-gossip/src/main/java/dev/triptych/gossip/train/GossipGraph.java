@@ -43,7 +43,7 @@ public record GossipGraph(Topology topology, MixingSequence mixing) implements S
     if (MixingSequences.isName(nameOrFile)) {
       if (rule != null) {
         throw new InvalidInputException(
-            "--mixing: " + nameOrFile + " comes with weights of its own, leave --mixing out");
+            "--mixing: " + nameOrFile + " defines its own weights; omit --mixing");
       }
       MixingSequence mixing = MixingSequences.byName(nameOrFile, needed(nameOrFile, numNodes));
       return new GossipGraph(mixing.union(nameOrFile), mixing);

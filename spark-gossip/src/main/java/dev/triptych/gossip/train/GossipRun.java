@@ -94,7 +94,7 @@ final class GossipRun {
       done = saved.round();
       clockSeconds = saved.seconds();
       trace.goOnFrom(saved.trace());
-      log.info("going on from {} after {} rounds", settings.resumeFrom(), done);
+      log.info("resuming from {} after {} rounds", settings.resumeFrom(), done);
     }
     Checkpoints saving = settings.checkpoints();
     if (saving == null) {

@@ -35,7 +35,7 @@ public final class GossipTrainer implements Trainer<GossipSettings> {
     if (data.numWorkers() != settings.run().numWorkers()) {
       throw new InvalidInputException(
           String.format(
-              "the data is cut for %d workers and the settings ask for %d",
+              "the data is partitioned for %d workers and the settings ask for %d",
               data.numWorkers(), settings.run().numWorkers()));
     }
     TrainingConditions.checkOptimizer(settings.algorithm(), settings.run().optimizer());

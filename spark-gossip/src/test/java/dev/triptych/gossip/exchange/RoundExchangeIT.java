@@ -185,7 +185,7 @@ class RoundExchangeIT {
     assertThatThrownBy(() -> here.receive(0))
         .isInstanceOf(NeighbourTimeoutException.class)
         .hasMessageContaining("run gossip-it: node 0 waited 100 ms in round 0")
-        .hasMessageEndingWith("for its neighbours [3]");
+        .hasMessageEndingWith("for its neighbors [3]");
   }
 
   @Test
@@ -212,7 +212,7 @@ class RoundExchangeIT {
             () -> stranger.call(here.endpoint().address(), message, WAIT).get(20, TimeUnit.SECONDS))
         .cause()
         .isInstanceOf(RemoteFailureException.class)
-        .hasMessageContaining("here is run gossip-it")
+        .hasMessageContaining("this endpoint serves run gossip-it")
         .hasMessageContaining("the message is for run gossip-other and node 0");
   }
 

@@ -60,7 +60,7 @@ class RoundMailboxTest {
 
     assertThatThrownBy(impatient::receive)
         .isInstanceOf(NeighbourTimeoutException.class)
-        .hasMessage("run gossip-1: node 3 waited 20 ms in round 7 for its neighbours [4]");
+        .hasMessage("run gossip-1: node 3 waited 20 ms in round 7 for its neighbors [4]");
   }
 
   @Test

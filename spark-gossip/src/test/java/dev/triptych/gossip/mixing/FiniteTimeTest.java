@@ -160,15 +160,15 @@ class FiniteTimeTest {
         .hasMessageContaining("differ in size");
     assertThatThrownBy(() -> MixingSequence.periodic(List.of(two, swapping)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("does not count itself");
+        .hasMessageContaining("lacks a self-loop");
   }
 
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
-        "base-k:0|expected a number of neighbours of 1 to 1000000, got '0'",
-        "base-k:two|expected a number of neighbours of 1 to 1000000, got 'two'",
+        "base-k:0|expected a number of neighbors of 1 to 1000000, got '0'",
+        "base-k:two|expected a number of neighbors of 1 to 1000000, got 'two'",
         "base-k:1:2|expected base-k[:K]",
         "one-peer-exponential:3|expected one-peer-exponential",
       })

@@ -87,7 +87,7 @@ class TopologyReportTest {
     assertThat(report.predictedRounds()).isEmpty();
     assertThat(report.reachesConsensus()).isFalse();
     assertThat(report.reason())
-        .startsWith("two has 2 components (nodes 0 and 3 never hear of each other)");
+        .startsWith("two has 2 components (nodes 0 and 3 are not connected)");
     assertThat(average(mixing, new double[] {0, 3, 6, 10, 20}, 200))
         .containsExactly(new double[] {3, 3, 3, 15, 15}, within(1e-9));
   }
@@ -167,7 +167,7 @@ class TopologyReportTest {
     assertThatThrownBy(() -> report(greedy, "file"))
         .isInstanceOf(InvalidInputException.class)
         .hasMessage(
-            "greedy: the weights that node 0 gives its neighbours add up to 1.2, more than 1");
+            "greedy: the weights that node 0 gives its neighbors add up to 1.2, more than 1");
   }
 
   @ParameterizedTest

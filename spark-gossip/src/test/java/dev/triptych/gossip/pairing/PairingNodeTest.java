@@ -125,7 +125,7 @@ class PairingNodeTest {
   @Test
   void whatCannotBeIsRefused() {
     assertThatThrownBy(() -> end.receive(2, new Settled(1), this::send))
-        .hasMessageContaining("node 2 is no neighbour of node 0");
+        .hasMessageContaining("node 2 is not a neighbor of node 0");
     assertThatThrownBy(() -> end.receive(1, new Request(1, new double[1]), this::send))
         .hasMessageContaining("node 1 does not ask node 0");
     assertThatThrownBy(() -> middle.receive(0, new Request(1, new double[2]), this::send))

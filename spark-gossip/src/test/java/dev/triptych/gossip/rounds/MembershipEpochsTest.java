@@ -99,7 +99,7 @@ class MembershipEpochsTest {
 
     assertThat(epochs.answer(0, 1)).isEqualTo(Answer.OVER);
     assertThat(epochs.pure.stopReason())
-        .startsWith("without nodes [2] the graph falls apart into [[0, 1], [3, 4]], and they have")
+        .startsWith("without nodes [2] the graph splits into [[0, 1], [3, 4]], and they have")
         .endsWith("(disk full)");
   }
 
@@ -178,7 +178,7 @@ class MembershipEpochsTest {
 
     assertThat(epochs.answer(1, 1)).isEqualTo(Answer.REFORM);
     assertThatThrownBy(() -> epochs.arrive(1, nodes(1), rounds(9), 1, now))
-        .hasMessageContaining("task 1 comes too late");
+        .hasMessageContaining("task 1 is outdated");
   }
 
   @Test
@@ -189,7 +189,7 @@ class MembershipEpochsTest {
     epochs.arrive(0, nodes(0), rounds(9), 1, now);
     epochs.arrive(1, nodes(1), rounds(9), 1, now);
     assertThat(epochs.pure.notes().get(0))
-        .contains("without nodes [2] (the driver has not heard of it");
+        .contains("without nodes [2] (the driver has not heard from it");
     epochs.ready(0, 2, now);
     epochs.ready(1, 2, now);
 
@@ -229,8 +229,8 @@ class MembershipEpochsTest {
 
     assertThat(epochs.pure.stopReason())
         .isEqualTo(
-            "node 1 waited in vain in round 7 for its neighbours [2], which are alive: too slow, or"
-                + " stuck");
+            "node 1 timed out in round 7 waiting for its neighbors [2], which are alive: too"
+                + " slow, or stuck");
   }
 
   @Test

@@ -111,7 +111,7 @@ class TopologyFileTest {
         "0 1 0.5 7|expected 'from to [weight]', got '0 1 0.5 7'",
         "0 8|node 8 is outside 0..7 (nodes count from 0)",
         "-1 0|node -1 is outside 0..7 (nodes count from 0)",
-        "0 2 0.5|weights must stand on every line or on none, got '0 2 0.5'",
+        "0 2 0.5|weights must appear on every line or on none, got '0 2 0.5'",
       })
   void badLineIsRefusedWithFileAndLine(String line, String message) {
     assertThatThrownBy(() -> TopologyFile.parse("graph.txt", List.of("# x", "0 1", line), 8))

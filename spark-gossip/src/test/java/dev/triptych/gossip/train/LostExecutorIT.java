@@ -65,7 +65,7 @@ class LostExecutorIT {
       assertThat(disturbed.settings().get("membership"))
           .startsWith("epoch 2 from round ")
           .contains(" without nodes [", " back with the weights of node ")
-          .doesNotContain("started its task anew");
+          .doesNotContain("restarted its task");
       double start = calm.trace().get(0).objective();
       assertThat(disturbed.finalObjective())
           .as("seed %d: as good as if nothing had happened", SEED)

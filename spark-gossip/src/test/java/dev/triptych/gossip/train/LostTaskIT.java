@@ -81,7 +81,7 @@ class LostTaskIT {
 
     assertThatThrownBy(() -> train(DYING, slowlyRetried(data(4)), on(run, graph, "dpsgd")))
         .isInstanceOf(RunStoppedException.class)
-        .hasMessageContaining("the graph falls apart into [[")
+        .hasMessageContaining("the graph splits into [[")
         .hasMessageContaining("this task dies on purpose");
   }
 

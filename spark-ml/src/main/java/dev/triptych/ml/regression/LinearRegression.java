@@ -128,7 +128,8 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     try {
       return (LinearRegressionTrainingSummary) constructor.newInstance(arguments.toArray());
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this version of Spark has another training summary", e);
+      throw new IllegalStateException(
+          "this version of Spark has an incompatible training summary", e);
     }
   }
 
