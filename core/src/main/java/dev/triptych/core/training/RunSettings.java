@@ -34,7 +34,7 @@ public record RunSettings(
   public RunSettings {
     check(numWorkers >= 1, "workers must be at least 1, got %s", numWorkers);
     if (maxWait.isNegative() || maxWait.isZero()) {
-      throw new IllegalArgumentException("the timeout must be positive, got " + maxWait);
+      throw new IllegalArgumentException("the maximum wait must be positive, got " + maxWait);
     }
   }
 
