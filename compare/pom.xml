@@ -203,6 +203,8 @@
                     <exclude>META-INF/MANIFEST.MF</exclude>
                     <exclude>META-INF/versions/**</exclude>
                     <exclude>**/module-info.class</exclude>
+                    <!-- Declared for the compiler only; the Spark Connect server provides it. -->
+                    <exclude>org/apache/spark/sql/connect/**</exclude>
                   </excludes>
                 </filter>
               </filters>

@@ -1,0 +1,62 @@
+"""``python -m triptych SCRIPT [ARGUMENT ...]`` runs an unmodified PySpark script with Triptych's estimators."""
+
+from __future__ import annotations
+
+import os
+import runpy
+import sys
+from pathlib import Path
+from typing import Any
+
+from pyspark.sql import DataFrame
+from pyspark.sql.utils import is_remote
+
+import triptych
+from triptych.ml import ModeParams, classification, recommendation, regression
+
+USAGE = "usage: python -m triptych SCRIPT [ARGUMENT ...]"
+
+
+def _ship_jar(dataset: DataFrame) -> None:
+    """Sends the jar to the executors without overriding the script's ``spark.jars``."""
+    context = dataset.sparkSession.sparkContext._jsc.sc()
+    if not any(url.endswith("/triptych.jar") for url in context.listJars().mkString("\n").splitlines()):
+        context.addJar(Path(triptych.jar()).as_uri())
+
+
+def _redirect_fit(replacement: Any) -> None:
+    """Replaces only the fit of PySpark's namesake, so that its params and saved files stay PySpark's."""
+    original = replacement.__bases__[-1]
+    original_fit = original._fit
+
+    def fit(self: Any, dataset: DataFrame) -> Any:
+        if not isinstance(self, ModeParams):
+            return self._copyValues(replacement())._fit(dataset)
+        if not is_remote():
+            _ship_jar(dataset)
+        return original_fit(self, dataset)
+
+    original._fit = fit
+
+
+def main(arguments: list[str]) -> int:
+    if arguments[:1] in (["-h"], ["--help"]):
+        print(USAGE)
+        return 0
+    if not arguments or not Path(arguments[0]).is_file():
+        problem = f"{arguments[0]}: no such file" if arguments else "expected a PySpark script"
+        print(f"triptych: {problem}; {USAGE}", file=sys.stderr)
+        return 2
+    for module in (classification, recommendation, regression):
+        for name in module.__all__:
+            _redirect_fit(getattr(module, name))
+    class_path = [os.environ.get("SPARK_DIST_CLASSPATH"), triptych.jar()]
+    os.environ["SPARK_DIST_CLASSPATH"] = os.pathsep.join(filter(None, class_path))
+    sys.argv = arguments
+    sys.path.insert(0, str(Path(arguments[0]).resolve().parent))
+    runpy.run_path(arguments[0], run_name="__main__")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
