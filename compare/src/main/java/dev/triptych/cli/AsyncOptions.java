@@ -18,6 +18,7 @@ import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.transport.Address;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -143,6 +144,9 @@ final class AsyncOptions {
               + " by design) or locked; compare takes several (default: ${DEFAULT-VALUE}).")
   List<Transport> transports = List.of(Transport.SOCKET);
 
+  /** Set by {@link DeprecatedOptions}. */
+  @Nullable Duration progressInterval;
+
   private final RunOptions run;
 
   AsyncOptions(RunOptions run) {
@@ -217,6 +221,11 @@ final class AsyncOptions {
   }
 
   AsyncSettings settings(RunSettings settings, Transport transport) {
+    AsyncSettings all = forTransport(settings, transport);
+    return progressInterval == null ? all : all.withProgressInterval(progressInterval);
+  }
+
+  private AsyncSettings forTransport(RunSettings settings, Transport transport) {
     if (transport != Transport.SOCKET) {
       return AsyncSettings.of(settings, 1, Deployment.DRIVER, consistency())
           .withDelayRule(delayRule)

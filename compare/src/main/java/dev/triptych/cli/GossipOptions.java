@@ -99,6 +99,9 @@ final class GossipOptions {
       description = "Train even on a graph that cannot reach consensus, to see what happens.")
   boolean allowDisconnected;
 
+  /** Overrides {@code --wire} for gossip; set by {@link DeprecatedOptions}. */
+  @Nullable ValueFormat precision;
+
   private final RunOptions run;
   private final AsyncOptions async;
 
@@ -125,11 +128,11 @@ final class GossipOptions {
       return;
     }
     require(
-        async.wire != ValueFormat.INT8,
+        wire() != ValueFormat.INT8,
         "--wire int8: gossip's weights travel as float64 or float32; --gossip-algorithm choco"
             + " compresses more");
     if (algorithms.stream().noneMatch(RoundAlgorithm.class::isInstance)) {
-      refuseWithoutRounds("--wire", async.wire != ValueFormat.FLOAT64);
+      refuseWithoutRounds("--wire", wire() != ValueFormat.FLOAT64);
       refuseWithoutRounds("--mixing", mixing != null);
       refuseWithoutRounds("--local-steps", localSteps != 1);
       refuseWithoutRounds("--global-average-every", globalAverageEvery != null);
@@ -186,7 +189,7 @@ final class GossipOptions {
                 compression == null ? usual.compressor() : Compressor.byName(compression),
                 consensusStepSize,
                 momentum == null ? usual.momentum() : momentum));
-    return async.wire == ValueFormat.FLOAT32 && algorithm instanceof RoundAlgorithm inRounds
+    return wire() == ValueFormat.FLOAT32 && algorithm instanceof RoundAlgorithm inRounds
         ? new SinglePrecision(inRounds)
         : algorithm;
   }
@@ -197,5 +200,9 @@ final class GossipOptions {
     return new GossipGraph(
         graph.topology(),
         globalAverageEvery == null ? weights : weights.withGlobalAverage(globalAverageEvery));
+  }
+
+  ValueFormat wire() {
+    return precision == null ? async.wire : precision;
   }
 }

@@ -157,6 +157,9 @@ final class ProblemOptions {
           "Label column; a number from 1 if there is no header (default: label, else the first column of a CSV file).")
   @Nullable String labelColumn;
 
+  /** Number of softmax classes; set by {@link DeprecatedOptions}. */
+  @Nullable Integer classes;
+
   @Mixin final TableOptions table = new TableOptions();
   @Mixin final ReaderOptions reader = new ReaderOptions();
 
@@ -256,6 +259,9 @@ final class ProblemOptions {
   private LoadedProblem loadExamples(
       NamedData named, InputLoader loader, RunOptions run, String scaling) {
     LoadedInput input = named.load(loader, test);
+    if (classes != null && problem.equals(SOFTMAX)) {
+      input = DeprecatedOptions.withClasses(input, classes);
+    }
     TrainingData loaded = input.data();
     if (classWeights != null) {
       // Catalogue sets are documented with their mapped labels.

@@ -55,6 +55,7 @@ final class TrainingOptions {
   @Mixin final GossipOptions gossip = new GossipOptions(run, async);
 
   @Mixin final SparkOptions spark = new SparkOptions();
+  @Mixin final DeprecatedOptions deprecated = new DeprecatedOptions();
 
   @Option(
       names = "--out",
@@ -91,6 +92,7 @@ final class TrainingOptions {
 
   /** Refuses bad options before Spark starts. */
   void check() {
+    deprecated.applyTo(this);
     OptionValues.requireDistinct("--modes", modes);
     problem.check();
     run.check();

@@ -216,13 +216,25 @@ public record RunsFile(
    * @param exactAfterRounds rounds after which averaging alone is exact; absent if never
    * @param rounds round by round, until they repeat, a list of edges [from, to]; an undirected edge
    *     is there once
+   * @param contraction curves that only schema 1 has; preserved but not displayed
    */
   public record Graph(
       int nodes,
       boolean directed,
       double spectralGap,
       @Nullable Integer exactAfterRounds,
-      List<List<List<Integer>>> rounds) {}
+      List<List<List<Integer>>> rounds,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, List<Double>> contraction) {
+    /** Creates a graph without contraction curves. */
+    public Graph(
+        int nodes,
+        boolean directed,
+        double spectralGap,
+        @Nullable Integer exactAfterRounds,
+        List<List<List<Integer>>> rounds) {
+      this(nodes, directed, spectralGap, exactAfterRounds, rounds, Map.of());
+    }
+  }
 
   /** One trace point; see {@link dev.triptych.core.training.TracePoint}. */
   public record Point(

@@ -167,12 +167,12 @@ class ReleasedFilesIT {
     return folder.resolve(name).toString();
   }
 
-  private static List<Object> values(Params params, String... names) {
+  static List<Object> values(Params params, String... names) {
     return List.of(names).stream().map(name -> params.getOrDefault(params.getParam(name))).toList();
   }
 
   /** Allows new keys, but no changed or missing value. */
-  private static void assertPreserved(String path, JsonNode released, JsonNode current) {
+  static void assertPreserved(String path, JsonNode released, JsonNode current) {
     if (released.isObject()) {
       released
           .fieldNames()

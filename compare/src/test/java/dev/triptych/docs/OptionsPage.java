@@ -48,7 +48,7 @@ final class OptionsPage {
     for (String command : commands.keySet()) {
       List<OptionSpec> options =
           commands.get(command).getCommandSpec().options().stream()
-              .filter(option -> !option.usageHelp() && !option.versionHelp())
+              .filter(option -> !option.usageHelp() && !option.versionHelp() && !option.hidden())
               .filter(
                   option ->
                       !command.equals("simulate") || !ofCompare.contains(option.longestName()))

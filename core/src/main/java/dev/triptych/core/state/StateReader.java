@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 
 /**
@@ -13,6 +14,9 @@ import java.util.zip.CRC32C;
  * it has read only after {@link #finish}. Not thread-safe.
  */
 public final class StateReader {
+  private static final int LEGACY_VERSION = 2;
+
+  private final int version;
   private final InputStream in;
   private final CRC32C checksum = new CRC32C();
   private final ByteBuffer buffer =
@@ -28,11 +32,25 @@ public final class StateReader {
     if (readLong() != StateWriter.MAGIC) {
       throw new DamagedStateException("this is no saved state");
     }
-    int version = readInt();
-    if (version != StateWriter.VERSION) {
+    version = readInt();
+    if (version != StateWriter.VERSION && !isLegacy()) {
       throw new DamagedStateException(
           "state format " + version + ", expected " + StateWriter.VERSION);
     }
+  }
+
+  /** Returns true for format 2, which has the same primitives but another layout of the parts. */
+  public boolean isLegacy() {
+    return version == LEGACY_VERSION;
+  }
+
+  /** Reads a count of at most {@code most} and that many values, as format 2 stored arrays. */
+  public long[] readLongs(int most) throws IOException {
+    LongStream.Builder values = LongStream.builder();
+    for (int left = readCount(most); left > 0; left--) {
+      values.add(readLong());
+    }
+    return values.build().toArray();
   }
 
   public boolean readBoolean() throws IOException {

@@ -24,7 +24,7 @@ import org.apache.spark.SparkContext;
  * Thread-safe.
  */
 public final class ParameterRun implements AutoCloseable {
-  private static final int MIN_SNAPSHOTS = 4;
+  static final int MIN_SNAPSHOTS = 4;
 
   private final RunServers servers;
   private final RunHandle handle;
@@ -83,6 +83,16 @@ public final class ParameterRun implements AutoCloseable {
           return new ParameterRun(
               servers, new RunHandle(servers.location(), run.numWorkers(), run.maxWait()));
         });
+  }
+
+  /**
+   * Opens a run with the given settings.
+   *
+   * @deprecated Use {@link #open(SparkContext, int, AsyncSettings)}.
+   */
+  @Deprecated
+  public static ParameterRun open(SparkContext spark, ParameterRunSettings settings) {
+    return open(spark, settings.numParameters(), settings.toAsyncSettings());
   }
 
   /** A run without an end, whose epochs are one push of every worker. */

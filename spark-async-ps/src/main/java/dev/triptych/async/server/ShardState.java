@@ -60,7 +60,11 @@ record ShardState(ShardSettings settings, long nextIndex, long now, ShardMachine
   static ShardState read(InputStream bytes) throws IOException {
     StateReader in = new StateReader(bytes);
     try {
-      Head head = HEAD.decode(ByteBuffer.wrap(in.readBytes(MAX_HEAD_BYTES)));
+      byte[] header = in.readBytes(in.isLegacy() ? Integer.MAX_VALUE : MAX_HEAD_BYTES);
+      Head head =
+          in.isLegacy()
+              ? new Head(LegacyShardHeader.decode(header), in.readLong(), in.readLong())
+              : HEAD.decode(ByteBuffer.wrap(header));
       ShardMachine<Reply> machine = ShardMachine.read(head.settings(), NoReply.INSTANCE, in);
       in.finish();
       return new ShardState(head.settings(), head.nextIndex(), head.now(), machine);

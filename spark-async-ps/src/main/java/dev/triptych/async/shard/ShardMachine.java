@@ -52,7 +52,7 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
     this(settings, WorkerTable.of(settings.numWorkers()), TrainingRecord.begin(settings));
   }
 
-  private ShardMachine(ShardSettings settings, WorkerTable workers, TrainingRecord record) {
+  ShardMachine(ShardSettings settings, WorkerTable workers, TrainingRecord record) {
     super(workers, record, Steps.of(settings, workers, record));
     this.settings = settings;
   }
@@ -67,6 +67,9 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
    */
   public static <T> ShardMachine<T> read(ShardSettings settings, T nobody, StateReader in)
       throws IOException {
+    if (in.isLegacy()) {
+      return new LegacyShardReader(in, settings).read(nobody);
+    }
     int numWorkers = settings.numWorkers();
     WorkerTable workers = WORKERS.read(in);
     SavedRecords.require(workers.fits(numWorkers, settings.length()), "workers of another run");

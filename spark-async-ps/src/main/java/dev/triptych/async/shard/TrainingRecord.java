@@ -37,7 +37,7 @@ final class TrainingRecord {
   private @Nullable String divergence;
 
   @SuppressWarnings("ArrayRecordComponent")
-  private record Saved(
+  record Saved(
       Gate gate,
       long budget,
       long numExamples,
@@ -45,8 +45,7 @@ final class TrainingRecord {
       long[] counts,
       StalenessHistogram staleness) {}
 
-  private TrainingRecord(
-      ShardSettings settings, Saved saved, Shard shard, KeptSnapshots snapshots) {
+  TrainingRecord(ShardSettings settings, Saved saved, Shard shard, KeptSnapshots snapshots) {
     this.settings = settings;
     this.shard = shard;
     this.snapshots = snapshots;

@@ -66,7 +66,9 @@ final class AsyncRun {
     this.format = format;
     this.parameters = parameters;
     tallies = IntStream.range(0, run.numWorkers()).mapToObj(WorkerTally::new).toList();
-    line = new ProgressLine(data.numRows(), run.epochs(), System.nanoTime());
+    line =
+        new ProgressLine(
+            settings.progressInterval().toNanos(), data.numRows(), run.epochs(), System.nanoTime());
   }
 
   /** Trains until the epochs are done or there is a reason to stop earlier. */

@@ -5,12 +5,11 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * One line every ten seconds on how a run goes. The objective is never evaluated on the training
- * clock, so the line cannot tell it. Time comes in as a number.
+ * One line per interval on how a run goes. The objective is never evaluated on the training clock,
+ * so the line cannot tell it. Time comes in as a number.
  */
 final class ProgressLine {
-  private static final long INTERVAL_NANOS = 10_000_000_000L;
-
+  private final long intervalNanos;
   private final long numRows;
   private final double epochs;
   private long lastLine;
@@ -20,14 +19,15 @@ final class ProgressLine {
    * @param numRows n
    * @param epochs asked for
    */
-  ProgressLine(long numRows, double epochs, long now) {
+  ProgressLine(long intervalNanos, long numRows, double epochs, long now) {
+    this.intervalNanos = intervalNanos;
     this.numRows = numRows;
     this.epochs = epochs;
     this.lastLine = now;
   }
 
   boolean isDue(long now) {
-    return now - lastLine >= INTERVAL_NANOS;
+    return now - lastLine >= intervalNanos;
   }
 
   /**

@@ -34,7 +34,7 @@ class ProgressLineTest {
                 4,
                 DelayRules.none(),
                 InitialWeights.zero()));
-    ProgressLine line = new ProgressLine(100, 2.5, 0);
+    ProgressLine line = new ProgressLine(10_000_000_000L, 100, 2.5, 0);
     assertThat(line.isDue(10 * SECOND - 1)).isFalse();
     machine.pull(new Request.Pull(0, 1, 0, Selection.all()), 0, 0);
     machine.pull(new Request.Pull(1, 1, 0, Selection.all()), 1, 0);

@@ -63,6 +63,6 @@ public record Manifest(long examples, Map<String, String> fingerprint, List<Part
         default -> {} // the first line, and the run's id that earlier versions wrote
       }
     }
-    return new Manifest(examples, fingerprint, parts);
+    return new Manifest(examples, LegacyFingerprint.migrate(fingerprint), parts);
   }
 }

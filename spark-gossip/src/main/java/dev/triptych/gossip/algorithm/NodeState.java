@@ -139,7 +139,7 @@ public final class NodeState implements Serializable {
         new OptimizerState(
             in.readLong(), in.readVector(numParameters), in.readVector(numParameters));
     NodeState state = new NodeState(node, like.optimizer, optimizerState, weights);
-    double[] average = in.readVector(numParameters);
+    double[] average = in.isLegacy() ? new double[0] : in.readVector(numParameters);
     state.average = average.length == 0 ? null : average;
     state.round = round;
     int numKept = in.readCount(MAX_KEPT);

@@ -107,13 +107,18 @@ record RunCheckpoints(
         try (InputStream in = new BufferedInputStream(saved.open(node))) {
           StateReader state = new StateReader(in);
           states[node] = NodeState.read(node, states[node], state);
-          tallies.get(node).read(state);
+          if (!state.isLegacy()) {
+            tallies.get(node).read(state);
+          }
           state.finish();
         }
       }
       try (InputStream in = new BufferedInputStream(saved.open(states.length))) {
         StateReader state = new StateReader(in);
-        Progress progress = CODEC.decode(ByteBuffer.wrap(state.readBytes(MAX_PROGRESS_BYTES)));
+        Progress progress =
+            state.isLegacy()
+                ? LegacyProgress.read(state, tallies)
+                : CODEC.decode(ByteBuffer.wrap(state.readBytes(MAX_PROGRESS_BYTES)));
         state.finish();
         return progress;
       }

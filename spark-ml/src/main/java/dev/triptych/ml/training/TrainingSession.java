@@ -108,9 +108,15 @@ public final class TrainingSession implements AutoCloseable {
 
   private Plan plan(TrainingMethod method, RunSettings settings) {
     String directory = method.resumeDirectory();
-    Plan legacy = directory == null ? null : legacyPlan(method, settings, directory);
-    if (legacy != null) {
-      return legacy;
+    if (directory != null) {
+      Map<String, String> saved =
+          CheckpointDirectory.newestFingerprint(
+              "--resume", directory, given.data().blocks().context().hadoopConfiguration());
+      Plan untuned = untunedPlan(method, settings, saved);
+      Plan legacy = untuned != null ? untuned : legacyPlan(method, settings, saved);
+      if (legacy != null) {
+        return legacy;
+      }
     }
     RunSettings tuned = requested.optimizer() == null ? method.tuned(this::tuning, settings) : null;
     if (tuned != null) {
@@ -131,11 +137,34 @@ public final class TrainingSession implements AutoCloseable {
   }
 
   /**
+   * Returns the plan of a run that began without tuning or conditioning, as all runs in state
+   * format 2 did, or null for any other checkpoint.
+   */
+  private @Nullable Plan untunedPlan(
+      TrainingMethod method, RunSettings settings, Map<String, String> saved) {
+    // Format 2 decayed the step size by default even where the method now keeps it constant.
+    boolean plain = method.takesPlainSteps() && "constant".equals(saved.get("schedule"));
+    RunSettings run = requested.byScale(settings, given.objective(), given.data(), plain);
+    double stepSize = Double.parseDouble(saved.getOrDefault("step-size", "NaN"));
+    // An automatic step size depends on a sum over partitions, so it repeats only up to rounding.
+    if (!run.optimizer().toString().equals(saved.get("optimizer"))
+        || !(Math.abs(stepSize / run.stepSize().initial() - 1) < 1e-9)) {
+      return null;
+    }
+    run = new RequestedSteps(null, stepSize, null, null).over(run);
+    return Fingerprint.haveSameVariables(
+            Fingerprint.of(given.objective(), given.data(), run), saved)
+        ? new Plan(given, run)
+        : null;
+  }
+
+  /**
    * Returns the plan of a checkpoint that was written in the variables of {@link Tuning#of}, as the
    * first releases did, or null for any other checkpoint. A manifest has a checksum of the
    * transformed data, so a trainer refuses weights in variables other than its own.
    */
-  private @Nullable Plan legacyPlan(TrainingMethod method, RunSettings settings, String directory) {
+  private @Nullable Plan legacyPlan(
+      TrainingMethod method, RunSettings settings, Map<String, String> saved) {
     if (requested.fixesScale()) {
       return null;
     }
@@ -152,9 +181,6 @@ public final class TrainingSession implements AutoCloseable {
         tuned == null ? untuned(method, settings, given) : new Plan(problem, requested.over(tuned));
     Map<String, String> expected =
         Fingerprint.of(problem.objective(), problem.data(), plan.settings());
-    Map<String, String> saved =
-        CheckpointDirectory.newestFingerprint(
-            "--resume", directory, given.data().blocks().context().hadoopConfiguration());
     if (Fingerprint.haveSameVariables(expected, saved)) {
       return plan;
     }
