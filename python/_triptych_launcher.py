@@ -15,7 +15,12 @@ import sys
 from pathlib import Path
 
 JAR = Path(__file__).with_name("triptych") / "triptych.jar"
-HARMLESS_WARNINGS = (b"WARNING: Using incubator modules", b"netlib-blas: JNI_OnLoad", b"netlib-lapack: JNI_OnLoad")
+HARMLESS_WARNINGS = (
+    b"WARNING: Using incubator modules",
+    b"WARNING: package sun.security.action",
+    b"netlib-blas: JNI_OnLoad",
+    b"netlib-lapack: JNI_OnLoad",
+)
 
 
 class SetupError(Exception):

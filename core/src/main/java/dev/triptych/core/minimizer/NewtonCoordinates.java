@@ -29,7 +29,7 @@ public final class NewtonCoordinates implements Coordinates {
     for (int j = 0; j < size; j++) {
       int column = j * size;
       blas.dtrsv("U", "T", "N", j, matrix, 0, size, matrix, column, 1);
-      double rest = matrix[column + j] - blas.ddot(j, matrix, column, 1, matrix, column, 1);
+      double rest = matrix[column + j] - OrderedDot.of(matrix, matrix, column, j);
       if (!(rest > 0 && rest < Double.POSITIVE_INFINITY)) {
         return null;
       }

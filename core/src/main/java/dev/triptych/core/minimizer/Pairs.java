@@ -1,6 +1,5 @@
 package dev.triptych.core.minimizer;
 
-import dev.ludovic.netlib.blas.BLAS;
 import java.util.Arrays;
 
 /**
@@ -110,17 +109,16 @@ final class Pairs {
       Arrays.fill(dots[s], 0);
       Arrays.fill(dots[s + 1], 0);
     }
-    BLAS blas = BLAS.getInstance();
     for (int from = 0; from < gradient.length; from += BLOCK) {
       int length = Math.min(BLOCK, gradient.length - from);
       for (int v = 0; v < 2 * filled; v++) {
         double[] vector = vectors[v];
-        ofGradient[v] += blas.ddot(length, gradient, from, 1, vector, from, 1);
+        ofGradient[v] += OrderedDot.of(gradient, vector, from, length);
         if (newest >= 0 && v % 2 == 1) { // s · s is never asked for
-          dots[s][v] += blas.ddot(length, vectors[s], from, 1, vector, from, 1);
+          dots[s][v] += OrderedDot.of(vectors[s], vector, from, length);
         }
         if (newest >= 0) {
-          dots[s + 1][v] += blas.ddot(length, vectors[s + 1], from, 1, vector, from, 1);
+          dots[s + 1][v] += OrderedDot.of(vectors[s + 1], vector, from, length);
         }
       }
     }
@@ -150,7 +148,7 @@ final class Pairs {
   }
 
   static double dot(double[] a, double[] b) {
-    return BLAS.getInstance().ddot(a.length, a, 1, b, 1);
+    return OrderedDot.of(a, b, 0, a.length);
   }
 
   static double norm(double[] a) {

@@ -35,6 +35,7 @@ final class LegacyShardReader {
   }
 
   /** Reads the shard. Replies to the pulls that were waiting go to {@code nobody}. */
+  @SuppressWarnings("EnumOrdinal") // TrainingRecord indexes its counts by ordinal.
   <T> ShardMachine<T> read(T nobody) throws IOException {
     Gate gate =
         new Gate(in.readBoolean(), in.readBoolean(), in.readLong(), in.readLong(), in.readLong());

@@ -1,0 +1,31 @@
+package dev.triptych.core.minimizer;
+
+/**
+ * A dot product with a fixed order of additions. Under all-reduce every task runs its own copy of
+ * the minimizer, and the copies must agree bit for bit. Vectorized BLAS does not guarantee that:
+ * its order depends on the processor and can change when the JIT compiles it.
+ */
+final class OrderedDot {
+  private OrderedDot() {}
+
+  /** Returns the dot product of the {@code length} entries that begin at {@code from}. */
+  static double of(double[] a, double[] b, int from, int length) {
+    double sum0 = 0;
+    double sum1 = 0;
+    double sum2 = 0;
+    double sum3 = 0;
+    int end = from + length;
+    int i = from;
+    for (; i < end - 3; i += 4) {
+      sum0 += a[i] * b[i];
+      sum1 += a[i + 1] * b[i + 1];
+      sum2 += a[i + 2] * b[i + 2];
+      sum3 += a[i + 3] * b[i + 3];
+    }
+    double sum = sum0 + sum1 + sum2 + sum3;
+    for (; i < end; i++) {
+      sum += a[i] * b[i];
+    }
+    return sum;
+  }
+}
