@@ -134,12 +134,20 @@ class FirstReleaseIT {
     try (URLClassLoader loader = new URLClassLoader(new URL[] {folder.toUri().toURL()}, parent)) {
       // The executor of a new session finds the examples' lambdas through this loader.
       thread.setContextClassLoader(loader);
-      double[] results =
-          (double[])
-              loader
-                  .loadClass("Examples")
-                  .getMethod("run", SparkSession.class, String.class, String.class)
-                  .invoke(null, SparkSessions.local2(), path("train.libsvm"), folder.toString());
+      double[] results;
+      // The four workers of the custom loop must run at the same time.
+      try (SparkSession spark =
+          SparkSession.builder()
+              .master("local[4]")
+              .config("spark.ui.enabled", false)
+              .getOrCreate()) {
+        results =
+            (double[])
+                loader
+                    .loadClass("Examples")
+                    .getMethod("run", SparkSession.class, String.class, String.class)
+                    .invoke(null, spark, path("train.libsvm"), folder.toString());
+      }
 
       assertThat(results[0]).as("area under the ROC curve").isGreaterThan(0.75);
       assertThat(results[1]).as("slope").isCloseTo(2, within(0.1));
@@ -147,7 +155,6 @@ class FirstReleaseIT {
       assertThat(results[3]).as("loss").isCloseTo(Math.log(Math.cosh(1)), within(1e-12));
       assertThat(folder.resolve("comparison/report.html")).isNotEmptyFile();
     } finally {
-      SparkSessions.stopShared();
       thread.setContextClassLoader(parent);
     }
   }

@@ -90,6 +90,8 @@ class ReleasedFilesIT {
       path("train." + format),
       "--resume",
       path(mode + "-" + format),
+      "--epochs",
+      "10",
       "--no-weights",
       "--out",
       path("out")
