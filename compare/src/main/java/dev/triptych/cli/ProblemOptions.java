@@ -159,6 +159,9 @@ final class ProblemOptions {
               + " first column of a CSV file).")
   @Nullable String labelColumn;
 
+  /** Number of softmax classes; set by {@link DeprecatedOptions}. */
+  @Nullable Integer classes;
+
   @Mixin final TableOptions table = new TableOptions();
   @Mixin final ReaderOptions reader = new ReaderOptions();
 
@@ -257,6 +260,9 @@ final class ProblemOptions {
   private LoadedProblem loadExamples(
       NamedData named, InputLoader loader, RunOptions run, String scaling) {
     LoadedInput input = named.load(loader, test);
+    if (classes != null && problem.equals(SOFTMAX)) {
+      input = DeprecatedOptions.withClasses(input, classes);
+    }
     TrainingData loaded = input.data();
     if (classWeights != null) {
       // Catalogue sets are documented with their mapped labels.

@@ -90,6 +90,8 @@ class ReleasedFilesIT {
       path("train." + format),
       "--resume",
       path(mode + "-" + format),
+      "--epochs",
+      "10",
       "--no-weights",
       "--out",
       path("out")
@@ -167,12 +169,12 @@ class ReleasedFilesIT {
     return folder.resolve(name).toString();
   }
 
-  private static List<Object> values(Params params, String... names) {
+  static List<Object> values(Params params, String... names) {
     return List.of(names).stream().map(name -> params.getOrDefault(params.getParam(name))).toList();
   }
 
   /** Allows new keys, but no changed or missing value. */
-  private static void assertPreserved(String path, JsonNode released, JsonNode current) {
+  static void assertPreserved(String path, JsonNode released, JsonNode current) {
     if (released.isObject()) {
       released
           .fieldNames()
