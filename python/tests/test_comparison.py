@@ -43,3 +43,13 @@ def test_a_comparison_is_logged_to_mlflow(found, tmp_path, monkeypatch):
 def test_a_wrong_option_is_refused_in_one_line(data):
     with pytest.raises(IllegalArgumentException, match="^--workers: expected at least 1, got 0$"):
         triptych.compare(data, workers=0)
+
+
+@classic_only
+def test_a_comparison_takes_a_raw_table(spark, capsys):
+    rows = [(i, "yes" if i % 3 else "no", "red" if i % 3 else "blue", None if i < 2 else 1.0) for i in range(60)]
+    table = spark.createDataFrame(rows, "key int, bought string, color string, size double")
+    found = triptych.compare(table, label_column="bought", ignore_columns=["key"], holdout=0.3, modes="sync", epochs=5)
+    assert found.trace["testMetric"].iloc[-1] == 1
+    printed = capsys.readouterr().out
+    assert "color (2 values)" in printed and "size (2 cells, mean 1)" in printed and "key (ignored)" in printed

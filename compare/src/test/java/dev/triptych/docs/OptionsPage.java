@@ -21,7 +21,8 @@ final class OptionsPage {
   static final Path FILE = Path.of("..", "docs", "options.md");
 
   private static final List<String> COMMANDS =
-      List.of("compare", "simulate", "measure", "topology", "server", "report", "datasets");
+      List.of(
+          "compare", "predict", "simulate", "measure", "topology", "server", "report", "datasets");
 
   private OptionsPage() {}
 
@@ -44,14 +45,18 @@ final class OptionsPage {
             "# Options\n\nThe options shown by `--help-all`. `train` accepts those of"
                 + " `compare` with a single `--mode`; `simulate` and `advise` add their own. This page is"
                 + " generated from the code.\n");
-    Set<String> ofCompare = all.get("compare").getCommandSpec().optionsMap().keySet();
+    Set<String> ofCompare =
+        all.get("compare").getCommandSpec().options().stream()
+            .map(OptionsPage::row)
+            .collect(Collectors.toSet());
     for (String command : commands.keySet()) {
       List<OptionSpec> options =
           commands.get(command).getCommandSpec().options().stream()
               .filter(option -> !option.usageHelp() && !option.versionHelp() && !option.hidden())
               .filter(
                   option ->
-                      !command.equals("simulate") || !ofCompare.contains(option.longestName()))
+                      !List.of("simulate", "predict").contains(command)
+                          || !ofCompare.contains(row(option)))
               .toList();
       if (options.isEmpty()) {
         continue;

@@ -2,29 +2,27 @@ package dev.triptych.spark.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.testing.DatasetMirror;
 import dev.triptych.testing.SparkSessions;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Real files, where a mirror of them lies beside the repository. */
+/** Real files, where a mirror of them is configured. */
 @Tag("drill")
 @Timeout(120)
 class RealDataIT {
-  private static final Path MIRROR = Path.of("../../shared/datasets");
+
   private static SparkSession spark;
 
   @BeforeAll
   static void startSpark() {
-    assumeTrue(Files.isDirectory(MIRROR), "no mirror of the data sets in " + MIRROR);
+
     spark = SparkSessions.local2();
   }
 
@@ -78,6 +76,6 @@ class RealDataIT {
   }
 
   private static DataSource source(String file) {
-    return DataSource.of(MIRROR.resolve(file).toString());
+    return DataSource.of(DatasetMirror.assumePresent(file).toString());
   }
 }
