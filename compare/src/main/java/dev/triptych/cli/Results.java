@@ -9,6 +9,7 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.datasets.SyntheticSpec;
+import dev.triptych.ml.training.ConvergencePolicy;
 import dev.triptych.peer.MllibEvaluation;
 import dev.triptych.report.Contest;
 import dev.triptych.report.GraphPicture;
@@ -296,9 +297,15 @@ final class Results {
         run.finalTestMetrics().isEmpty()
             ? ""
             : "; " + describe(run.finalTestMetrics()) + " on the test set";
+    String refinement = run.settings().get(ConvergencePolicy.REFINEMENT);
     return text(
-        "%s: objective %.6g after %.2f s%s",
-        run.mode(), run.finalObjective(), run.trainSeconds(), metric);
+            "%s: objective %.6g after %.2f s%s",
+            run.mode(), run.finalObjective(), run.trainSeconds(), metric)
+        + (refinement == null || run.mode().equals("sync")
+            ? ""
+            : text(
+                "%nThis includes %s at the end; set --epochs to train in this mode only.",
+                refinement));
   }
 
   /** Such as {@code accuracy 0.8500, log loss 0.3245, AUC 0.9021}. */

@@ -43,7 +43,7 @@ final class OptionsPage {
     StringBuilder page =
         new StringBuilder(
             "# Options\n\nThe options shown by `--help-all`. `train` accepts those of"
-                + " `compare` with a single `--mode`; `simulate` and `advise` add their own. This page is"
+                + " `compare` with a single `--mode`; `simulate` and `advise` add their own. `predict` also takes the file format and Spark options. This page is"
                 + " generated from the code.\n");
     Set<String> ofCompare =
         all.get("compare").getCommandSpec().options().stream()
