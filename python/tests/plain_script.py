@@ -17,5 +17,6 @@ def fit_slope(spark, path):
 
 
 if __name__ == "__main__":
-    with SparkSession.builder.config("spark.ui.enabled", "false").getOrCreate() as session:
-        print(fit_slope(session, sys.argv[1]))
+    session = SparkSession.builder.config("spark.ui.enabled", "false").getOrCreate()
+    print(fit_slope(session, sys.argv[1]))
+    session.stop()

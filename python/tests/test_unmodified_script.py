@@ -24,7 +24,7 @@ def backend(spark):
 @classic_only
 def test_module_runs_the_script_with_our_estimators(tmp_path):
     command = [sys.executable, "-m", "triptych", plain_script.__file__, "pipeline"]
-    result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=300)
+    result = subprocess.run(command, check=False, cwd=tmp_path, capture_output=True, text=True, timeout=300)
     assert result.returncode == 0, result.stderr
     assert float(result.stdout.split()[-1]) == pytest.approx(3, abs=1e-3)
 
