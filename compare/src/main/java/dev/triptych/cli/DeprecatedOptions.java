@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.protocol.ValueFormat;
+import dev.triptych.async.train.Deployment;
 import dev.triptych.core.Suggestion;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.spark.data.LoadedInput;
@@ -82,7 +83,9 @@ final class DeprecatedOptions {
   }
 
   private void mapServerCount(AsyncOptions async) {
-    if (async.servers == null || !async.servers.matches("\\d{1,9}")) {
+    if (async.servers == null
+        || async.deployment == Deployment.STANDALONE
+        || !async.servers.matches("\\d{1,9}")) {
       return;
     }
     int count = Integer.parseInt(async.servers);

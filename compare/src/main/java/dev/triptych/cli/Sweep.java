@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.OptionName;
+import dev.triptych.core.training.RunSettings;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -35,7 +36,7 @@ record Sweep(Axis axis, List<Double> values) {
 
     private boolean accepts(double value) {
       return switch (this) {
-        case WORKERS -> value >= 1 && value < 1e6 && value == Math.rint(value);
+        case WORKERS -> value >= 1 && value <= RunSettings.MAX_WORKERS && value == Math.rint(value);
         case SLOWNESS -> value >= 1 && value < 1e9;
         case BANDWIDTH, LATENCY -> value > 0 && value < 1e9;
       };
@@ -84,7 +85,9 @@ record Sweep(Axis axis, List<Double> values) {
     require(
         !values.isEmpty() && values.stream().allMatch(axis::accepts),
         "expected %s, got \"%s\"",
-        axis == Axis.WORKERS ? "positive integers" : "positive numbers (at least 1 for slowness)",
+        axis == Axis.WORKERS
+            ? "positive integers up to " + RunSettings.MAX_WORKERS
+            : "positive numbers (at least 1 for slowness)",
         given);
     return new Sweep(axis, List.copyOf(values));
   }

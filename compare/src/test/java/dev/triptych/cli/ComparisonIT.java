@@ -65,7 +65,7 @@ class ComparisonIT {
         .hasMessageContaining("--epoch-s");
     assertThatThrownBy(() -> Comparison.run(spark, "--master local[4]"))
         .isInstanceOf(InvalidInputException.class)
-        .hasMessageStartingWith("--master: a comparison from code");
+        .hasMessageStartingWith("--master: not supported in a comparison from code");
   }
 
   private static String unescaped(String frame) {

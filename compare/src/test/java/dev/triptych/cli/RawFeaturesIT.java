@@ -57,7 +57,11 @@ class RawFeaturesIT {
     }
     CommandLineRun result = CommandLineRun.of(args.toArray(String[]::new), more);
     assertThat(result.status()).as(result.err()).isZero();
-    return CommandLineRun.run(out, mode);
+    JsonNode run = CommandLineRun.run(out, mode);
+    assertThat(result.out().contains("passes of synchronous L-BFGS"))
+        .as("says when another mode finished the run")
+        .isEqualTo(!mode.equals("sync") && run.get("settings").has("refinement"));
+    return run;
   }
 
   private static double objective(JsonNode run) {
