@@ -140,9 +140,20 @@ final class ModelFiles {
     Location stages = folder.resolve("stages");
     String stage =
         stages.list().stream().filter(name -> name.endsWith(tiny.uid())).findFirst().orElseThrow();
-    fill(
-        stages.resolve(stage).url(),
-        new FilledIn(weights, model.numFeatures(), input.schema().numFeatures(), input.scaling()));
+    if (input.schema().numFeatures() == model.numFeatures()) {
+      // Copying is faster than reading all weights from the servers again.
+      SparkSession.active()
+          .read()
+          .parquet(path + "/data")
+          .write()
+          .mode(SaveMode.Overwrite)
+          .parquet(stages.resolve(stage).url() + "/data");
+    } else {
+      fill(
+          stages.resolve(stage).url(),
+          new FilledIn(
+              weights, model.numFeatures(), input.schema().numFeatures(), input.scaling()));
+    }
     new SavedPipeline(folder, input.schema()).writeSchema();
   }
 

@@ -1,5 +1,7 @@
 package dev.triptych.cli;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.async.train.Transport;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
@@ -8,14 +10,15 @@ import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import java.util.List;
 
-/**
- * Rejects models that cannot fit in the driver. The bounds are low: nothing that fits is refused.
- */
+/** Rejects models that are too large for the driver, by a lower bound on memory, or to save. */
 final class ModelMemory {
   /** Five correction pairs, plus weights, gradients and a search direction. */
   private static final int LBFGS_VECTORS = 15;
 
   private static final int GRADIENT_STEP_VECTORS = 2;
+
+  /** Saving reads every weight from the servers, and an index this large is usually a mistake. */
+  private static final int MAX_SAVED_FEATURES = 1 << 30;
 
   private ModelMemory() {}
 
@@ -48,5 +51,10 @@ final class ModelMemory {
           model.numFeatures(),
           vectors * Double.BYTES * model.numParameters());
     }
+    require(
+        options.noWeights || model.numFeatures() <= MAX_SAVED_FEATURES,
+        "%d features (the largest index): expected at most %d in a saved model; check the indices, or add --no-weights",
+        model.numFeatures(),
+        MAX_SAVED_FEATURES);
   }
 }
