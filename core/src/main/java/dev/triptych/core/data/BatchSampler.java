@@ -64,7 +64,8 @@ public final class BatchSampler {
     long inEpoch = step - firstStep;
     if (permutationEpoch < 0 || inEpoch < 0 || inEpoch >= batchesPerEpoch) {
       long epoch = step / batchesPerEpoch;
-      shuffle(epoch);
+      shuffle(permutation, seed, worker, epoch);
+      permutationEpoch = epoch;
       firstStep = epoch * batchesPerEpoch;
       inEpoch = step - firstStep;
     }
@@ -76,16 +77,21 @@ public final class BatchSampler {
     return permutation;
   }
 
-  private void shuffle(long epoch) {
+  /** Returns the same mini-batches as a stream over the worker's block. */
+  public BatchStream stream(ExampleBlock block) {
+    return new BatchStream(BlockSource.of(block), batchSize, seed, worker);
+  }
+
+  /** Fills the array with a permutation of its indices. */
+  static void shuffle(int[] permutation, long seed, int worker, long epoch) {
     SplittableRandom random =
         new SplittableRandom(seed * 0x9E3779B97F4A7C15L + worker * 0xC2B2AE3D27D4EB4FL + epoch);
     Arrays.setAll(permutation, i -> i);
-    for (int i = numRows - 1; i > 0; i--) {
+    for (int i = permutation.length - 1; i > 0; i--) {
       int j = random.nextInt(i + 1);
       int swap = permutation[i];
       permutation[i] = permutation[j];
       permutation[j] = swap;
     }
-    permutationEpoch = epoch;
   }
 }

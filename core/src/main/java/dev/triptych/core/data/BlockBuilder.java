@@ -30,6 +30,11 @@ public final class BlockBuilder {
     return numRows;
   }
 
+  /** Raises the number of features to at least {@code width}. */
+  public void widen(int width) {
+    numFeatures = Math.max(numFeatures, width);
+  }
+
   /** Entries stored so far. */
   public int numEntries() {
     return numEntries;
@@ -102,6 +107,27 @@ public final class BlockBuilder {
             Arrays.copyOf(columns, numEntries),
             exactValues)
         .withWeights(exactWeights);
+  }
+
+  /** Returns the rows so far as a compressed block, and keeps the buffers for further rows. */
+  public ExampleBlock drain() {
+    ExampleBlock block =
+        dense
+            ? build()
+            : new ExampleBlock(
+                    Arrays.copyOf(labels, numRows),
+                    null,
+                    RowStorage.sparse(
+                        numRows,
+                        numFeatures,
+                        Arrays.copyOf(rowOffsets, numRows + 1),
+                        Arrays.copyOf(columns, numEntries),
+                        StoredValues.compress(values, numEntries)))
+                .withWeights(Arrays.copyOf(weights, numRows));
+    dense = true;
+    numRows = 0;
+    numEntries = 0;
+    return block;
   }
 
   private void reserve(int length) {

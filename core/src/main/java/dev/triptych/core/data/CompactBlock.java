@@ -80,6 +80,11 @@ public final class CompactBlock implements Serializable {
     return Arrays.copyOf(features, numDistinct);
   }
 
+  /** Returns other rows, already renumbered, over the same features. */
+  public CompactBlock withRows(ExampleBlock others) {
+    return new CompactBlock(features, others, frequency);
+  }
+
   /** The features behind the columns, ascending. */
   public int[] features() {
     return features;

@@ -1,25 +1,30 @@
 package dev.triptych.core.data;
 
 import java.io.Serializable;
+import java.util.Arrays;
 
 /**
  * In which share p_j of all examples the feature in column j of a block is stored. Sparse
- * mini-batch gradients weigh the regularizer by 1/p_j. The counts are not copied. Thread-safe as
- * long as nobody writes to them.
+ * mini-batch gradients weigh the regularizer by 1/p_j. Thread-safe.
  */
 public final class FeatureFrequency implements Serializable {
   private final long numExamples;
-  private final int[] counts;
+  private final long[] counts;
 
   /** {@code counts[j]} of {@code numExamples} examples store feature j. */
   public FeatureFrequency(long numExamples, int[] counts) {
+    this(numExamples, Arrays.stream(counts).asLongStream().toArray());
+  }
+
+  /** Takes over counts that may exceed the range of an int. */
+  public FeatureFrequency(long numExamples, long[] counts) {
     this.numExamples = numExamples;
     this.counts = counts;
   }
 
   /** How many examples store the feature. */
   public int count(int feature) {
-    return counts[feature];
+    return Math.toIntExact(counts[feature]);
   }
 
   /** 1/p_j for a feature that some example stores. */
@@ -32,13 +37,13 @@ public final class FeatureFrequency implements Serializable {
    * magnified.
    */
   public double maxInverse() {
-    int rarest = Integer.MAX_VALUE;
-    for (int count : counts) {
+    long rarest = Long.MAX_VALUE;
+    for (long count : counts) {
       if (count > 0) {
         rarest = Math.min(rarest, count);
       }
     }
-    return rarest == Integer.MAX_VALUE ? 1 : (double) numExamples / rarest;
+    return rarest == Long.MAX_VALUE ? 1 : (double) numExamples / rarest;
   }
 
   /**
@@ -47,7 +52,7 @@ public final class FeatureFrequency implements Serializable {
    */
   public double expectedTouched(int batchSize) {
     double sum = 0;
-    for (int count : counts) {
+    for (long count : counts) {
       if (count > 0) {
         sum += 1 - Math.pow(1 - (double) count / numExamples, batchSize);
       }

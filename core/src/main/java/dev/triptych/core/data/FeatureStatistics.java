@@ -47,8 +47,10 @@ public final class FeatureStatistics implements Serializable {
   }
 
   public void add(ExampleBlock block) {
-    if (block.hasImplicitOnes() && !block.hasWeights()) {
-      int[] stored = new int[block.numFeatures()];
+    if (block.hasImplicitOnes()
+        && !block.hasWeights()
+        && block.numStored() >= block.numFeatures()) {
+      int[] stored = new int[counts.length];
       block.countStored(stored);
       merge(ofOnes(block.numRows(), stored));
       return;
@@ -68,6 +70,9 @@ public final class FeatureStatistics implements Serializable {
         counts[j]++;
         double delta = x - means[j];
         weights[j] += weight;
+        if (delta == 0 && counts[j] > 1) {
+          continue;
+        }
         // The quotient first: it is 1 for the first value, so that constants have deviation 0.
         means[j] += delta * (weight / weights[j]);
         squares[j] += weight * delta * (x - means[j]);
@@ -83,6 +88,11 @@ public final class FeatureStatistics implements Serializable {
    * @param stored rows that store feature j
    */
   public static FeatureStatistics ofOnes(long numRows, int[] stored) {
+    return ofOnes(numRows, Arrays.stream(stored).asLongStream().toArray());
+  }
+
+  /** The same for counts that may exceed the range of an int. */
+  public static FeatureStatistics ofOnes(long numRows, long[] stored) {
     FeatureStatistics ones = new FeatureStatistics(stored.length);
     ones.numRows = numRows;
     ones.weightSum = numRows;

@@ -1,6 +1,9 @@
 package dev.triptych.core.data;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Makes the {@link SparseBatch}es of one worker, without sorting: a bitmap over the features holds
@@ -29,6 +32,32 @@ public final class SparseBatcher {
 
   /** Rows {@code selected[from..to)}. */
   public SparseBatch batch(int[] selected, int from, int to) {
+    return batch(block, selected, from, to);
+  }
+
+  /** The rows of consecutive mini-batches, from any blocks with the same number of features. */
+  public SparseBatch batch(BatchStream batches, long firstStep, int count) {
+    List<SparseBatch> whole = new ArrayList<>(1);
+    List<ExampleBlock> parts = new ArrayList<>();
+    for (long step = firstStep; step < firstStep + count; step++) {
+      batches.forEach(
+          step,
+          (source, rows, from, to) -> {
+            if (to - from == count * batches.batchSize()) {
+              whole.add(batch(source, rows, from, to));
+            } else {
+              parts.add(source.pick(Arrays.copyOfRange(rows, from, to)));
+            }
+          });
+    }
+    if (parts.isEmpty()) {
+      return whole.get(0);
+    }
+    ExampleBlock joined = ExampleBlock.concat(parts);
+    return batch(joined, IntStream.range(0, joined.numRows()).toArray(), 0, joined.numRows());
+  }
+
+  private SparseBatch batch(ExampleBlock block, int[] selected, int from, int to) {
     int numRows = to - from;
     int[] rowOffsets = new int[numRows + 1];
     double[] labels = new double[numRows];
@@ -44,7 +73,7 @@ public final class SparseBatcher {
     int[] columns = new int[rowOffsets[numRows]];
     double[] values = block.hasImplicitOnes() ? null : new double[columns.length];
     for (int i = 0; i < numRows; i++) {
-      block.copyRow(selected[from + i], columns, values, rowOffsets[i]);
+      block.rows().copyRow(selected[from + i], columns, values, rowOffsets[i]);
     }
     for (int column : columns) {
       touched[column >>> 6] |= 1L << column;
@@ -63,7 +92,10 @@ public final class SparseBatcher {
     return new SparseBatch(
         keys,
         occurrences,
-        new ExampleBlock(keys.length, labels, rowOffsets, columns, values, weights));
+        new ExampleBlock(
+            labels,
+            weights,
+            new RowStorage(numRows, keys.length, rowOffsets, columns, StoredValues.of(values))));
   }
 
   /** Reads the touched features out in ascending order and ranks their words. */

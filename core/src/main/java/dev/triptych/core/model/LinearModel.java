@@ -31,8 +31,20 @@ public record LinearModel(Loss loss, int numFeatures, boolean hasIntercepts) imp
   public double lossSum(ExampleBlock block, double[] weights) {
     double sum = 0;
     int numRows = block.numRows();
-    for (int r = 0; r < numRows; r++) {
-      sum += block.weight(r) * loss.value(score(block, r, weights), block.label(r));
+    if (block.isDense()) {
+      for (int r = 0; r < numRows; r++) {
+        sum += block.weight(r) * loss.value(score(block, r, weights), block.label(r));
+      }
+      return sum;
+    }
+    double[] scores = new double[Math.min(numRows, block.rowsAtOnce())];
+    double offset = hasIntercepts ? weights[numFeatures] : 0;
+    for (int from = 0; from < numRows; from += scores.length) {
+      int to = Math.min(numRows, from + scores.length);
+      block.scores(from, to, weights, scores);
+      for (int r = from; r < to; r++) {
+        sum += block.weight(r) * loss.value(scores[r - from] + offset, block.label(r));
+      }
     }
     return sum;
   }

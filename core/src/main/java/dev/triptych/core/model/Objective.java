@@ -1,5 +1,6 @@
 package dev.triptych.core.model;
 
+import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.SparseBatch;
@@ -217,6 +218,20 @@ public final class Objective implements Serializable {
       ExampleBlock block, int[] rows, int from, int to, double[] weights, double[] gradient) {
     Arrays.fill(gradient, 0);
     model.addGradient(block, rows, from, to, weights, 1.0 / (to - from), gradient);
+    addPenaltyGradient(weights, 0, gradient);
+  }
+
+  /** The dense gradient over {@code count} consecutive mini-batches of a stream. */
+  public void batchGradient(
+      BatchStream batches, long firstStep, int count, double[] weights, double[] gradient) {
+    Arrays.fill(gradient, 0);
+    double scale = 1.0 / (double) (count * batches.batchSize());
+    for (long step = firstStep; step < firstStep + count; step++) {
+      batches.forEach(
+          step,
+          (block, rows, from, to) ->
+              model.addGradient(block, rows, from, to, weights, scale, gradient));
+    }
     addPenaltyGradient(weights, 0, gradient);
   }
 

@@ -29,7 +29,8 @@ public record RunSettings(
   public static final int MAX_WORKERS = 100_000;
 
   /** Memory that the snapshots of one run may take. */
-  private static final long MAX_SNAPSHOT_BYTES = 512L << 20;
+  private static final long MAX_SNAPSHOT_BYTES =
+      Math.min(512L << 20, Runtime.getRuntime().maxMemory() / 16);
 
   public RunSettings {
     check(numWorkers >= 1, "workers must be at least 1, got %s", numWorkers);

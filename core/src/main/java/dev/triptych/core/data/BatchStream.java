@@ -1,0 +1,115 @@
+package dev.triptych.core.data;
+
+import static dev.triptych.core.Arguments.check;
+
+import java.util.stream.IntStream;
+
+/**
+ * The mini-batches of a worker, with one block in memory at a time. Every epoch shuffles the order
+ * of the blocks and then the rows of each block (Xu et al., CorgiPile, SIGMOD 2022). A mini-batch
+ * may span blocks, and depends only on seed, worker and step. With one block the mini-batches are
+ * those of {@link BatchSampler}. Not thread-safe.
+ */
+public final class BatchStream {
+  private static final ExampleBlock NONE = ExampleBlock.empty(0);
+
+  private final BlockSource source;
+  private final long numRows;
+  private final long batchSize;
+  private final long batchesPerEpoch;
+  private final long seed;
+  private final int worker;
+  private final int[] blockOrder;
+  private long epoch = -1;
+
+  // The window: a block whose shuffled rows are the positions start..end of the epoch.
+  private int loaded = -1;
+  private ExampleBlock block = NONE;
+  private int[] rows = {};
+  private long start;
+  private long end;
+
+  /** Receives the rows {@code rows[from..to)} of a block. The array is reused. */
+  public interface RowsConsumer {
+    void accept(ExampleBlock block, int[] rows, int from, int to);
+  }
+
+  /** A {@code batchSize} of 0, or of at least the worker's rows, means all rows in stored order. */
+  public BatchStream(BlockSource source, int batchSize, long seed, int worker) {
+    this.source = source;
+    this.numRows = source.numRows();
+    check(numRows >= 1, "worker %s has no examples", worker);
+    this.batchSize = batchSize <= 0 ? numRows : Math.min(batchSize, numRows);
+    this.batchesPerEpoch = numRows / this.batchSize;
+    this.seed = seed;
+    this.worker = worker;
+    this.blockOrder = new int[source.rowsPerBlock().length];
+  }
+
+  public long batchSize() {
+    return batchSize;
+  }
+
+  /** Returns the rows of a mini-batch divided by the rows of the worker. */
+  public double shareOfEpoch() {
+    return (double) batchSize / (double) numRows;
+  }
+
+  /** Passes the rows of a mini-batch to the consumer, in one call for each block that it spans. */
+  public void forEach(long step, RowsConsumer consumer) {
+    if (batchSize == numRows) {
+      source.forEach(each -> consumer.accept(each, identity(each.numRows()), 0, each.numRows()));
+      return;
+    }
+    long position = seek(step);
+    for (long last = position + batchSize; position < last; position = end) {
+      moveTo(position);
+      consumer.accept(block, rows, (int) (position - start), (int) (Math.min(last, end) - start));
+    }
+  }
+
+  private int[] identity(int length) {
+    if (rows.length < length) {
+      rows = IntStream.range(0, length).toArray();
+    }
+    return rows;
+  }
+
+  /** Enters the epoch of a step, and returns the step's position in it. */
+  private long seek(long step) {
+    long inEpoch = step - epoch * batchesPerEpoch;
+    if (inEpoch < 0 || inEpoch >= batchesPerEpoch) {
+      epoch = step / batchesPerEpoch;
+      inEpoch = step % batchesPerEpoch;
+      BatchSampler.shuffle(blockOrder, ~seed, worker, epoch);
+      end = 0;
+    }
+    return inEpoch * batchSize;
+  }
+
+  private void moveTo(long position) {
+    if (position >= start && position < end) {
+      return;
+    }
+    long[] sizes = source.rowsPerBlock();
+    int k = 0;
+    for (start = 0; start + sizes[blockOrder[k]] <= position; k++) {
+      start += sizes[blockOrder[k]];
+    }
+    if (loaded != blockOrder[k]) {
+      block = NONE; // Lets the old block be collected while the new one loads.
+      block = source.block(blockOrder[k]);
+      loaded = blockOrder[k];
+      rows = new int[block.numRows()];
+      check(
+          rows.length == sizes[loaded],
+          "worker %s: expected %s rows in a block, got %s",
+          worker,
+          sizes[loaded],
+          rows.length);
+    }
+    end = start + rows.length;
+    // mix(0) is 0, so a single block is shuffled as BatchSampler does it.
+    BatchSampler.shuffle(rows, seed + IndexPermutation.mix(loaded), worker, epoch);
+  }
+}

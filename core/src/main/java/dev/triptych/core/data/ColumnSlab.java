@@ -1,0 +1,229 @@
+package dev.triptych.core.data;
+
+import java.io.Serializable;
+import java.util.Arrays;
+import java.util.Objects;
+
+/**
+ * Up to 2^15 sparse rows in column order. A full pass reads the weights in ascending order, and its
+ * random accesses go to the rows' scores, which fit in the CPU cache.
+ *
+ * <p>A frequent column is a run of row numbers, omitted if every row has the column, with one value
+ * if all are equal. Rare columns are a flat list of entries, which avoids a mispredicted loop exit
+ * for each.
+ */
+final class ColumnSlab implements Serializable {
+  private static final long serialVersionUID = 1L;
+
+  private static final int MIN_RUN = 8;
+
+  private final int numRows;
+  private final int[] runColumns;
+  // Negative for a run with a single value.
+  private final int[] runLengths;
+  private final char[] runRows;
+  private final StoredValues runValues;
+  private final int[] rareColumns;
+  private final char[] rareRows;
+  private final StoredValues rareValues;
+
+  interface EntryVisitor {
+    void visit(int row, int column, double value);
+  }
+
+  /** Transposes the rows from..to with a counting sort. */
+  static ColumnSlab of(RowStorage source, int from, int to) {
+    int[] columns = Objects.requireNonNull(source.columns);
+    int begin = source.start(from);
+    int end = source.start(to);
+    int[] next = new int[source.numFeatures];
+    for (int e = begin; e < end; e++) {
+      next[columns[e]]++;
+    }
+    int[] occurring = new int[Math.min(next.length, end - begin) + 1];
+    int numOccurring = 0;
+    for (int j = 0; j < next.length; j++) {
+      occurring[numOccurring] = j;
+      numOccurring += -next[j] >>> 31;
+    }
+    int[] starts = new int[numOccurring + 1];
+    for (int k = 0; k < numOccurring; k++) {
+      starts[k + 1] = starts[k] + next[occurring[k]];
+      next[occurring[k]] = starts[k];
+    }
+    char[] rows = new char[end - begin];
+    double[] values = new double[rows.length];
+    // Skipping the ones saves most of the random writes.
+    Arrays.fill(values, 1);
+    for (int r = from, e = begin; r < to; r++) {
+      for (int rowEnd = source.start(r + 1); e < rowEnd; e++) {
+        int at = next[columns[e]]++;
+        rows[at] = (char) (r - from);
+        double value = source.values.get(e);
+        if (value != 1) {
+          values[at] = value;
+        }
+      }
+    }
+    return new ColumnSlab(to - from, occurring, starts, rows, values);
+  }
+
+  /** Encodes a CSC matrix, and overwrites its rows and values. */
+  private ColumnSlab(int numRows, int[] columns, int[] starts, char[] rows, double[] values) {
+    this.numRows = numRows;
+    int numRuns = 0;
+    int numRare = 0;
+    for (int k = 0; k < starts.length - 1; k++) {
+      int length = starts[k + 1] - starts[k];
+      numRuns += length < MIN_RUN ? 0 : 1;
+      numRare += length < MIN_RUN ? length : 0;
+    }
+    runColumns = new int[numRuns];
+    runLengths = new int[numRuns];
+    rareColumns = new int[numRare];
+    rareRows = new char[numRare];
+    double[] ofRare = new double[numRare];
+    int keptRows = 0;
+    int keptValues = 0;
+    for (int k = 0, run = 0, rare = 0; k < starts.length - 1; k++) {
+      int start = starts[k];
+      int length = starts[k + 1] - start;
+      if (length < MIN_RUN) {
+        for (int e = start; e < start + length; e++) {
+          rareColumns[rare] = columns[k];
+          rareRows[rare] = rows[e];
+          ofRare[rare++] = values[e];
+        }
+        continue;
+      }
+      boolean isConstant = isConstant(values, start, length);
+      runColumns[run] = columns[k];
+      runLengths[run++] = isConstant ? -length : length;
+      System.arraycopy(values, start, values, keptValues, isConstant ? 1 : length);
+      keptValues += isConstant ? 1 : length;
+      if (isConstant || length < numRows) {
+        System.arraycopy(rows, start, rows, keptRows, length);
+        keptRows += length;
+      }
+    }
+    runRows = Arrays.copyOf(rows, keptRows);
+    runValues = StoredValues.compress(values, keptValues);
+    rareValues = StoredValues.compress(ofRare, numRare);
+  }
+
+  private static boolean isConstant(double[] values, int start, int length) {
+    for (int e = start + 1; e < start + length; e++) {
+      if (values[e] != values[start]) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** scores[r] ← w·x_r. */
+  void scores(double[] weights, double[] scores) {
+    Arrays.fill(scores, 0, numRows, 0);
+    for (int k = 0, e = 0, v = 0; k < runColumns.length; k++) {
+      int length = runLengths[k];
+      double weight = weights[runColumns[k]];
+      if (length < 0) {
+        double product = weight * runValues.get(v++);
+        for (int end = e - length; e < end; e++) {
+          scores[runRows[e]] += product;
+        }
+      } else if (length == numRows) {
+        for (int r = 0; r < length; r++) {
+          scores[r] += weight * runValues.get(v + r);
+        }
+        v += length;
+      } else {
+        for (int i = 0; i < length; i++) {
+          scores[runRows[e + i]] += weight * runValues.get(v + i);
+        }
+        e += length;
+        v += length;
+      }
+    }
+    for (int e = 0; e < rareColumns.length; e++) {
+      scores[rareRows[e]] += weights[rareColumns[e]] * rareValues.get(e);
+    }
+  }
+
+  /** target += Σ_r scales[r] x_r. */
+  void addRows(double[] scales, double[] target) {
+    for (int k = 0, e = 0, v = 0; k < runColumns.length; k++) {
+      int length = runLengths[k];
+      double sum = 0;
+      if (length < 0) {
+        sum = sumAtRows(scales, e, e - length) * runValues.get(v++);
+        e -= length;
+      } else if (length == numRows) {
+        sum = dotWithFullColumn(scales, v);
+        v += length;
+      } else {
+        for (int i = 0; i < length; i++) {
+          sum += scales[runRows[e + i]] * runValues.get(v + i);
+        }
+        e += length;
+        v += length;
+      }
+      target[runColumns[k]] += sum;
+    }
+    for (int e = 0; e < rareColumns.length; e++) {
+      target[rareColumns[e]] += scales[rareRows[e]] * rareValues.get(e);
+    }
+  }
+
+  private double sumAtRows(double[] scales, int from, int to) {
+    double sum = 0;
+    int e = from;
+    for (; e < to - 3; e += 4) {
+      sum +=
+          scales[runRows[e]]
+              + scales[runRows[e + 1]]
+              + (scales[runRows[e + 2]] + scales[runRows[e + 3]]);
+    }
+    for (; e < to; e++) {
+      sum += scales[runRows[e]];
+    }
+    return sum;
+  }
+
+  private double dotWithFullColumn(double[] scales, int v) {
+    double sum = 0;
+    int r = 0;
+    for (; r < numRows - 1; r += 2) {
+      sum += scales[r] * runValues.get(v + r) + scales[r + 1] * runValues.get(v + r + 1);
+    }
+    return r < numRows ? sum + scales[r] * runValues.get(v + r) : sum;
+  }
+
+  /** Visits all entries in ascending order of column. */
+  void forEach(int firstRow, EntryVisitor visitor) {
+    for (int k = 0, e = 0, v = 0, rare = 0; k < runColumns.length || rare < rareColumns.length; ) {
+      if (k == runColumns.length
+          || (rare < rareColumns.length && rareColumns[rare] < runColumns[k])) {
+        visitor.visit(firstRow + rareRows[rare], rareColumns[rare], rareValues.get(rare));
+        rare++;
+      } else {
+        int length = runLengths[k];
+        for (int i = 0; i < Math.abs(length); i++) {
+          visitor.visit(
+              firstRow + (length == numRows ? i : runRows[e++]),
+              runColumns[k],
+              runValues.get(length < 0 ? v : v + i));
+        }
+        v += Math.max(1, length);
+        k++;
+      }
+    }
+  }
+
+  long numBytes() {
+    return 8L * runColumns.length
+        + 2L * runRows.length
+        + 6L * rareColumns.length
+        + runValues.numBytes()
+        + rareValues.numBytes();
+  }
+}

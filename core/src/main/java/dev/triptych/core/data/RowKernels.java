@@ -1,0 +1,165 @@
+package dev.triptych.core.data;
+
+import dev.ludovic.netlib.blas.BLAS;
+
+/** Products of rows with weights. {@link ExampleBlock} documents each operation. */
+final class RowKernels {
+  private static final RowCombination COMBINATION = RowCombination.fastest();
+
+  private RowKernels() {}
+
+  static double dot(RowStorage rows, int row, double[] weights) {
+    int[] columns = rows.columns;
+    StoredValues values = rows.values;
+    int e = rows.start(row);
+    if (columns == null) {
+      return BLAS.getInstance().ddot(rows.numFeatures, values.array(), e, 1, weights, 0, 1);
+    }
+    int end = rows.start(row + 1);
+    // Four independent sums keep the pipeline full.
+    double s0 = 0;
+    double s1 = 0;
+    double s2 = 0;
+    double s3 = 0;
+    if (values.areOnes()) {
+      for (; e < end - 3; e += 4) {
+        s0 += weights[columns[e]];
+        s1 += weights[columns[e + 1]];
+        s2 += weights[columns[e + 2]];
+        s3 += weights[columns[e + 3]];
+      }
+      for (; e < end; e++) {
+        s0 += weights[columns[e]];
+      }
+    } else {
+      for (; e < end - 3; e += 4) {
+        s0 += values.get(e) * weights[columns[e]];
+        s1 += values.get(e + 1) * weights[columns[e + 1]];
+        s2 += values.get(e + 2) * weights[columns[e + 2]];
+        s3 += values.get(e + 3) * weights[columns[e + 3]];
+      }
+      for (; e < end; e++) {
+        s0 += values.get(e) * weights[columns[e]];
+      }
+    }
+    return s0 + s1 + (s2 + s3);
+  }
+
+  static void scores(RowStorage rows, int from, int to, double[] weights, double[] scores) {
+    if (rows.columns == null && rows.numFeatures > 0) {
+      multiplyDense(rows, "T", from, to, weights, 0, scores);
+      return;
+    }
+    for (int row = from; row < to; row++) {
+      scores[row - from] = dot(rows, row, weights);
+    }
+  }
+
+  static void addRows(RowStorage rows, int from, int to, double[] scales, double[] target) {
+    if (rows.columns == null && rows.numFeatures > 0) {
+      multiplyDense(rows, "N", from, to, scales, 1, target);
+      return;
+    }
+    for (int row = from; row < to; row++) {
+      if (scales[row - from] != 0) {
+        addRow(rows, row, scales[row - from], target);
+      }
+    }
+  }
+
+  /** y ← beta y + X x, where the columns of X (or of its transpose) are the rows from..to. */
+  private static void multiplyDense(
+      RowStorage rows, String transpose, int from, int to, double[] x, double beta, double[] y) {
+    int d = rows.numFeatures;
+    BLAS.getInstance()
+        .dgemv(
+            transpose, d, to - from, 1, rows.values.array(), from * d, d, x, 0, 1, beta, y, 0, 1);
+  }
+
+  static void addRow(RowStorage rows, int row, double scale, double[] target) {
+    int[] columns = rows.columns;
+    StoredValues values = rows.values;
+    int start = rows.start(row);
+    int end = rows.start(row + 1);
+    if (columns == null) {
+      double[] dense = values.array();
+      for (int j = 0; j < end - start; j++) {
+        target[j] += scale * dense[start + j];
+      }
+    } else if (values.areOnes()) {
+      for (int e = start; e < end; e++) {
+        target[columns[e]] += scale;
+      }
+    } else {
+      for (int e = start; e < end; e++) {
+        target[columns[e]] += scale * values.get(e);
+      }
+    }
+  }
+
+  static void addProducts(
+      RowStorage rows, int row, double[] weights, int width, double[] into, int at) {
+    int[] columns = rows.columns;
+    StoredValues values = rows.values;
+    int start = rows.start(row);
+    int length = rows.length(row);
+    for (int k = 0; k < length; k++) {
+      double x = values.get(start + k);
+      if (x != 0) {
+        int from = (columns == null ? k : columns[start + k]) * width;
+        for (int p = 0; p < width; p++) {
+          into[at + p] += x * weights[from + p];
+        }
+      }
+    }
+  }
+
+  static void addProducts(
+      RowStorage rows,
+      int row,
+      double[] weights,
+      int width,
+      int from,
+      int to,
+      double[] into,
+      int at) {
+    int length = rows.length(row);
+    if (rows.values.areCoded()) {
+      int[] columns = new int[length];
+      double[] values = new double[length];
+      rows.copyRow(row, columns, values, 0);
+      COMBINATION.add(columns, values, 0, length, weights, from, width, into, at + from, to - from);
+    } else {
+      int start = rows.start(row);
+      double[] values = rows.values.areOnes() ? null : rows.values.array();
+      COMBINATION.add(
+          rows.columns,
+          values,
+          start,
+          start + length,
+          weights,
+          from,
+          width,
+          into,
+          at + from,
+          to - from);
+    }
+  }
+
+  static void addOuter(
+      RowStorage rows, int row, double[] factors, int at, int width, double[] target) {
+    int[] columns = rows.columns;
+    StoredValues values = rows.values;
+    int start = rows.start(row);
+    int length = rows.length(row);
+    for (int k = 0; k < length; k++) {
+      double x = values.get(start + k);
+      if (x != 0) {
+        int from = (columns == null ? k : columns[start + k]) * width;
+        for (int p = 0; p < width; p++) {
+          target[from + p] += x * factors[at + p];
+        }
+      }
+    }
+  }
+}
