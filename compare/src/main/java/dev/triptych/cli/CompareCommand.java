@@ -41,6 +41,9 @@ class CompareCommand extends Subcommand {
       return ExitStatus.OK;
     }
     options.check();
+    options.run.hasDefaultWorkers =
+        options.run.workers == RunOptions.DEFAULT_WORKERS
+            && !spec.commandLine().getParseResult().hasMatchedOption("--workers");
     require(
         options.compares || Variant.all(options).size() == options.run.seeds,
         "%s: train performs a single run; use compare for several",

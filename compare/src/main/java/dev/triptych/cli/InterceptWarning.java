@@ -7,7 +7,6 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Softmax;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.read.InputNotes;
-import java.util.stream.IntStream;
 
 /** Warns when a model without an intercept fits the user's data clearly worse than one with. */
 final class InterceptWarning {
@@ -30,14 +29,7 @@ final class InterceptWarning {
                 MAX_SAMPLED_VALUES / data.numStored() / model.parametersPerFeature()));
     ExampleBlock sample =
         ExampleBlock.concat(
-            data.blocks()
-                .map(
-                    block ->
-                        block.pick(
-                            IntStream.range(0, (int) Math.round(share * block.numRows()))
-                                .map(k -> (int) (k / share))
-                                .toArray()))
-                .collect());
+            data.sample((int) Math.ceil(share * (double) data.numRows() / data.numWorkers())));
     if (sample.numStored() == 0) {
       return;
     }

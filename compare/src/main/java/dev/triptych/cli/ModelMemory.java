@@ -5,17 +5,13 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.async.train.Transport;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
-import dev.triptych.spark.data.HeapLimit;
+import dev.triptych.ml.training.ModelFootprint;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import java.util.List;
 
 /** Rejects models that are too large for the driver, by a lower bound on memory, or to save. */
 final class ModelMemory {
-  /** Five correction pairs, plus weights, gradients and a search direction. */
-  private static final int LBFGS_VECTORS = 15;
-
-  private static final int GRADIENT_STEP_VECTORS = 2;
 
   /** Saving reads every weight from the servers, and an index this large is usually a mistake. */
   private static final int MAX_SAVED_FEATURES = 1 << 30;
@@ -25,31 +21,28 @@ final class ModelMemory {
   static void check(TrainingOptions options, LoadedProblem problem) {
     Model model = problem.objective().model();
     boolean hostsWorkers = problem.isLocal() || options.run.isSimulated;
-    boolean runsSyncOptimizer =
-        hostsWorkers || options.sync.aggregations(false).contains(Aggregation.TREE);
     for (Mode mode : options.modes) {
-      double vectors =
+      ModelFootprint footprint =
           switch (mode) {
             case SYNC ->
-                !runsSyncOptimizer
-                    ? 0
-                    : options.sync.algorithm() == SyncSettings.Algorithm.LBFGS
-                        ? LBFGS_VECTORS
-                        : GRADIENT_STEP_VECTORS;
-            case MLLIB -> LBFGS_VECTORS;
-            case GOSSIP -> GRADIENT_STEP_VECTORS * (hostsWorkers ? options.run.workers : 1);
-            // Servers allocate only the pages that are used, and the driver need not see the
-            // weights.
+                ModelFootprint.sync(
+                    options.sync.algorithm() == SyncSettings.Algorithm.LBFGS,
+                    options.run.isSimulated
+                        ? Aggregation.TREE
+                        : options.sync.aggregations(false).get(0));
+            case MLLIB -> ModelFootprint.sync(true, Aggregation.TREE);
+            case GOSSIP ->
+                options.run.isSimulated
+                    ? new ModelFootprint(2 * options.run.workers, 0, 0)
+                    : ModelFootprint.gossip();
+            // A linear model is saved straight from the servers.
             case ASYNC ->
-                model instanceof LinearModel
-                        && options.async.transports.equals(List.of(Transport.SOCKET))
-                    ? 0
-                    : hostsWorkers || !options.noWeights ? 1 : 0;
+                ModelFootprint.async(
+                    !(model instanceof LinearModel
+                            && options.async.transports.equals(List.of(Transport.SOCKET)))
+                        && (hostsWorkers || !options.noWeights));
           };
-      HeapLimit.check(
-          "mode " + mode.optionName(),
-          model.numFeatures(),
-          vectors * Double.BYTES * model.numParameters());
+      footprint.check(mode.optionName(), model, problem.data());
     }
     require(
         options.noWeights || model.numFeatures() <= MAX_SAVED_FEATURES,

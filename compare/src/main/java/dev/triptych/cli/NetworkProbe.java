@@ -55,7 +55,9 @@ final class NetworkProbe {
 
   /** Where Spark has the worker of each part of the data. */
   static List<String> hosts(JavaRDD<?> data) {
-    return data.map(part -> SparkEnv.get().blockManager().blockManagerId().host()).collect();
+    return data.mapPartitions(
+            part -> List.of(SparkEnv.get().blockManager().blockManagerId().host()).iterator())
+        .collect();
   }
 
   private static void echo(ServerSocket server) {

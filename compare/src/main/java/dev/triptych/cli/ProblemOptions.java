@@ -21,6 +21,7 @@ import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.model.Softmax;
 import dev.triptych.datasets.SyntheticSpec;
 import dev.triptych.report.RunsFile;
+import dev.triptych.spark.data.Access;
 import dev.triptych.spark.data.ClassWeights;
 import dev.triptych.spark.data.DataDistribution;
 import dev.triptych.spark.data.InputLoader;
@@ -241,7 +242,7 @@ final class ProblemOptions {
   }
 
   /** Reads, fetches or generates the data and puts the problem together. */
-  LoadedProblem load(SparkSession spark, RunOptions run) {
+  LoadedProblem load(SparkSession spark, RunOptions run, Access access) {
     NamedData named = NamedData.of(data);
     String scaling = isRatings() ? "none" : scale != null ? scale : named.defaultScale();
     InputLoader loader =
@@ -251,7 +252,8 @@ final class ProblemOptions {
             reader.values(),
             table.columns(labelColumn),
             table.holdout(run.seed),
-            new InputNotes());
+            new InputNotes(),
+            access);
     return isRatings()
         ? loadRatings(named, loader, run)
         : loadExamples(named, loader, run, scaling);

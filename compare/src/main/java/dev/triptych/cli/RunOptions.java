@@ -25,6 +25,7 @@ import picocli.CommandLine.Option;
 
 /** How to train, whatever the mode. */
 final class RunOptions {
+  static final int DEFAULT_WORKERS = 4;
   private static final double USUAL_EPOCHS = 10;
 
   private static final Pattern SLOW_WORKER = Pattern.compile("(\\d{1,9}):(\\d+(?:\\.\\d+)?)x?");
@@ -32,8 +33,13 @@ final class RunOptions {
   @Option(
       names = "--workers",
       paramLabel = "N",
-      description = "Logical workers, at most 100000 (default: ${DEFAULT-VALUE}).")
-  int workers = 4;
+      description =
+          "Logical workers, at most 100000 (default: ${DEFAULT-VALUE}; one per core when train"
+              + " takes full passes over large data).")
+  int workers = DEFAULT_WORKERS;
+
+  /** Whether the loader may choose the number of workers. */
+  boolean hasDefaultWorkers;
 
   /** Whether the workers are not there, and time is made up. */
   boolean isSimulated;

@@ -7,6 +7,7 @@ import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.StandaloneServers;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.peer.MllibTrainer;
+import dev.triptych.spark.data.Access;
 import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.sync.Aggregation;
 import java.io.IOException;
@@ -122,7 +123,13 @@ final class TrainingOptions {
       async.transports.forEach(transport -> transport.checkMaster(local, master));
       reachServers();
     }
-    LoadedProblem loaded = problem.load(session, run);
+    LoadedProblem loaded;
+    try (LoadProgress unused = LoadProgress.start(session.sparkContext())) {
+      loaded = problem.load(session, run, access());
+    }
+    if (loaded.data().isInPlace()) {
+      run.workers = loaded.data().numWorkers();
+    }
     ModelMemory.check(this, loaded);
     if (modes.contains(Mode.ASYNC)) {
       AsyncSettings.check(async.numServers(), loaded.objective().model().numParameters());
@@ -148,6 +155,16 @@ final class TrainingOptions {
       awaitExecutor(session);
       SharedFolderCheck.run(session.sparkContext(), folder.target(), run.maxWait);
     }
+  }
+
+  private Access access() {
+    if (compares
+        || !modes.equals(List.of(Mode.SYNC))
+        || sync.algorithm().drawsMiniBatches()
+        || !run.settings().stragglers().isNone()) {
+      return Access.MINI_BATCHES;
+    }
+    return run.hasDefaultWorkers ? Access.FULL_PASSES_ON_ALL_SLOTS : Access.FULL_PASSES;
   }
 
   private void awaitExecutor(SparkSession session) {

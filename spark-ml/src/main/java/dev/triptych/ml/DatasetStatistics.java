@@ -4,8 +4,8 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import java.io.Serializable;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
-import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.attribute.AttributeGroup;
 import org.apache.spark.ml.util.DatasetUtils$;
 import org.apache.spark.ml.util.MetadataUtils$;
@@ -103,29 +103,33 @@ public record DatasetStatistics(
     return factors;
   }
 
-  /** What is known of one block without an array as long as there are features. */
+  /** What is known of one partition without an array as long as there are features. */
   static final class BlockSummary implements Serializable {
-    /** Of rows that MLlib has to look at. */
-    static final ExampleBlock ODD = ExampleBlock.dense(1, new double[] {Double.NaN}, new double[1]);
-
     private static final int FEW_FEATURES = 512;
+    private static final int MAX_COLLECTED_FEATURES = 1 << 17;
 
-    final boolean isOdd;
-    final int numFeatures;
-    final long numStored;
-    final boolean hasOnlyOnes;
+    int numFeatures;
+    long numStored;
+    boolean hasOnlyOnes = true;
     final FeatureStatistics labels = new FeatureStatistics(1);
     // Null where there are many.
-    private final @Nullable FeatureStatistics features;
+    private @Nullable FeatureStatistics features;
     double[] classWeights = new double[0];
 
-    private BlockSummary(ExampleBlock block, boolean haveClasses) {
-      isOdd = block.numRows() > 0 && Double.isNaN(block.label(0));
+    BlockSummary(Iterator<ExampleBlock> blocks, boolean haveClasses, int numPartitions) {
+      int maxFeatures = Math.min(FEW_FEATURES, MAX_COLLECTED_FEATURES / numPartitions);
+      blocks.forEachRemaining(block -> add(block, haveClasses, maxFeatures));
+    }
+
+    private void add(ExampleBlock block, boolean haveClasses, int maxFeatures) {
+      if (block.numRows() == 0) {
+        return;
+      }
       numFeatures = block.numFeatures();
-      numStored = block.numStored();
-      hasOnlyOnes = block.hasImplicitOnes() && !block.hasWeights();
-      features = numFeatures > FEW_FEATURES ? null : new FeatureStatistics(numFeatures);
-      if (features != null) {
+      numStored += block.numStored();
+      hasOnlyOnes &= block.hasImplicitOnes() && !block.hasWeights();
+      if (numFeatures <= maxFeatures) {
+        features = features == null ? new FeatureStatistics(numFeatures) : features;
         features.add(block);
       }
       double[] values = new double[block.numRows()];
@@ -142,11 +146,6 @@ public record DatasetStatistics(
           classWeights[label] += weights[r];
         }
       }
-    }
-
-    /** Those of all blocks, by partition; a Spark job. */
-    static List<BlockSummary> of(JavaRDD<ExampleBlock> blocks, boolean haveClasses) {
-      return blocks.map(block -> new BlockSummary(block, haveClasses)).collect();
     }
 
     /** The statistics of all features, as far as the summaries have them. */

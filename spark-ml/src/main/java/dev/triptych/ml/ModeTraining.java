@@ -24,6 +24,7 @@ import dev.triptych.gossip.train.GossipGraph;
 import dev.triptych.gossip.train.GossipSettings;
 import dev.triptych.gossip.train.GossipTrainer;
 import dev.triptych.ml.training.ConvergencePolicy;
+import dev.triptych.ml.training.ModelFootprint;
 import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.spark.ProgressListener;
@@ -98,8 +99,10 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
         OptionName.parse(SyncSettings.Algorithm.class, params.getSyncAlgorithm());
     Aggregation aggregation =
         algorithm == SyncSettings.Algorithm.LBFGS
-            ? TrainingMethod.Sync.fastestAggregation(data)
+            ? TrainingMethod.Sync.fastestAggregation(objective.model(), data)
             : Aggregation.TREE;
+    ModelFootprint.sync(algorithm == SyncSettings.Algorithm.LBFGS, aggregation)
+        .check("sync", objective.model(), data);
     return new TrainingMethod.Sync(
         new SyncTrainer(),
         algorithm,
@@ -110,6 +113,7 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
   private TrainingMethod async() {
     Consistency consistency = consistency();
     Deployment deployment = OptionName.parse(Deployment.class, params.getDeployment());
+    ModelFootprint.async(true).check("async", objective.model(), data);
     return new TrainingMethod.Async(
         new AsyncTrainer(),
         consistency,
@@ -140,6 +144,7 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
     GossipGraph graph =
         GossipGraph.of(
             topology, data.numWorkers(), namesMixing ? params.getMixing() : null, algorithm);
+    ModelFootprint.gossip().check("gossip", objective.model(), data);
     return new TrainingMethod.Gossip(
         new GossipTrainer(),
         algorithm,

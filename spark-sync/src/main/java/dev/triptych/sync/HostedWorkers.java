@@ -32,12 +32,12 @@ record HostedWorkers(List<Worker> workers, Stragglers stragglers) {
   /** Adds what one worker computes, and takes as long as a straggler has to. */
   void addPart(double[] sum, double[] shared, Workers.Round round, Worker worker, WorkerTimes times)
       throws InterruptedException {
-    int numRows = worker.block().numRows();
+    long numRows = worker.rows().numRows();
     double batch = round.batchSize() == 0 ? numRows : Math.min(round.batchSize(), numRows);
     Pacer pacer = new Pacer(stragglers, worker.index(), batch / numRows);
     times.begins(worker);
     long start = System.nanoTime();
-    round.part().addTo(sum, shared, worker.index(), worker.block());
+    round.part().addTo(sum, shared, worker.index(), worker.rows());
     pacer.finish(round.firstBatch(), round.numBatches(), start);
     times.ends(worker, pacer.busySeconds());
   }

@@ -3,6 +3,7 @@ package dev.triptych.sync;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.TaskBody;
 import dev.triptych.spark.worker.TaskSlots;
@@ -18,12 +19,12 @@ import org.apache.spark.broadcast.Broadcast;
  * back. Counts bytes and what the workers did. Not thread-safe.
  */
 final class JobWorkers extends CountedWorkers {
-  private static final long MAX_FLAT_REDUCE_BYTES = 64L << 20;
 
   private final TrainingPlan plan;
   private final JavaSparkContext spark;
   private final WorkerGroup workers;
   private final StepTimeline timeline;
+  private final int aggregationDepth;
   private long sums;
   private long resultBytes;
 
@@ -35,8 +36,11 @@ final class JobWorkers extends CountedWorkers {
     RunSettings run = plan.settings().run();
     this.plan = plan;
     this.spark = JavaSparkContext.fromSparkContext(data.blocks().context());
-    this.workers =
-        WorkerGroup.of(data, TaskSlots.await(spark.sc(), run.numWorkers(), run.maxWait()));
+    int slots = TaskSlots.await(spark.sc(), run.numWorkers(), run.maxWait());
+    // On a cluster, one task per worker follows its cached rows. Simulated delays have to overlap.
+    boolean sharesTasks = spark.isLocal() || !run.stragglers().isNone();
+    this.workers = WorkerGroup.of(data, sharesTasks ? slots : run.numWorkers());
+    this.aggregationDepth = data.aggregationDepth();
     this.timeline = timeline;
   }
 
@@ -53,8 +57,9 @@ final class JobWorkers extends CountedWorkers {
               plan.maxWait(round.numBatches()),
               () -> reduce(task, round.length()));
       bytes += (long) workers.numTasks() * shared.length * Double.BYTES + resultBytes;
-      PartialSum.addTo(busySeconds, total.times().busySeconds);
-      timeline.addJob(total.times(), began, HostClock.nanos());
+      WorkerTimes times = total.times();
+      PartialSum.addTo(busySeconds, times.busySeconds);
+      timeline.addJob(times, began, HostClock.nanos());
       sums++;
       batches += round.numBatches();
       double[] sum = total.toArray();
@@ -67,13 +72,14 @@ final class JobWorkers extends CountedWorkers {
 
   /**
    * The sum over all tasks. Few small results are fetched and added in task order, a tree of depth
-   * one and half the price of {@code treeReduce}; many or large ones go through executors first.
+   * one and half the price of {@code treeReduce}; many or large ones are added on executors.
    */
   private PartialSum reduce(SumTask task, int length) throws InterruptedException {
-    long bytesOnDriver = (long) workers.numTasks() * length * Double.BYTES;
-    if (bytesOnDriver > MAX_FLAT_REDUCE_BYTES) {
-      resultBytes = bytesOnDriver;
-      return workers.results(task).treeReduce(PartialSum::plus, 2);
+    long bytesEach = (long) length * Double.BYTES;
+    if (!TreeReduction.fitsDriver(spark.sc(), workers.numTasks(), bytesEach)) {
+      resultBytes = workers.numTasks() * bytesEach;
+      return TreeReduction.reduce(
+          workers.results(task), PartialSum::plus, bytesEach, aggregationDepth);
     }
     List<PartialSum> perTask = workers.run(task);
     resultBytes = perTask.stream().mapToLong(PartialSum::numBytes).sum();

@@ -1,10 +1,10 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.data.BatchSampler;
-import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.OptimizerState;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.spark.data.WorkerRows;
 import java.util.Arrays;
 
 /**
@@ -50,7 +50,7 @@ final class LocalSgd extends SynchronousTraining {
   /** Adds share · (weights, optimizer's vectors) after one worker's own steps. */
   private record LocalSteps(MiniBatches batches, long first, int numSteps) implements Workers.Part {
     @Override
-    public void addTo(double[] sum, double[] start, int worker, ExampleBlock examples) {
+    public void addTo(double[] sum, double[] start, int worker, WorkerRows examples) {
       Objective objective = batches.objective();
       RunSettings run = batches.run();
       int length = objective.model().numParameters();
@@ -62,15 +62,13 @@ final class LocalSgd extends SynchronousTraining {
               Arrays.copyOfRange(start, length, second),
               Arrays.copyOfRange(start, second, start.length));
       double[] gradient = new double[length];
-      BatchSampler sampler = Samplers.take(examples, batches.batchSize(), run.seed(), worker);
+      BatchStream stream = examples.batches(batches.batchSize(), run.seed(), worker);
       for (long step = first; step < first + numSteps; step++) {
-        int from = sampler.seek(step);
-        objective.batchGradient(
-            examples, sampler.rows(), from, from + sampler.batchSize(), weights, gradient);
+        objective.batchGradient(stream, step, 1, weights, gradient);
         double stepSize = run.stepSize().at(step * batches.epochsPerStep());
         run.optimizer().apply(weights, gradient, stepSize, state);
       }
-      Samplers.giveBack(sampler, examples, batches.batchSize(), run.seed(), worker);
+
       double share = batches.shares()[worker];
       addScaled(share, weights, sum, 0);
       addScaled(share, state.first(), sum, length);

@@ -28,6 +28,7 @@ record LocalStart(MiniBatches batches, int numPasses, int stepsPerPass) implemen
     long mostPasses = Math.round(run.epochs()) - 1;
     if (settings.localPasses() < 1
         || mostPasses < 1
+        || data.isInPlace()
         || run.batchSize() == 0
         || objective.regularizer().l1() > 0
         || objective.model().numParameters() > MOST_PARAMETERS) {

@@ -1,10 +1,10 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.data.BatchSampler;
-import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.data.WorkerRows;
 import java.io.Serializable;
 import java.util.Arrays;
 
@@ -48,12 +48,15 @@ record MiniBatches(
   }
 
   /** Adds share · (1/b) Σ c_i ∂ℓ_i over one worker's mini-batch. */
-  void addGradient(double[] sum, double[] weights, int worker, ExampleBlock examples, long step) {
-    BatchSampler sampler = Samplers.take(examples, batchSize, run.seed(), worker);
-    int from = sampler.seek(step);
-    int size = sampler.batchSize();
-    double scale = shares[worker] / size;
-    objective.model().addGradient(examples, sampler.rows(), from, from + size, weights, scale, sum);
-    Samplers.giveBack(sampler, examples, batchSize, run.seed(), worker);
+  void addGradient(double[] sum, double[] weights, int worker, WorkerRows examples, long step) {
+    if (examples.numRows() == 0) {
+      return;
+    }
+    BatchStream stream = examples.batches(batchSize, run.seed(), worker);
+    double scale = shares[worker] / stream.batchSize();
+    stream.forEach(
+        step,
+        (block, rows, from, to) ->
+            objective.model().addGradient(block, rows, from, to, weights, scale, sum));
   }
 }

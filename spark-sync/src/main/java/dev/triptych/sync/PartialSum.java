@@ -1,6 +1,7 @@
 package dev.triptych.sync;
 
 import java.io.Serializable;
+import java.util.ArrayList;
 import org.apache.spark.ml.linalg.BLAS;
 import org.apache.spark.ml.linalg.SparseVector;
 import org.apache.spark.ml.linalg.Vector;
@@ -13,14 +14,17 @@ import org.apache.spark.ml.linalg.Vectors;
  */
 final class PartialSum implements Serializable {
   private Vector values;
-  private final WorkerTimes times;
+  private final int numWorkers;
+  // Only of the workers in the sum: N entries from each of N tasks would be quadratic.
+  private final ArrayList<long[]> times;
 
   /**
    * @param times of the workers in the sum
    */
   PartialSum(double[] values, WorkerTimes times) {
     this.values = Vectors.dense(values).compressed();
-    this.times = times;
+    this.numWorkers = times.busySeconds.length;
+    this.times = times.pack();
   }
 
   /** With its zeros. */
@@ -29,7 +33,7 @@ final class PartialSum implements Serializable {
   }
 
   WorkerTimes times() {
-    return times;
+    return WorkerTimes.unpack(times, numWorkers);
   }
 
   /** Bytes of the values as they travel. */
@@ -43,7 +47,7 @@ final class PartialSum implements Serializable {
   PartialSum plus(PartialSum other) {
     values = values.toDense();
     BLAS.axpy(1, other.values, values);
-    times.add(other.times);
+    times.addAll(other.times);
     return this;
   }
 

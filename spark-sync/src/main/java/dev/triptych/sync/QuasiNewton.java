@@ -98,7 +98,8 @@ final class QuasiNewton implements Algorithm {
         pass(
             weights,
             curvature.length(),
-            (total, w, worker, examples) -> curvature.add(examples, w, total));
+            (total, w, worker, examples) ->
+                examples.forEach(block -> curvature.add(block, w, total)));
     Coordinates newton = NewtonCoordinates.of(weights.length, curvature.matrix(sum));
     return newton == null ? plan.coordinates() : newton;
   }
@@ -135,7 +136,9 @@ final class QuasiNewton implements Algorithm {
             weights,
             length + 1,
             (total, w, worker, examples) ->
-                total[length] += model.addLossGradient(examples, w, 1.0 / numRows, total));
+                examples.forEach(
+                    block ->
+                        total[length] += model.addLossGradient(block, w, 1.0 / numRows, total)));
     System.arraycopy(sum, 0, gradient, 0, length);
     objective.addSmoothPenaltyGradient(weights, gradient);
     return sum[length] / numRows + objective.smoothPenalty(weights);

@@ -4,6 +4,7 @@ import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.allreduce.AllReduceException;
 import dev.triptych.spark.allreduce.RingAllReduce;
+import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.RemoteFailureException;
@@ -77,7 +78,8 @@ record StayingTask(
       throws InterruptedException {
     StepTimeline timeline = new StepTimeline(preparationNanos);
     TaskRun here = new TaskRun(this, hosted, ring, timeline, result);
-    try (BackupWorkers backups = hasBackups() ? new BackupWorkers(here) : null) {
+    try (HeapReservation unused = new HeapReservation(plan.heapBytes());
+        BackupWorkers backups = hasBackups() ? new BackupWorkers(here) : null) {
       int numParameters = plan.batches().objective().model().numParameters();
       timeline.resume(HostClock.nanos());
       Algorithm.Outcome outcome =

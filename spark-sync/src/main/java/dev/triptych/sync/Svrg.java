@@ -1,6 +1,6 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.spark.data.WorkerRows;
 import java.util.Arrays;
 
 /**
@@ -60,7 +60,7 @@ final class Svrg extends SynchronousTraining {
   /** Adds ∂F_B(w) − ∂F_B(w̃) over one worker's mini-batch. */
   private record Difference(MiniBatches batches, long step) implements Workers.Part {
     @Override
-    public void addTo(double[] sum, double[] both, int worker, ExampleBlock examples) {
+    public void addTo(double[] sum, double[] both, int worker, WorkerRows examples) {
       double[] weights = Arrays.copyOf(both, sum.length);
       double[] anchor = Arrays.copyOfRange(both, sum.length, both.length);
       double[] atAnchor = new double[sum.length];

@@ -7,6 +7,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.rdd.HeapReservation;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +34,9 @@ public final class SyncTrainer implements Trainer<SyncSettings> {
   static TrainingRun trainInJobs(
       TrainingPlan plan, TrainingData data, long preparationNanos, ProgressListener progress) {
     StepTimeline timeline = new StepTimeline(preparationNanos);
-    return train(plan, data, new JobWorkers(plan, data, timeline), timeline, progress);
+    try (HeapReservation unused = new HeapReservation(plan.heapBytes())) {
+      return train(plan, data, new JobWorkers(plan, data, timeline), timeline, progress);
+    }
   }
 
   /** The driver has the weights and looks on. */

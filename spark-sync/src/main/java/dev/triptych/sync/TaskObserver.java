@@ -65,7 +65,7 @@ final class TaskObserver implements Algorithm.Observer {
     if (known == null) {
       double[] point = weights.get();
       for (Worker worker : here.hosted().workers()) {
-        lossAndSeconds[0] += problem.model().lossSum(worker.block(), point);
+        worker.rows().forEach(block -> lossAndSeconds[0] += problem.model().lossSum(block, point));
       }
       here.ring().sum(lossAndSeconds);
       value = problem.value(lossAndSeconds[0], plan.numRows(), point);

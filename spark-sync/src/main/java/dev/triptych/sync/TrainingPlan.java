@@ -62,9 +62,7 @@ record TrainingPlan(
   /**
    * Looks at the data for better coordinates where the loss depends on affine scores: a Spark job.
    * Without an intercept there is nothing to take up the means; scaling alone brings 1 % of the way
-   * sooner and 1e-9 later, so it goes with {@link LocalStart}, whose aim is the former. Spark
-   * merges the statistics in the order in which they come, so runs repeat to rounding, not bit for
-   * bit.
+   * sooner and 1e-9 later, so it goes with {@link LocalStart}, whose aim is the former.
    */
   private static Coordinates coordinates(
       Objective objective, TrainingData data, SyncSettings settings) {
@@ -100,6 +98,13 @@ record TrainingPlan(
       case SVRG -> new Svrg(workers, batches, all);
       case GD_LINE_SEARCH, LBFGS -> new QuasiNewton(workers, this);
     };
+  }
+
+  /** Estimates the heap that one copy of the algorithm takes, with its temporary vectors. */
+  long heapBytes() {
+    return (settings.algorithm().searchesLines() ? 32L : 8L)
+        * Double.BYTES
+        * batches.objective().model().numParameters();
   }
 
   /** Updates from one trace point to the next. */

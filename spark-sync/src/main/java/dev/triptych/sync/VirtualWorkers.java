@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.virtual.VirtualCluster;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.data.WorkerRows;
 import java.util.List;
 
 /**
@@ -15,6 +16,7 @@ final class VirtualWorkers extends CountedWorkers {
   private final SyncSettings settings;
   private final double parametersPerFeature;
   private final List<ExampleBlock> blocks;
+  private final List<WorkerRows> rows;
   private final VirtualCluster cluster;
   private final StepTimeline timeline;
   private long now = 1; // 0 stands for never
@@ -24,7 +26,8 @@ final class VirtualWorkers extends CountedWorkers {
     super(data.numWorkers(), timeline);
     this.settings = plan.settings();
     this.parametersPerFeature = plan.batches().objective().model().parametersPerFeature();
-    this.blocks = data.blocks().collect();
+    this.blocks = data.collectByWorker();
+    this.rows = blocks.stream().map(WorkerRows::of).toList();
     this.cluster = cluster;
     this.timeline = timeline;
     require(settings.backupWorkers() == 0, "--backup-workers: cannot be simulated");
@@ -38,7 +41,7 @@ final class VirtualWorkers extends CountedWorkers {
     long last = began;
     for (int worker = 0; worker < blocks.size(); worker++) {
       ExampleBlock block = blocks.get(worker);
-      round.part().addTo(sum, shared, worker, block);
+      round.part().addTo(sum, shared, worker, rows.get(worker));
       long nanos = computing(worker, block, round);
       busySeconds[worker] += nanos / 1e9;
       times.arrived[worker] = began;

@@ -2,15 +2,14 @@ package dev.triptych.sync;
 
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.Worker;
-import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
  * When the workers of some tasks did what in one step, on the {@link HostClock}; by worker, 0 for
- * those of other tasks. Travels, so a plain class (Spark's Kryo serializer cannot read records).
- * Workers of one task may fill in their own places at the same time.
+ * those of other tasks. Workers of one task may fill in their own places at the same time.
  */
-final class WorkerTimes implements Serializable {
+final class WorkerTimes {
   // When its task began, and when that had the weights.
   final long[] arrived;
   final long[] ready;
@@ -58,18 +57,30 @@ final class WorkerTimes implements Serializable {
     to[worker.index()] = HostClock.nanos();
   }
 
-  /** Adds those of other workers. */
-  void add(WorkerTimes other) {
-    add(arrived, other.arrived);
-    add(ready, other.ready);
-    add(from, other.from);
-    add(to, other.to);
-    PartialSum.addTo(busySeconds, other.busySeconds);
+  /** Returns one row for each worker that has times. */
+  ArrayList<long[]> pack() {
+    ArrayList<long[]> rows = new ArrayList<>();
+    for (int w = 0; w < arrived.length; w++) {
+      if (arrived[w] != 0 || busySeconds[w] != 0) {
+        rows.add(
+            new long[] {
+              w, arrived[w], ready[w], from[w], to[w], Double.doubleToLongBits(busySeconds[w])
+            });
+      }
+    }
+    return rows;
   }
 
-  private static void add(long[] target, long[] addend) {
-    for (int k = 0; k < target.length; k++) {
-      target[k] += addend[k];
+  static WorkerTimes unpack(List<long[]> rows, int numWorkers) {
+    WorkerTimes times = new WorkerTimes(numWorkers);
+    for (long[] row : rows) {
+      int w = (int) row[0];
+      times.arrived[w] = row[1];
+      times.ready[w] = row[2];
+      times.from[w] = row[3];
+      times.to[w] = row[4];
+      times.busySeconds[w] = Double.longBitsToDouble(row[5]);
     }
+    return times;
   }
 }

@@ -1,6 +1,6 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.spark.data.WorkerRows;
 import java.io.Serializable;
 
 /**
@@ -33,7 +33,7 @@ interface Workers {
   /** What one worker adds to a sum; travels to it. */
   @FunctionalInterface
   interface Part extends Serializable {
-    void addTo(double[] sum, double[] shared, int worker, ExampleBlock examples);
+    void addTo(double[] sum, double[] shared, int worker, WorkerRows examples);
   }
 
   /**

@@ -19,6 +19,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
+import dev.triptych.spark.data.WorkerRows;
 import dev.triptych.testing.GeneratedData;
 import java.time.Duration;
 import java.util.Arrays;
@@ -42,7 +43,7 @@ class SynchronousTrainingTest {
       (shared, round, update) -> {
         double[] sum = new double[round.length()];
         for (int worker = 0; worker < WORKERS; worker++) {
-          round.part().addTo(sum, shared, worker, BLOCKS.get(worker));
+          round.part().addTo(sum, shared, worker, WorkerRows.of(BLOCKS.get(worker)));
         }
         update.apply(sum, 0, sum.length);
         return sum;

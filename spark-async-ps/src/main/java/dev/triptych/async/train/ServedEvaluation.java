@@ -47,8 +47,18 @@ final class ServedEvaluation {
     long[] versions = snapshots.stream().mapToLong(SnapshotSummary::version).toArray();
     Model model = objective.model();
     int count = versions.length;
-    Sums sums = new Sums(location, model, null, versions, maxWait);
-    double[] losses = SnapshotEvaluator.total(data.compact().mapPartitions(sums), count);
+    double[] losses =
+        SnapshotEvaluator.inPasses(
+            snapshots,
+            Math.min(
+                model.numParameters(),
+                data.numStored() / data.numWorkers() * model.parametersPerFeature()),
+            some -> {
+              long[] own = some.stream().mapToLong(SnapshotSummary::version).toArray();
+              return SnapshotEvaluator.total(
+                  data.compact().mapPartitions(new Sums(location, model, null, own, maxWait)),
+                  own.length);
+            });
     JavaRDD<ExampleBlock> test = data.test();
     TestMetric metric = TestMetric.of(model.labelKind());
     double[] metrics = new double[0];
@@ -94,13 +104,21 @@ final class ServedEvaluation {
       double[] sums = new double[versions.length];
       try (Endpoint endpoint = Endpoint.open("evaluation of an asynchronous run")) {
         DriverClient client = new DriverClient(endpoint, location, maxWait);
+        int[] features = null;
+        double[][] pulled = new double[versions.length][];
         while (blocks.hasNext()) {
           CompactBlock block = blocks.next();
           ExampleBlock rows = block.rows();
           Model ofBlock = model.withNumFeatures(rows.numFeatures());
-          int[] keys = LocalData.keysOf(model, block.features());
+          if (block.features() != features) { // The training blocks of a worker share this array.
+            features = block.features();
+            int[] keys = LocalData.keysOf(model, features);
+            for (int i = 0; i < versions.length; i++) {
+              pulled[i] = client.weights(versions[i], keys);
+            }
+          }
           for (int i = 0; i < versions.length; i++) {
-            double[] weights = client.weights(versions[i], keys);
+            double[] weights = pulled[i];
             sums[i] +=
                 metric == null
                     ? ofBlock.lossSum(rows, weights)

@@ -4,6 +4,7 @@ import dev.triptych.async.worker.LocalData;
 import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.async.worker.SingleExamples;
 import dev.triptych.core.data.BatchSampler;
+import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.training.DivergenceRule;
@@ -30,7 +31,7 @@ final class SharedWorker {
   private final SharedParameters shared;
   private final @Nullable ReentrantLock lock;
   private final RunSettings run;
-  private final BatchSampler sampler;
+  private final BatchStream sampler;
   private final @Nullable Pacer pacer;
   private final WorkerTally tally;
   private long numSteps;
@@ -47,8 +48,7 @@ final class SharedWorker {
     this.shared = shared;
     lock = shared.lock;
     run = shared.run;
-    sampler =
-        new BatchSampler(worker.block().numRows(), run.batchSize(), run.seed(), worker.index());
+    sampler = worker.batches(run);
     pacer =
         run.stragglers().isNone()
             ? null
@@ -87,14 +87,15 @@ final class SharedWorker {
     return frequency != null
             && lock == null
             && sampler.batchSize() == 1
-            && worker.block().hasImplicitOnes()
+            && worker.rows().rowsPerBlock().length == 1
+            && worker.rows().block(0).hasImplicitOnes()
             && run.optimizer().name().equals("sgd")
             && shared.objective.model() instanceof LinearModel model
         ? new SingleExamples(
             model,
             shared.objective.regularizer(),
-            worker.block(),
-            sampler,
+            worker.rows().block(0),
+            new BatchSampler((int) worker.rows().numRows(), 1, run.seed(), worker.index()),
             shared.weights.live(),
             frequency)
         : null;
@@ -102,14 +103,14 @@ final class SharedWorker {
 
   /** Behind a lock every worker has a copy of what it reads. */
   private LongFunction<MiniBatch> miniBatches() {
-    LocalData data = new LocalData(shared.objective, worker.block(), sampler, 1);
+    LocalData data = new LocalData(shared.objective, sampler, 1);
     if (shared.frequency != null) {
       return data.sparse(null, shared.frequency);
     }
     double[] live = shared.weights.live();
     return data.dense(
         run.batchSize() == 0
-            ? (double) worker.block().numRows() * worker.numWorkers() / shared.data.numRows()
+            ? (double) worker.rows().numRows() * worker.numWorkers() / shared.data.numRows()
             : 1,
         lock == null ? live : new double[live.length]);
   }

@@ -14,7 +14,7 @@ import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.shard.ShardMachine;
 import dev.triptych.async.shard.ShardReply;
 import dev.triptych.async.worker.WorkerLoop;
-import dev.triptych.core.data.BatchSampler;
+import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.InitialWeights;
@@ -77,11 +77,12 @@ final class VirtualParameters implements Parameters {
     this.busyUntil = new long[numShards];
     int numWorkers = run.numWorkers();
     if (format == PushFormat.SPARSE) {
-      for (CompactBlock compact : data.compact().collect()) {
+      for (CompactBlock compact :
+          (data.isStreamed() ? data.gathered(numWorkers) : data).compact().collect()) {
         workers.add(new Worker(workers.size(), numWorkers, 0, compact.rows(), compact));
       }
     } else {
-      for (ExampleBlock block : data.blocks().collect()) {
+      for (ExampleBlock block : data.collectByWorker()) {
         workers.add(new Worker(workers.size(), numWorkers, 0, block, null));
       }
     }
@@ -136,7 +137,7 @@ final class VirtualParameters implements Parameters {
   private final class VirtualWorker implements Shards {
     private final Worker worker;
     private final WorkerTally tally;
-    private final BatchSampler sampler;
+    private final BatchStream sampler;
     private final double numValues;
     private final ParameterClient servers;
     private @Nullable WorkerLoop loop;
@@ -146,8 +147,8 @@ final class VirtualParameters implements Parameters {
     VirtualWorker(Worker worker, long attempt) {
       this.worker = worker;
       this.tally = new WorkerTally(worker.index());
-      ExampleBlock block = worker.block();
-      this.sampler = new BatchSampler(block.numRows(), run.batchSize(), run.seed(), worker.index());
+      ExampleBlock block = worker.rows().block(0);
+      this.sampler = worker.batches(run);
       this.numValues =
           sampler.shareOfEpoch() * block.numStored() * objective.model().parametersPerFeature();
       this.servers =

@@ -11,7 +11,7 @@ import dev.triptych.async.worker.LocalData;
 import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.async.worker.Traffic;
 import dev.triptych.async.worker.WorkerLoop;
-import dev.triptych.core.data.BatchSampler;
+import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Ftrl;
@@ -65,8 +65,7 @@ record WorkerTask(
       throws InterruptedException {
     WorkerTally tally = new WorkerTally(worker.index());
     tally.again = worker.attempt() > 0;
-    BatchSampler sampler =
-        new BatchSampler(worker.block().numRows(), run.batchSize(), run.seed(), worker.index());
+    BatchStream sampler = worker.batches(run);
     Pacer pacer = new Pacer(run.stragglers(), worker.index(), sampler.shareOfEpoch());
     ParameterClient servers =
         new ParameterClient(
@@ -119,14 +118,14 @@ record WorkerTask(
       Traffic traffic,
       long numRows,
       Worker worker,
-      BatchSampler sampler) {
-    LocalData data = new LocalData(objective, worker.block(), sampler, traffic.pushEvery());
+      BatchStream sampler) {
+    LocalData data = new LocalData(objective, sampler, traffic.pushEvery());
     CompactBlock compact = worker.compact();
     return compact != null
         ? data.sparse(compact.features(), compact.frequency())
         : data.dense(
             run.batchSize() == 0
-                ? (double) worker.block().numRows() * worker.numWorkers() / numRows
+                ? (double) worker.rows().numRows() * worker.numWorkers() / numRows
                 : 1,
             new double[objective.model().numParameters()]);
   }

@@ -1,6 +1,7 @@
 package dev.triptych.async.worker;
 
 import dev.triptych.core.data.BatchSampler;
+import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.SparseBatch;
@@ -17,8 +18,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param pushEvery H ≥ 1
  */
-public record LocalData(
-    Objective objective, ExampleBlock block, BatchSampler sampler, int pushEvery) {
+public record LocalData(Objective objective, BatchStream batches, int pushEvery) {
+  /** For a worker whose examples are one block. */
+  public LocalData(Objective objective, ExampleBlock block, BatchSampler sampler, int pushEvery) {
+    this(objective, sampler.stream(block), pushEvery);
+  }
 
   /**
    * Mini-batches by step whose gradients are of all parameters. Not thread-safe.
@@ -29,14 +33,13 @@ public record LocalData(
   public LongFunction<MiniBatch> dense(double scale, double[] weights) {
     double[] gradient = new double[weights.length];
     return step -> {
-      int[] rows = rows(step);
       return new MiniBatch(
           step,
-          rows.length,
+          numExamples(),
           null,
           weights,
           () -> {
-            objective.batchGradient(block, rows, 0, rows.length, weights, gradient);
+            objective.batchGradient(batches, step * pushEvery, pushEvery, weights, gradient);
             if (scale != 1) {
               for (int j = 0; j < gradient.length; j++) {
                 gradient[j] *= scale;
@@ -55,14 +58,16 @@ public record LocalData(
    * @param frequency by column
    */
   public LongFunction<MiniBatch> sparse(int @Nullable [] features, FeatureFrequency frequency) {
-    SparseBatcher batcher = new SparseBatcher(block);
+    SparseBatcher batcher =
+        new SparseBatcher(
+            ExampleBlock.empty(
+                features == null ? objective.model().numFeatures() : features.length));
     Objective ofColumns =
         features != null && objective.isOfScaledFeatures()
             ? objective.restrictedTo(features)
             : objective;
     return step -> {
-      int[] rows = rows(step);
-      SparseBatch batch = batcher.batch(rows, 0, rows.length);
+      SparseBatch batch = batcher.batch(batches, step * pushEvery, pushEvery);
       int[] touched = batch.keys();
       if (features != null) {
         touched = new int[touched.length];
@@ -74,7 +79,7 @@ public record LocalData(
       double[] weights = new double[keys.length];
       return new MiniBatch(
           step,
-          rows.length,
+          numExamples(),
           keys,
           weights,
           () -> {
@@ -85,14 +90,8 @@ public record LocalData(
     };
   }
 
-  private int[] rows(long step) {
-    int batch = sampler.batchSize();
-    int[] rows = new int[Math.multiplyExact(pushEvery, batch)];
-    for (int h = 0; h < pushEvery; h++) {
-      int from = sampler.seek(step * pushEvery + h);
-      System.arraycopy(sampler.rows(), from, rows, h * batch, batch);
-    }
-    return rows;
+  private int numExamples() {
+    return Math.toIntExact(pushEvery * batches.batchSize());
   }
 
   /** The parameters of some features, then those that belong to no feature; ascending. */

@@ -5,10 +5,12 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.data.WorkerRows;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -55,14 +57,19 @@ public final class Fingerprint {
 
   private static String contentOf(TrainingData data) {
     CRC32C all = new CRC32C();
-    for (Long part : data.blocks().map(Fingerprint::contentOf).collect()) {
+    for (Long part : data.workers().map(Fingerprint::contentOf).collect()) {
       all.update(ByteBuffer.allocate(Long.BYTES).putLong(part).flip());
     }
     return "%08x".formatted(all.getValue());
   }
 
-  private static long contentOf(ExampleBlock block) throws IOException {
+  private static long contentOf(WorkerRows rows) {
     CRC32C checksum = new CRC32C();
+    rows.forEachInOrder(block -> add(block, checksum));
+    return checksum.getValue();
+  }
+
+  private static void add(ExampleBlock block, CRC32C checksum) {
     OutputStream checked = new CheckedOutputStream(OutputStream.nullOutputStream(), checksum);
     try (DataOutputStream out = new DataOutputStream(new BufferedOutputStream(checked))) {
       for (int r = 0; r < block.numRows(); r++) {
@@ -75,7 +82,8 @@ public final class Fingerprint {
           out.writeDouble(block.valueAt(r, k));
         }
       }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    return checksum.getValue();
   }
 }

@@ -114,11 +114,7 @@ public record ClassWeights(Map<Double, Double> given) {
     double scale = data.numRows() / total;
     factors.replaceAll((label, factor) -> factor * scale);
 
-    TrainingData result =
-        TrainingData.persisted(
-            data.blocks().map(block -> weigh(block, factors)),
-            data.numFeatures(),
-            data.rowsPerWorker());
+    TrainingData result = data.copy(block -> weigh(block, factors));
     data.blocks().unpersist(false);
     JavaRDD<ExampleBlock> test = data.test();
     return test == null ? result : result.withTest(test);

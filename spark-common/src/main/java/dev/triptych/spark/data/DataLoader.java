@@ -1,14 +1,16 @@
 package dev.triptych.spark.data;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.data.FeatureStatistics;
-import dev.triptych.core.data.IndexPermutation;
-import dev.triptych.spark.data.WorkerShuffle.RowOrder;
+import dev.triptych.spark.rdd.Shared;
+import dev.triptych.spark.read.ReadFailure;
 import java.util.List;
-import java.util.function.Supplier;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.spark.api.java.JavaRDD;
@@ -21,24 +23,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Loads examples through Spark: files are read in parallel, the rows go to the workers in one
- * shuffle, and each worker's rows become one persisted {@link ExampleBlock}. Which worker gets
- * which rows depends on (seed, order of the rows) only. Blocks are dense when more than half of all
- * values are not zero, else CSR; all blocks of one data set, the test set included, have the same
- * layout. Bad input is an {@link InvalidInputException} with one line that names file, line and
- * field.
+ * shuffle, and each worker's rows become persisted {@link ExampleBlock}s of a few MB. Which worker
+ * gets which rows depends on (seed, order of the rows) only. Blocks are dense when more than half
+ * of all values are not zero, else CSR; all blocks of one data set, the test set included, have the
+ * same layout. Bad input is an {@link InvalidInputException} with one line that names file, line
+ * and field.
  *
  * <p>Stateless and thread-safe.
  */
 public final class DataLoader {
-  private static final double DENSE_ABOVE = 0.5;
-  private static final int TREE_DEPTH = 2;
+
   private static final int ROWS_AT_ONCE = 8192;
 
   private DataLoader() {}
 
   /**
    * @throws InvalidInputException missing or malformed files, no examples, fewer examples than
-   *     workers, only zero features, a worker's share that no array holds
+   *     workers, only zero features
    */
   public static TrainingData load(SparkSession spark, DataSource source, LoadOptions options) {
     return load(spark, source, null, options);
@@ -80,9 +81,9 @@ public final class DataLoader {
   /** As {@link #fromRdd(JavaRDD, LoadOptions)}, with a test set made in the same way. */
   public static TrainingData fromRdd(
       JavaRDD<ExampleBlock> blocks, @Nullable JavaRDD<ExampleBlock> test, LoadOptions options) {
-    return reportingBadInput(
+    return ReadFailure.unwrapped(
         () -> {
-          Loaded training = deal(Input.of(blocks), options);
+          Loaded training = deal(Input.of(blocks), options, Access.MINI_BATCHES);
           return test == null ? training.data : training.withTest(Input.of(test));
         });
   }
@@ -159,88 +160,108 @@ public final class DataLoader {
             "a block is empty, or differs from the first in features or layout");
       }
     }
-    return TrainingData.persisted(
-        spark.parallelize(blocks, blocks.size()),
-        first.numFeatures(),
-        blocks.stream().mapToLong(ExampleBlock::numRows).toArray());
+    return TrainingData.measured(
+        WorkerBlocks.of(
+            spark
+                .parallelize(blocks, blocks.size())
+                .setName("training set")
+                .persist(StorageLevel.MEMORY_AND_DISK()),
+            blocks.stream().mapToLong(ExampleBlock::numRows).toArray()),
+        first.numFeatures());
   }
 
-  /** A training set, and how its rows came to the workers. */
-  record Loaded(TrainingData data, WorkerShuffle shuffle) {
-
-    /** Test rows stay in their order, and are treated as training rows were. */
+  /** A training set, with the transform that gave its rows their scale and layout. */
+  record Loaded(
+      TrainingData data,
+      InputIndex index,
+      @Nullable FeatureScaling scaling,
+      BlockTransform transform) {
+    /** Test rows stay in their partitions, and are transformed like the training rows. */
     TrainingData withTest(Input input) {
-      JavaRDD<InputBlock> blocks = input.blocks().persist(StorageLevel.MEMORY_AND_DISK());
-      try {
-        InputIndex index = InputIndex.of(input, blocks, false);
-        if (index.numFeatures() > shuffle.numFeatures()) {
-          throw new InvalidInputException(
-              "%s: expected at most %s features like the training set, got %s"
-                  .formatted(input.name(), shuffle.numFeatures(), index.numFeatures()));
-        }
+      try (PackedRows rows = PackedRows.read(input, false)) {
+        require(
+            rows.index.numFeatures() <= data.numFeatures(),
+            "%s: expected at most %s features like the training set, got %s",
+            input.name(),
+            data.numFeatures(),
+            rows.index.numFeatures());
         JavaRDD<ExampleBlock> test =
-            shuffle
-                .ofTest(index)
-                .shuffle(blocks)
+            rows.blocks()
+                .map(transform::apply)
                 .setName("test set")
                 .persist(StorageLevel.MEMORY_AND_DISK());
         test.count();
         return data.withTest(test);
-      } finally {
-        blocks.unpersist(false);
       }
     }
   }
 
-  static Loaded deal(Input input, LoadOptions options) {
-    JavaRDD<InputBlock> blocks = input.blocks().persist(StorageLevel.MEMORY_AND_DISK());
+  static Loaded deal(Input input, LoadOptions options, Access access) {
+    boolean isIid = options.distribution().kind() == DataDistribution.Kind.IID;
+    PackedRows rows = PackedRows.read(input, !isIid);
     try {
-      DataDistribution distribution = options.distribution();
-      InputIndex index =
-          InputIndex.of(input, blocks, distribution.kind() != DataDistribution.Kind.IID);
-      int numWorkers = options.numWorkers();
-      if (index.numRows() < numWorkers) {
-        throw new InvalidInputException(
-            "%s: expected at least one example per worker, got %s examples for %s workers"
-                .formatted(input.name(), index.numRows(), numWorkers));
+      int numFeatures = checkedWidth(input.name(), rows.index, options);
+      Scaling scaling = scaling(rows, numFeatures, options.scale());
+      boolean dense = rows.isDense(numFeatures, scaling.added);
+      Shared<FeatureScaling> rule =
+          scaling.rule == null
+              ? null
+              : new Shared<>(input.blocks().context(), scaling.rule, numFeatures);
+      BlockTransform transform =
+          block -> (rule == null ? block : rule.get().apply(block)).withLayout(numFeatures, dense);
+      int numWorkers =
+          access == Access.FULL_PASSES_ON_ALL_SLOTS ? rows.parallelism() : options.numWorkers();
+      // Small data is always shuffled, so that results do not depend on how its files are split.
+      boolean staysInPlace =
+          access != Access.MINI_BATCHES
+              && isIid
+              && rows.isLarge(options.numWorkers())
+              && rows.canOccupy(numWorkers)
+              && (access == Access.FULL_PASSES_ON_ALL_SLOTS || numWorkers <= rows.numPartitions());
+      if (!staysInPlace) {
+        return new Loaded(
+            rows.shuffled(options, transform, numFeatures, dense),
+            rows.index,
+            scaling.rule,
+            transform);
       }
-      if (index.numEntries() == 0) {
-        throw new InvalidInputException(
-            input.name()
-                + ": expected features that are not zero, every feature of every example is");
+      WorkerBlocks blocks = rows.grouped(numWorkers).view(transform);
+      if (dense || rule != null || rows.spansMoreExecutorsThan(numWorkers)) {
+        blocks = blocks.replaceStorage(rows.index.numBytes());
       }
-      int numFeatures = options.numFeatures() == null ? index.numFeatures() : options.numFeatures();
-      if (index.numFeatures() > numFeatures) {
-        throw new InvalidInputException(
-            "%s: expected at most %s features, got %s"
-                .formatted(input.name(), numFeatures, index.numFeatures()));
-      }
-      Scaling scaling = scaling(blocks.map(block -> block.rows), numFeatures, options.scale());
-      EvenRanges workers = new EvenRanges(index.numRows(), numWorkers);
-      boolean dense =
-          index.numEntries() + scaling.added > DENSE_ABOVE * index.numRows() * numFeatures
-              && workers.size(0) * (double) numFeatures <= ExampleBlock.MAX_ENTRIES;
-      RowOrder order =
-          switch (distribution.kind()) {
-            case IID -> new IndexPermutation(index.numRows(), options.seed())::apply;
-            case BY_LABEL -> row -> row;
-            case DIRICHLET ->
-                new LabelSkew(index.rowsPerLabel(), workers, distribution.alpha(), options.seed());
-          };
-      WorkerShuffle shuffle =
-          new WorkerShuffle(workers, order, index.partitions(), numFeatures, dense, scaling.rule);
-      long[] rowsPerWorker = IntStream.range(0, numWorkers).mapToLong(workers::size).toArray();
       return new Loaded(
-          TrainingData.persisted(shuffle.shuffle(blocks), numFeatures, rowsPerWorker), shuffle);
-    } finally {
-      blocks.unpersist(false);
+          TrainingData.measured(blocks, numFeatures), rows.index, scaling.rule, transform);
+    } catch (Exception e) {
+      rows.close();
+      throw e;
     }
+  }
+
+  private static int checkedWidth(String name, InputIndex index, LoadOptions options) {
+    require(
+        index.numRows() >= options.numWorkers(),
+        "%s: expected at least one example per worker, got %s examples for %s workers",
+        name,
+        index.numRows(),
+        options.numWorkers());
+    require(
+        index.numEntries() > 0,
+        "%s: expected features that are not zero, every feature of every example is",
+        name);
+    int numFeatures = Objects.requireNonNullElse(options.numFeatures(), index.numFeatures());
+    require(
+        index.numFeatures() <= numFeatures,
+        "%s: expected at most %s features, got %s",
+        name,
+        numFeatures,
+        index.numFeatures());
+    return numFeatures;
   }
 
   /** What to do with the features, and how many zeros it turns into stored entries. */
   private record Scaling(@Nullable FeatureScaling rule, long added) {}
 
-  private static Scaling scaling(JavaRDD<ExampleBlock> blocks, int numFeatures, Scale scale) {
+  private static Scaling scaling(PackedRows rows, int numFeatures, Scale scale) {
     if (scale.kind() != Scale.Kind.NONE) {
       HeapLimit.check(
           "--scale", numFeatures, (scale.kind() == Scale.Kind.FACTOR ? 16.0 : 96.0) * numFeatures);
@@ -248,9 +269,10 @@ public final class DataLoader {
     return switch (scale.kind()) {
       case NONE -> new Scaling(null, 0);
       case FACTOR -> new Scaling(FeatureScaling.factor(numFeatures, scale.factor()), 0);
-      case STANDARD -> new Scaling(FeatureScaling.standard(statistics(blocks, numFeatures)), 0);
+      case STANDARD ->
+          new Scaling(FeatureScaling.standard(rows.statistics(block -> block, numFeatures)), 0);
       case MINMAX -> {
-        FeatureStatistics statistics = statistics(blocks, numFeatures);
+        FeatureStatistics statistics = rows.statistics(block -> block, numFeatures);
         FeatureScaling rule = FeatureScaling.minMax(statistics);
         long added =
             IntStream.of(rule.shiftedFeatures())
@@ -263,27 +285,7 @@ public final class DataLoader {
 
   /** Mean, deviation and bounds of every feature; a Spark job. */
   public static FeatureStatistics statistics(JavaRDD<ExampleBlock> blocks, int numFeatures) {
-    return blocks
-        .mapPartitions(
-            iterator -> {
-              FeatureStatistics statistics = new FeatureStatistics(numFeatures);
-              iterator.forEachRemaining(block -> statistics.add(block));
-              return List.of(statistics).iterator();
-            })
-        .treeReduce(FeatureStatistics::merge, TREE_DEPTH);
-  }
-
-  /** Runs Spark jobs; a bad input found in a task arrives as it was thrown there. */
-  static <T> T reportingBadInput(Supplier<T> load) {
-    try {
-      return load.get();
-    } catch (Exception e) {
-      for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-        if (cause instanceof InvalidInputException invalid) {
-          throw invalid;
-        }
-      }
-      throw e;
-    }
+    return FeatureSums.statistics(
+        WorkerBlocks.of(blocks, new long[blocks.getNumPartitions()]), numFeatures);
   }
 }

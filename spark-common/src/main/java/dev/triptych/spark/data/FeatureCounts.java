@@ -3,13 +3,16 @@ package dev.triptych.spark.data;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
+import dev.triptych.core.data.FeatureHistogram;
+import dev.triptych.core.data.FeatureIndex;
+import dev.triptych.spark.rdd.GroupedRdd;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
-import java.util.function.Function;
+import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.HashPartitioner;
 import org.apache.spark.api.java.JavaPairRDD;
 import org.apache.spark.api.java.JavaRDD;
@@ -25,9 +28,9 @@ final class FeatureCounts implements Serializable {
   private final int from;
   private final int to;
   private final int[] features;
-  private final int[] counts;
+  private final long[] counts;
 
-  private FeatureCounts(int from, int to, int[] features, int[] counts) {
+  private FeatureCounts(int from, int to, int[] features, long[] counts) {
     this.from = from;
     this.to = to;
     this.features = features;
@@ -35,22 +38,51 @@ final class FeatureCounts implements Serializable {
   }
 
   /**
-   * Partition i holds block i over the features it stores, with their frequencies in the whole data
-   * set; persisted at first use.
+   * Returns a view of the blocks over the features that their worker stores. Only these features
+   * and their frequencies are cached, on first use.
    */
   static JavaRDD<CompactBlock> compact(
       JavaRDD<ExampleBlock> blocks, int numFeatures, long[] rowsPerWorker) {
     long numRows = Arrays.stream(rowsPerWorker).sum();
-    EvenRanges ranges = new EvenRanges(numFeatures, rowsPerWorker.length);
+    EvenRanges ranges = new EvenRanges(numFeatures, blocks.getNumPartitions());
     JavaRDD<FeatureCounts> counts =
-        blocks.mapPartitionsWithIndex((worker, mine) -> cut(worker, mine.next(), ranges), true);
+        blocks.mapPartitionsWithIndex(
+            (worker, mine) -> cut(worker, FeatureHistogram.of(mine, numFeatures), ranges), true);
     JavaRDD<FeatureCounts> sums = sent(counts, ranges.count()).mapPartitions(FeatureCounts::sums);
-    return blocks
-        .zipPartitions(
-            sent(sums, ranges.count()),
-            (mine, ofRanges) -> List.of(compact(mine.next(), ofRanges, numRows)).iterator())
-        .setName("compact training set")
-        .persist(StorageLevel.MEMORY_AND_DISK());
+    JavaRDD<CompactBlock> columns =
+        sent(sums, ranges.count())
+            .mapPartitions(pieces -> List.of(columns(pieces, numRows)).iterator())
+            .setName("feature frequencies")
+            .persist(StorageLevel.MEMORY_AND_DISK());
+    return new CompactView(blocks.zipPartitions(columns, FeatureCounts::renumbered), columns)
+        .toJavaRDD();
+  }
+
+  /** Returns one block per partition with the partition's features and frequencies. */
+  static JavaRDD<CompactBlock> columnsOf(JavaRDD<CompactBlock> compact) {
+    return compact.rdd() instanceof CompactView view ? view.columns : compact;
+  }
+
+  private static Iterator<CompactBlock> renumbered(
+      Iterator<ExampleBlock> blocks, Iterator<CompactBlock> columns) {
+    CompactBlock empty = columns.next();
+    FeatureIndex index = new FeatureIndex(empty.features());
+    return IteratorUtils.transformedIterator(
+        blocks, block -> empty.withRows(index.renumber(block)));
+  }
+
+  private static final class CompactView extends GroupedRdd<CompactBlock, CompactBlock> {
+    private static final long serialVersionUID = 1L;
+    final transient JavaRDD<CompactBlock> columns;
+
+    CompactView(JavaRDD<CompactBlock> blocks, JavaRDD<CompactBlock> columns) {
+      super(
+          blocks,
+          consecutive(blocks.getNumPartitions(), 1),
+          GroupedRdd::inSequence,
+          List.of(columns.rdd()));
+      this.columns = columns;
+    }
   }
 
   private static JavaRDD<FeatureCounts> sent(JavaRDD<FeatureCounts> counts, int numWorkers) {
@@ -59,11 +91,9 @@ final class FeatureCounts implements Serializable {
         .values();
   }
 
-  private static Iterator<FeatureCounts> cut(int worker, ExampleBlock block, EvenRanges ranges) {
-    CompactBlock alone = CompactBlock.of(block);
-    int[] features = alone.features();
-    int[] counts = new int[features.length];
-    Arrays.setAll(counts, alone.frequency()::count);
+  private static Iterator<FeatureCounts> cut(int worker, FeatureHistogram own, EvenRanges ranges) {
+    int[] features = own.features();
+    long[] counts = own.counts();
     List<FeatureCounts> pieces = new ArrayList<>();
     int next = 0;
     while (next < features.length) {
@@ -87,34 +117,34 @@ final class FeatureCounts implements Serializable {
   private static Iterator<FeatureCounts> sums(Iterator<FeatureCounts> pieces) {
     List<FeatureCounts> all = new ArrayList<>();
     pieces.forEachRemaining(all::add);
-    int[] union = CompactBlock.distinct(joined(all, piece -> piece.features));
-    int[] sums = new int[union.length];
+    int[] union = CompactBlock.distinct(joined(all));
+    FeatureIndex index = new FeatureIndex(union);
+    long[] sums = new long[union.length];
     for (FeatureCounts piece : all) {
       for (int k = 0; k < piece.features.length; k++) {
-        sums[Arrays.binarySearch(union, piece.features[k])] += piece.counts[k];
+        sums[index.positionOf(piece.features[k])] += piece.counts[k];
       }
     }
     return all.stream()
         .map(
             piece -> {
-              int[] own = new int[piece.features.length];
-              Arrays.setAll(own, k -> sums[Arrays.binarySearch(union, piece.features[k])]);
+              long[] own = new long[piece.features.length];
+              Arrays.setAll(own, k -> sums[index.positionOf(piece.features[k])]);
               return new FeatureCounts(piece.to, piece.from, piece.features, own);
             })
         .iterator();
   }
 
-  private static CompactBlock compact(
-      ExampleBlock block, Iterator<FeatureCounts> sums, long numRows) {
+  private static CompactBlock columns(Iterator<FeatureCounts> sums, long numRows) {
     List<FeatureCounts> pieces = new ArrayList<>();
     sums.forEachRemaining(pieces::add);
     pieces.sort(Comparator.comparingInt(piece -> piece.from));
-    int[] counts = joined(pieces, piece -> piece.counts);
+    long[] counts = pieces.stream().flatMapToLong(piece -> Arrays.stream(piece.counts)).toArray();
     return CompactBlock.of(
-        block, joined(pieces, piece -> piece.features), new FeatureFrequency(numRows, counts));
+        ExampleBlock.empty(0), joined(pieces), new FeatureFrequency(numRows, counts));
   }
 
-  private static int[] joined(List<FeatureCounts> pieces, Function<FeatureCounts, int[]> part) {
-    return pieces.stream().flatMapToInt(piece -> Arrays.stream(part.apply(piece))).toArray();
+  private static int[] joined(List<FeatureCounts> pieces) {
+    return pieces.stream().flatMapToInt(piece -> Arrays.stream(piece.features)).toArray();
   }
 }

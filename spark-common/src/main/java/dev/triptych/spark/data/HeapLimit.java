@@ -2,8 +2,9 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
 import java.util.Locale;
+import org.apache.spark.SparkContext;
 
-/** Rejects a feature count whose arrays cannot fit in the driver, before they are allocated. */
+/** Rejects a feature count whose arrays cannot fit in the heap, before they are allocated. */
 public final class HeapLimit {
   private static final double GIB = 1 << 30;
 
@@ -25,6 +26,28 @@ public final class HeapLimit {
               numFeatures,
               purpose,
               numBytes / GIB,
+              heap / GIB));
+    }
+  }
+
+  /** Checks lower bounds for the driver and for one executor. In local mode they share a heap. */
+  public static void check(
+      SparkContext spark,
+      String purpose,
+      int numFeatures,
+      double driverBytes,
+      double executorBytes) {
+    check(
+        purpose, numFeatures, spark.isLocal() ? Math.max(driverBytes, executorBytes) : driverBytes);
+    double heap = spark.executorMemory() * (GIB / 1024);
+    if (!spark.isLocal() && executorBytes > heap) {
+      throw new InvalidInputException(
+          String.format(
+              Locale.ROOT,
+              "%d features (the largest index): %s needs at least %.1f GiB of executor memory, got %.1f GiB; check the indices, or raise --executor-memory (spark.executor.memory)",
+              numFeatures,
+              purpose,
+              executorBytes / GIB,
               heap / GIB));
     }
   }

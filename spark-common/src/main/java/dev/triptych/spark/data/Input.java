@@ -5,7 +5,6 @@ import dev.triptych.spark.read.DataFiles;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InternalRows;
 import java.net.URI;
-import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
@@ -40,16 +39,15 @@ record Input(String name, JavaRDD<InputBlock> blocks, String labelField, boolean
     JavaRDD<InputBlock> kept =
         blocks.mapPartitionsWithIndex(
             (partition, all) -> {
-              Iterator<InputBlock.Summary> summaries = counted.get(partition).iterator();
+              RowNumbers numbers = RowNumbers.inReadOrder(counted.get(partition));
               return IteratorUtils.transformedIterator(
                   all,
                   block -> {
-                    long[] first = summaries.next().labelStarts;
                     int[] rows =
                         IntStream.range(0, block.rows.numRows())
-                            .filter(r -> rule.test(first[0] + r) == heldOut)
+                            .filter(r -> rule.test(numbers.next(block.rows, r)) == heldOut)
                             .toArray();
-                    return new InputBlock(block.rows.pick(rows), block.summary);
+                    return new InputBlock(block.rows.pick(rows).compressed(), block.summary);
                   });
             },
             false);
@@ -58,12 +56,12 @@ record Input(String name, JavaRDD<InputBlock> blocks, String labelField, boolean
 
   /** The rows of a table, in Spark's own form, as blocks. */
   static JavaRDD<InputBlock> read(Dataset<Row> table, InputBlocks.Parsers parsers) {
-    return InternalRows.of(table).mapPartitions(rows -> new InputBlocks(rows, parsers));
+    return InternalRows.of(table).mapPartitions(rows -> new InputBlocks(rows, parsers, true));
   }
 
-  /** Where a record is, counted from 1; 0 is the file as a whole. */
+  /** Where a record is, counted from 1. */
   String place(String file, long record) {
     String shown = file.isEmpty() ? name : DataFiles.shown(URI.create(file));
-    return record == 0 ? shown : shown + (hasLines ? ":" : ": row ") + record;
+    return shown + (hasLines ? ":" : ": row ") + record;
   }
 }

@@ -3,6 +3,7 @@ package dev.triptych.spark.data;
 import dev.triptych.core.data.ExampleBlock;
 import java.io.Serializable;
 import java.util.Arrays;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,10 +13,12 @@ import org.jspecify.annotations.Nullable;
 final class InputBlock implements Serializable {
   final ExampleBlock rows;
   final Summary summary;
+  final RowChecksum checksum;
 
   InputBlock(ExampleBlock rows, Summary summary) {
     this.rows = rows;
     this.summary = summary;
+    this.checksum = RowChecksum.of(rows);
     summary.numRows = rows.numRows();
     summary.numEntries = rows.numStored();
     summary.numFeatures = Math.max(summary.numFeatures, rows.numFeatures());
@@ -23,10 +26,10 @@ final class InputBlock implements Serializable {
 
   /** Rows that were never in a file. */
   static InputBlock of(ExampleBlock rows) {
-    return new InputBlock(rows, new Summary("", 0));
+    return new InputBlock(rows.compressed(), new Summary("", 0));
   }
 
-  /** What the driver has to know of a block. */
+  /** What the driver has to know of a block, or of consecutive ones. */
   static final class Summary implements Serializable {
     /** Address of the file; empty for rows that come from no file. */
     final String file;
@@ -37,7 +40,7 @@ final class InputBlock implements Serializable {
     /** Lines, or rows of a table, that were read; some hold no example. */
     long numRecords;
 
-    int numRows;
+    long numRows;
     long numEntries;
 
     /** Largest feature number named so far, stored or zero. */
@@ -52,13 +55,13 @@ final class InputBlock implements Serializable {
     /** Why reading stopped behind these rows; null when it did not. */
     @Nullable String error;
 
-    /** Whether the next record is the reason, and not the file as a whole. */
-    boolean isErrorOfRecord;
-
     /** The different labels, ascending; only 0 where rows are not dealt by label. */
     double[] labels = {0};
 
-    /** By label: first how many rows have it, later where they begin among all sorted rows. */
+    /** By label, how many rows have it. */
+    long[] labelCounts = {0};
+
+    /** By label, where these rows begin among all sorted rows. */
     long[] labelStarts = {0};
 
     Summary(String file, long start) {
@@ -66,22 +69,32 @@ final class InputBlock implements Serializable {
       this.start = start;
     }
 
-    Summary countLabels(ExampleBlock rows, boolean byLabel) {
-      double[] all = new double[numRows];
-      for (int r = 0; r < numRows && byLabel; r++) {
-        all[r] = rows.label(r) + 0.0; // no -0.0
+    boolean isSameSplit(Summary other) {
+      return start == other.start && file.equals(other.file);
+    }
+
+    void append(Summary next) {
+      if (Double.isNaN(negativeLabel)) {
+        negativeLabel = next.negativeLabel;
+        negativeLabelAt = numRecords + next.negativeLabelAt;
       }
-      Arrays.sort(all);
-      labels = Arrays.stream(all).distinct().toArray();
+      numRecords += next.numRecords;
+      numRows += next.numRows;
+      numEntries += next.numEntries;
+      numFeatures = Math.max(numFeatures, next.numFeatures);
+      error = next.error;
+    }
+
+    void setLabels(TreeMap<Double, Long> counts) {
+      labels = counts.keySet().stream().mapToDouble(Double::doubleValue).toArray();
+      labelCounts = counts.values().stream().mapToLong(Long::longValue).toArray();
       labelStarts = new long[labels.length];
-      for (double label : all) {
-        labelStarts[indexOf(label)]++;
-      }
-      return this;
     }
 
     int indexOf(double label) {
-      return labels.length == 1 ? 0 : Arrays.binarySearch(labels, label + 0.0);
+      int index = labels.length == 1 ? 0 : Arrays.binarySearch(labels, label + 0.0);
+      RowChecksum.requireUnchanged(index >= 0);
+      return index;
     }
   }
 }

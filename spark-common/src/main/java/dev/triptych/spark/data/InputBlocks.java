@@ -2,25 +2,27 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.BlockBuilder;
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelReader;
-import java.io.IOException;
+import dev.triptych.spark.read.ReadFailure;
 import java.io.Serializable;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
-import org.apache.spark.SparkException;
 import org.apache.spark.rdd.InputFileBlockHolder;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packs the records that one task reads into blocks of about a million entries. A bad record ends
- * them with a block that carries the error as data: nothing is thrown in a task, so Spark neither
- * retries nor logs, and the driver can name the line.
+ * Packs the records that one task reads into blocks of at most about 1.5 MB. A bad record ends them
+ * with a block that carries the error as data: nothing is thrown in a task, so Spark neither
+ * retries nor logs, and the driver can name the line. A read error fails the task.
  */
 final class InputBlocks implements Iterator<InputBlock> {
-  private static final int MAX_ENTRIES = 1 << 20;
-  private static final int MAX_ROWS = 1 << 18;
+  // Small, because a Java serialization stream retains 100 blocks while Spark spills them. Just
+  // below a power of two, so that the arrays fill the regions of the G1 collector.
+  private static final int MAX_ENTRIES = 120_000;
+  private static final int MAX_ROWS = 1 << 14;
 
   /** Makes examples of the records of one file, or of one part of it. */
   interface RecordParser {
@@ -35,6 +37,11 @@ final class InputBlocks implements Iterator<InputBlock> {
     int numFeatures();
 
     LabelReader labels();
+
+    /** Chooses the layout of a complete block. */
+    default ExampleBlock finish(ExampleBlock block) {
+      return block;
+    }
   }
 
   /** Makes a parser for each part of a file. */
@@ -44,13 +51,16 @@ final class InputBlocks implements Iterator<InputBlock> {
 
   private final Iterator<InternalRow> records;
   private final Parsers parsers;
+  private final boolean tracksFiles;
+  private final BlockBuilder rows = new BlockBuilder(0);
   private RecordParser parser;
   private @Nullable InternalRow next;
-  private @Nullable String failure;
+
   private UTF8String file = UTF8String.fromString("");
   private long start = -1;
 
-  InputBlocks(Iterator<InternalRow> records, Parsers parsers) {
+  InputBlocks(Iterator<InternalRow> records, Parsers parsers, boolean tracksFiles) {
+    this.tracksFiles = tracksFiles;
     this.records = records;
     this.parsers = parsers;
     this.parser = parsers.open();
@@ -59,7 +69,7 @@ final class InputBlocks implements Iterator<InputBlock> {
 
   @Override
   public boolean hasNext() {
-    return next != null || failure != null;
+    return next != null;
   }
 
   @Override
@@ -67,7 +77,6 @@ final class InputBlocks implements Iterator<InputBlock> {
     if (!hasNext()) {
       throw new NoSuchElementException();
     }
-    BlockBuilder rows = new BlockBuilder(0);
     InputBlock.Summary summary = new InputBlock.Summary(file.toString(), start);
     RecordParser ofFile = parser;
     boolean isNegativeKnown = !Double.isNaN(ofFile.labels().negative());
@@ -79,7 +88,7 @@ final class InputBlocks implements Iterator<InputBlock> {
         ofFile.add(next, rows);
       } catch (InvalidInputException e) {
         summary.error = e.getMessage();
-        summary.isErrorOfRecord = true;
+
         next = null;
         break;
       }
@@ -91,29 +100,22 @@ final class InputBlocks implements Iterator<InputBlock> {
       summary.numRecords++;
       advance();
     }
-    if (failure != null && parser == ofFile) {
-      summary.error = failure;
-      failure = null;
-    }
+
     summary.numFeatures = ofFile.numFeatures();
-    return new InputBlock(rows.build(), summary);
+    return new InputBlock(ofFile.finish(rows.drain()), summary);
   }
 
-  /** Goes to the next record; there is none at the end, or where a file cannot be read further. */
+  /** Goes to the next record; there is none at the end. */
   private void advance() {
     try {
       next = records.hasNext() ? records.next() : null;
     } catch (Exception e) {
-      // Scala throws checked exceptions undeclared. Spark wraps what a reader throws.
-      Throwable thrown = e;
-      if (!(thrown instanceof IOException || thrown instanceof SparkException)) {
-        throw e;
+      if (tracksFiles) {
+        ReadFailure.throwIfUnreadable(e);
       }
-      Throwable cause = thrown.getCause();
-      next = null;
-      failure = "cannot be read: " + InvalidInputException.firstLine(cause == null ? e : cause);
+      throw e;
     }
-    if (hasNext()) {
+    if (tracksFiles && hasNext()) {
       // What Spark's function input_file_name() tells.
       UTF8String nowFile = InputFileBlockHolder.getInputFilePath();
       long nowStart = InputFileBlockHolder.getStartOffset();

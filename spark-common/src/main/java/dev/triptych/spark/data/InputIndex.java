@@ -3,15 +3,23 @@ package dev.triptych.spark.data;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelReader;
 import dev.triptych.spark.data.InputBlock.Summary;
-import java.util.ArrayList;
+import dev.triptych.spark.rdd.GroupedRdd;
+import dev.triptych.spark.read.ReadFailure;
+import java.io.Serializable;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.function.Function2;
+import org.apache.spark.rdd.DeterministicLevel;
 
 /**
  * What the driver knows about the blocks that were read: how many rows, and in which order.
@@ -19,9 +27,18 @@ import org.apache.spark.api.java.JavaRDD;
  * @param partitions summaries by partition and place in it
  * @param ordered all of them in the order of files and rows, however the files were split
  * @param rowsPerLabel ascending by label; all rows where these are not dealt by label
+ * @param checksums by partition
+ * @param isOrdered whether a recomputed partition has its rows in the same order
  */
 @SuppressWarnings("ArrayRecordComponent")
-record InputIndex(List<List<Summary>> partitions, List<Summary> ordered, long[] rowsPerLabel) {
+record InputIndex(
+    List<List<Summary>> partitions,
+    List<Summary> ordered,
+    long[] rowsPerLabel,
+    List<RowChecksum> checksums,
+    boolean isOrdered,
+    long numBytes)
+    implements Serializable {
 
   /**
    * Goes through all blocks once, which is what reads the files.
@@ -31,13 +48,65 @@ record InputIndex(List<List<Summary>> partitions, List<Summary> ordered, long[] 
    * @throws InvalidInputException for the first bad record, or if there are no rows
    */
   static InputIndex of(Input input, JavaRDD<InputBlock> blocks, boolean byLabel) {
-    List<List<Summary>> partitions =
-        blocks.map(block -> block.summary.countLabels(block.rows, byLabel)).glom().collect();
-    List<Summary> ordered = new ArrayList<>();
-    partitions.forEach(ordered::addAll);
-    ordered.sort(Comparator.comparing((Summary s) -> s.file).thenComparingLong(s -> s.start));
-    requireGood(input, ordered);
-    return new InputIndex(partitions, ordered, sortByLabel(ordered));
+    InputIndex index =
+        ReadFailure.unwrapped(() -> scan(blocks, byLabel, IteratorUtils::size, count -> {}));
+    requireGood(input, index.ordered);
+    return index;
+  }
+
+  /** Indexes the blocks without validation, and summarizes each partition in the same job. */
+  static <T> InputIndex scan(
+      JavaRDD<InputBlock> blocks,
+      boolean byLabel,
+      BlockSummarizer<T> summarizer,
+      Consumer<T> summaries) {
+    // In local mode, shuffle output is always fetched in the same order.
+    boolean isOrdered =
+        blocks.context().isLocal()
+            || blocks.rdd().outputDeterministicLevel().equals(DeterministicLevel.DETERMINATE());
+    List<PartitionScan<T>> scans =
+        blocks
+            .mapPartitions(
+                each ->
+                    List.of(new PartitionScan<>(each, byLabel, isOrdered, summarizer)).iterator())
+            .collect();
+    scans.forEach(scan -> summaries.accept(scan.summary));
+    List<Summary> ordered =
+        scans.stream()
+            .flatMap(scan -> scan.splits.stream())
+            .sorted(Comparator.comparing((Summary s) -> s.file).thenComparingLong(s -> s.start))
+            .toList();
+    return new InputIndex(
+        scans.stream().map(scan -> scan.splits).toList(),
+        ordered,
+        sortByLabel(ordered),
+        scans.stream().map(scan -> scan.checksum).toList(),
+        isOrdered,
+        scans.stream().mapToLong(scan -> scan.numBytes).sum());
+  }
+
+  /** Maps each partition together with its rows' numbers. A task fails if its rows have changed. */
+  <T> JavaRDD<T> mapNumbered(
+      JavaRDD<InputBlock> blocks,
+      Function2<Iterator<ExampleBlock>, RowNumbers, Iterator<T>> function) {
+    RowChecksum.Match match = isOrdered ? RowChecksum.Match.ORDER : RowChecksum.Match.CONTENT;
+    GroupedRdd.Reader<InputBlock, T> reader =
+        (p, members) -> {
+          Iterable<ExampleBlock> rows =
+              () -> checksums.get(p).verify(members.get(0).iterator(), match);
+          List<Summary> splits = partitions.get(p);
+          RowNumbers numbers =
+              isOrdered || splits.isEmpty()
+                  ? RowNumbers.inReadOrder(splits)
+                  : RowNumbers.inHashOrder(splits.get(0), rows.iterator());
+          return function.call(rows.iterator(), numbers);
+        };
+    return new GroupedRdd<>(blocks, GroupedRdd.consecutive(partitions.size(), 1), reader, List.of())
+        .toJavaRDD();
+  }
+
+  long[] rowsPerPartition() {
+    return checksums.stream().mapToLong(checksum -> checksum.numRows).toArray();
   }
 
   long numRows() {
@@ -76,7 +145,7 @@ record InputIndex(List<List<Summary>> partitions, List<Summary> ordered, long[] 
       }
       before += s.numRecords;
       if (s.error != null) {
-        String place = input.place(file, s.isErrorOfRecord ? before + 1 : 0);
+        String place = input.place(file, before + 1);
         throw new InvalidInputException(place + ": " + s.error);
       }
     }
@@ -94,7 +163,7 @@ record InputIndex(List<List<Summary>> partitions, List<Summary> ordered, long[] 
     TreeMap<Double, Long> totals = new TreeMap<>();
     for (Summary s : ordered) {
       for (int k = 0; k < s.labels.length; k++) {
-        totals.merge(s.labels[k], s.labelStarts[k], Long::sum);
+        totals.merge(s.labels[k], s.labelCounts[k], Long::sum);
       }
     }
     Map<Double, Long> next = new HashMap<>();
@@ -105,7 +174,7 @@ record InputIndex(List<List<Summary>> partitions, List<Summary> ordered, long[] 
     }
     for (Summary s : ordered) {
       for (int k = 0; k < s.labels.length; k++) {
-        long count = s.labelStarts[k];
+        long count = s.labelCounts[k];
         s.labelStarts[k] = next.merge(s.labels[k], count, Long::sum) - count;
       }
     }

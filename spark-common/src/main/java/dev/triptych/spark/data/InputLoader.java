@@ -12,6 +12,7 @@ import dev.triptych.spark.read.DataFiles;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.read.ReadOptions;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.ColumnOptions;
@@ -45,8 +46,20 @@ public record InputLoader(
     ReadOptions reading,
     ColumnOptions columns,
     @Nullable Holdout holdout,
-    InputNotes notes) {
+    InputNotes notes,
+    Access access) {
   private static final Logger LOG = LoggerFactory.getLogger(InputLoader.class);
+
+  /** Creates a loader whose data suits every algorithm. */
+  public InputLoader(
+      SparkSession spark,
+      LoadOptions options,
+      ReadOptions reading,
+      ColumnOptions columns,
+      @Nullable Holdout holdout,
+      InputNotes notes) {
+    this(spark, options, reading, columns, holdout, notes, Access.MINI_BATCHES);
+  }
 
   /** Loads with everything detected, and logs what was understood. */
   static LoadedInput withDefaults(
@@ -67,12 +80,12 @@ public record InputLoader(
   }
 
   public InputLoader withOptions(LoadOptions newOptions) {
-    return new InputLoader(spark, newOptions, reading, columns, holdout, notes);
+    return new InputLoader(spark, newOptions, reading, columns, holdout, notes, access);
   }
 
   /** Loads a training set, and a test set that is encoded and scaled in the same way. */
   public LoadedInput load(DataSource source, @Nullable DataSource test) {
-    return DataLoader.reportingBadInput(
+    return ReadFailure.unwrapped(
         () -> {
           OpenSource training = OpenSource.of(spark, source, reading);
           // Opened now, so that a missing file is reported before the training set is read.
@@ -85,7 +98,7 @@ public record InputLoader(
   }
 
   LoadedInput load(Dataset<Row> table) {
-    return DataLoader.reportingBadInput(
+    return ReadFailure.unwrapped(
         () -> {
           Fitted fitted = fit(RawTable.of("table", table));
           return fitted.withTest(fitted.heldOut);
@@ -99,11 +112,11 @@ public record InputLoader(
         columns.positiveClass() == null && holdout == null,
         "--holdout, --positive-class: not for generated data; test=ROWS in the spec sets its test set");
     JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
-    return DataLoader.reportingBadInput(
+    return ReadFailure.unwrapped(
         () -> {
           DataLoader.Loaded loaded =
               DataLoader.deal(
-                  Input.of(DataLoader.generated(context, generator, 0, numRows)), options);
+                  Input.of(DataLoader.generated(context, generator, 0, numRows)), options, access);
           return new Fitted(
                   loaded,
                   InputSchema.ofVectors(loaded.data().numFeatures(), usualClasses(loaded), 1),
@@ -120,7 +133,7 @@ public record InputLoader(
 
   /** Loads a table of users, items and ratings, and holds out a share of them. */
   public LoadedInput loadRatings(DataSource source, double testShare) {
-    return DataLoader.reportingBadInput(
+    return ReadFailure.unwrapped(
         () -> {
           OpenSource opened = OpenSource.of(spark, source, reading);
           DataFiles libsvm = opened.libsvm();
@@ -166,10 +179,7 @@ public record InputLoader(
       DataLoader.Loaded loaded, InputSchema schema, LabelRule rule, @Nullable Input heldOut) {
     LoadedInput withTest(@Nullable Input test) {
       return new LoadedInput(
-          test == null ? loaded.data() : loaded.withTest(test),
-          schema,
-          loaded.shuffle().scaling(),
-          null);
+          test == null ? loaded.data() : loaded.withTest(test), schema, loaded.scaling(), null);
     }
   }
 
@@ -179,7 +189,7 @@ public record InputLoader(
     LabelRule rule = options.labels();
     Dataset<Row> test = encoded.test();
     return new Fitted(
-        DataLoader.deal(TableRows.input(raw.name(), encoded.training(), rule), options),
+        DataLoader.deal(TableRows.input(raw.name(), encoded.training(), rule), options, access),
         schema,
         schema.classes().isEmpty() ? rule : new ClassLabels(schema.classes()).rule(rule.kind()),
         test == null ? null : TableRows.input(raw.name(), test, rule));
@@ -220,7 +230,8 @@ public record InputLoader(
       DataFiles libsvm, LabelRule rule, @Nullable ClassLabels classes, int indexBase) {
     Input all = LibsvmInput.of(libsvm, rule, options.numFeatures(), false, indexBase);
     Holdout.Parts<Input> parts = holdout == null ? null : all.split(holdout);
-    DataLoader.Loaded loaded = DataLoader.deal(parts == null ? all : parts.training(), options);
+    DataLoader.Loaded loaded =
+        DataLoader.deal(parts == null ? all : parts.training(), options, access);
     List<String> names = classes == null ? usualClasses(loaded) : classes.names();
     notes.add("Format", "LIBSVM, indices from " + indexBase);
     notes.add(
@@ -251,9 +262,7 @@ public record InputLoader(
     }
     if (rule.kind() == LabelKind.BINARY) {
       boolean hasZeros =
-          loaded.shuffle().summaries().stream()
-              .flatMap(List::stream)
-              .anyMatch(block -> block.negativeLabel == 0);
+          loaded.index().ordered().stream().anyMatch(block -> block.negativeLabel == 0);
       return List.of(hasZeros ? "0" : "-1", "1");
     }
     int largest =

@@ -5,11 +5,15 @@ import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.IndexPermutation;
+import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.read.ReadFailure;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
@@ -20,7 +24,6 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.functions;
-import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +53,7 @@ public final class RatingsLoader {
    * @throws InvalidInputException as for files
    */
   public static Ratings load(Dataset<Row> table, LoadOptions options) {
-    return DataLoader.reportingBadInput(
+    return ReadFailure.unwrapped(
         () -> {
           RawTable raw = RawTable.of("table", table);
           int rating = raw.indexOf("rating");
@@ -95,25 +98,25 @@ public final class RatingsLoader {
         numTestRows == 0
             ? null
             : DataLoader.generated(spark, generator, numRows, numRows + numTestRows);
-    return DataLoader.reportingBadInput(() -> load(training, test, options, 0));
+    return ReadFailure.unwrapped(() -> load(training, test, options, 0));
   }
 
   /** Without a test set of its own a share of the ratings is held out. */
   static Ratings load(
       Input input, @Nullable JavaRDD<ExampleBlock> testSet, LoadOptions options, double testShare) {
-    JavaRDD<InputBlock> blocks = input.blocks().persist(StorageLevel.MEMORY_AND_DISK());
-    try {
-      if (InputIndex.of(input, blocks, false).numFeatures() < 2) {
+    try (PackedRows rows = PackedRows.read(input, false)) {
+      if (rows.index.numFeatures() < 2) {
         throw new InvalidInputException(
             input.name() + ": expected columns of user and item beside the rating");
       }
-      JavaRDD<ExampleBlock> ratings = blocks.map(block -> block.rows);
+      JavaRDD<ExampleBlock> ratings = rows.blocks();
       JavaRDD<ExampleBlock> all = testSet == null ? ratings : ratings.union(testSet);
       int[] users = numbers(input.name(), all, 0);
       int[] items = numbers(input.name(), all, 1);
       // Never destroyed: blocks that an executor takes with it are made again from it.
       Broadcast<int[][]> numbers =
-          JavaSparkContext.fromSparkContext(blocks.context()).broadcast(new int[][] {users, items});
+          JavaSparkContext.fromSparkContext(ratings.context())
+              .broadcast(new int[][] {users, items});
       long seed = options.seed();
       JavaRDD<ExampleBlock> training =
           ratings.map(block -> twoHot(block, numbers.value(), seed, testShare, false));
@@ -132,8 +135,6 @@ public final class RatingsLoader {
               .map(block -> IntStream.range(0, block.numRows()).mapToDouble(block::label).sum())
               .reduce(Double::sum);
       return new Ratings(data, users, items, sum / data.numRows());
-    } finally {
-      blocks.unpersist(false);
     }
   }
 
@@ -141,13 +142,22 @@ public final class RatingsLoader {
   private static int[] numbers(String name, JavaRDD<ExampleBlock> ratings, int column) {
     double[] found =
         ratings
-            .map(
-                block ->
-                    distinct(
-                        IntStream.range(0, block.numRows())
-                            .mapToDouble(row -> number(block, row, column))))
-            .treeReduce(
-                (a, b) -> distinct(DoubleStream.concat(Arrays.stream(a), Arrays.stream(b))));
+            .mapPartitions(
+                blocks -> {
+                  Set<Double> seen = new HashSet<>();
+                  blocks.forEachRemaining(
+                      block ->
+                          IntStream.range(0, block.numRows())
+                              .forEach(row -> seen.add(number(block, row, column))));
+                  return List.of(seen.stream().mapToDouble(Double::doubleValue).toArray())
+                      .iterator();
+                })
+            .treeAggregate(
+                new double[0],
+                RatingsLoader::union,
+                RatingsLoader::union,
+                TreeReduction.DEFAULT_DEPTH,
+                true);
     for (double number : found) {
       if (!(number >= Integer.MIN_VALUE
           && number <= Integer.MAX_VALUE
@@ -160,8 +170,8 @@ public final class RatingsLoader {
     return Arrays.stream(found).mapToInt(number -> (int) number).toArray();
   }
 
-  private static double[] distinct(DoubleStream numbers) {
-    return numbers.sorted().distinct().toArray();
+  private static double[] union(double[] a, double[] b) {
+    return DoubleStream.concat(Arrays.stream(a), Arrays.stream(b)).sorted().distinct().toArray();
   }
 
   /** What a rating's column says; columns with the value 0 are not stored. */

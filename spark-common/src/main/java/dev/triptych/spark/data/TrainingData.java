@@ -6,7 +6,10 @@ import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
+import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.spark.rdd.Shared;
+import dev.triptych.spark.rdd.TreeReduction;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -17,16 +20,16 @@ import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Persisted training data: partition i of {@link #blocks()} holds exactly one block, the examples
- * of worker i.
+ * Persisted training data: partition i of {@link #blocks()} holds the examples of worker i, in
+ * blocks that Spark can spill. After a shuffle, a worker with up to 2^21 values and 2^18 rows has
+ * exactly one.
  *
- * @param blocks N partitions with one block each, persisted
+ * @param blocks N partitions backed by a cache
  * @param numFeatures d
  * @param rowsPerWorker examples of each worker, length N
  * @param numStored stored entries in all blocks
  * @param meanSquaredNorm (1/n) Σ c_i ‖x_i‖², c_i being the examples' weights
- * @param compact the same blocks over the features they store, for sparse blocks; computed and
- *     persisted at first use
+ * @param compact the same blocks over the features that their worker stores, for sparse blocks
  * @param test examples held out for the test metric, persisted, or null
  * @param known statistics of the features where somebody has them already, or null
  */
@@ -40,8 +43,10 @@ public record TrainingData(
     @Nullable JavaRDD<ExampleBlock> test,
     @Nullable FeatureStatistics known) {
 
-  /** Features times partitions whose statistics the driver merges by itself. */
-  private static final int MAX_COLLECTED_STATISTICS = 1 << 16;
+  /** Typical bytes per stored value, for choosing a storage level. */
+  private static final int ROW_ORDER_BYTES = 8;
+
+  private static final int COLUMN_ORDER_BYTES = 3;
 
   /** What is known without {@link #compact}, which follows from the blocks; no test set. */
   public static TrainingData of(
@@ -61,31 +66,127 @@ public record TrainingData(
         null);
   }
 
-  /** Persists the blocks, one for each worker, and adds up what must be known of them. */
-  static TrainingData persisted(
-      JavaRDD<ExampleBlock> blocks, int numFeatures, long[] rowsPerWorker) {
-    blocks.setName("training set").persist(StorageLevel.MEMORY_AND_DISK());
+  /** Adds up what must be known of the blocks; a Spark job, which fills their cache. */
+  static TrainingData measured(WorkerBlocks blocks, int numFeatures) {
+    long[] rowsPerWorker = blocks.layout.rowsPerWorker();
     long numStored = 0;
     double squaredNorms = 0;
     // In the order of the workers, so that the sum is the same each time.
-    for (double[] ofBlock : blocks.map(TrainingData::storedAndSquaredNorms).collect()) {
+    for (double[] ofBlock : blocks.workers().map(TrainingData::storedAndSquaredNorms).collect()) {
       numStored += (long) ofBlock[0];
       squaredNorms += ofBlock[1];
     }
     return of(
-        blocks,
+        blocks.toJavaRDD(),
         numFeatures,
         rowsPerWorker,
         numStored,
         squaredNorms / Arrays.stream(rowsPerWorker).sum());
   }
 
-  private static double[] storedAndSquaredNorms(ExampleBlock block) {
-    double squaredNorms = 0;
-    for (int r = 0; r < block.numRows(); r++) {
-      squaredNorms += block.weight(r) * block.squaredNorm(r);
-    }
-    return new double[] {block.numStored(), squaredNorms};
+  private static double[] storedAndSquaredNorms(WorkerRows rows) {
+    double[] sums = new double[2];
+    rows.forEach(
+        block -> {
+          sums[0] += block.numStored();
+          for (int r = 0; r < block.numRows(); r++) {
+            sums[1] += block.weight(r) * block.squaredNorm(r);
+          }
+        });
+    return sums;
+  }
+
+  private WorkerBlocks grouped() {
+    return WorkerBlocks.of(blocks, rowsPerWorker);
+  }
+
+  /** Returns each worker's rows, for use inside its task. */
+  public JavaRDD<WorkerRows> workers() {
+    return grouped().workers();
+  }
+
+  /**
+   * Returns one block per worker for the features and frequencies of {@link #compact}; ignore its
+   * rows.
+   */
+  public JavaRDD<CompactBlock> workerColumns() {
+    return FeatureCounts.columnsOf(compact);
+  }
+
+  /** Returns true if the rows are in the input's own partitions, which suits only full passes. */
+  public boolean isInPlace() {
+    return grouped().layout.kind() == BlockLayout.Kind.IN_PLACE;
+  }
+
+  /** Returns true if a worker may have several blocks. */
+  public boolean isStreamed() {
+    return isInPlace() || grouped().layout.rowsPerPartition().length > numWorkers();
+  }
+
+  /** Returns the number of levels in which executors merge large results. */
+  public int aggregationDepth() {
+    return grouped().layout.aggregationDepth();
+  }
+
+  /** Summarizes each worker's blocks and merges the results in order; a Spark job. */
+  public <T> T summarize(
+      BlockSummarizer<T> summarizer, TreeReduction.Merge<T> merge, long bytesEach) {
+    return grouped().summarize(summarizer, merge, bytesEach);
+  }
+
+  /** Collects up to so many evenly spaced rows of every worker that has any, as one block each. */
+  public List<ExampleBlock> sample(int maxRowsPerWorker) {
+    return workers()
+        .filter(rows -> rows.numRows() > 0)
+        .map(rows -> rows.sample(maxRowsPerWorker))
+        .collect();
+  }
+
+  /** Collects all rows, as one block per worker. */
+  public List<ExampleBlock> collectByWorker() {
+    return isStreamed() ? sample(Integer.MAX_VALUE) : blocks.collect();
+  }
+
+  /** Returns a cached copy of the transformed training rows; a Spark job. */
+  TrainingData copy(BlockTransform transform) {
+    return measured(grouped().view(transform).copy(ROW_ORDER_BYTES * numStored), numFeatures);
+  }
+
+  /** Returns a view of the same cache that transforms the training rows whenever they are read. */
+  public TrainingData view(BlockTransform transform, FeatureStatistics transformed) {
+    return of(
+            grouped().view(transform).toJavaRDD(),
+            numFeatures,
+            rowsPerWorker,
+            numStored,
+            transformed.meanSquaredNorm())
+        .withStatistics(transformed);
+  }
+
+  /** Caches a view and releases the cache behind it. */
+  public TrainingData materialized() {
+    return withBlocks(grouped().replaceStorage(ROW_ORDER_BYTES * numStored));
+  }
+
+  /**
+   * Replaces the cache by one in column order, for full passes of a linear model over sparse rows.
+   */
+  public TrainingData inColumnOrder() {
+    FeatureStatistics statistics = featureStatistics();
+    long[] rows = grouped().layout.rowsPerPartition();
+    double valuesPerRow = (double) numStored / numRows();
+    WorkerBlocks transposed =
+        grouped()
+            .withParts(
+                (p, members) ->
+                    new ColumnBlocks(members.get(0).iterator(), rows[p] * valuesPerRow));
+    return withBlocks(transposed.replaceStorage(COLUMN_ORDER_BYTES * numStored))
+        .withStatistics(statistics);
+  }
+
+  private TrainingData withBlocks(WorkerBlocks others) {
+    return of(others.toJavaRDD(), numFeatures, rowsPerWorker, numStored, meanSquaredNorm)
+        .with(test, known);
   }
 
   /**
@@ -98,7 +199,7 @@ public record TrainingData(
   public TrainingData gathered(int numWorkers) {
     JavaSparkContext spark = JavaSparkContext.fromSparkContext(blocks.context());
     int numPartitions = Math.min(numWorkers, spark.defaultParallelism());
-    List<ExampleBlock> all = blocks.collect();
+    List<ExampleBlock> all = collectByWorker();
     if (all.size() != numWorkers) {
       all = dealt(ExampleBlock.concat(all), numWorkers);
     }
@@ -175,7 +276,10 @@ public record TrainingData(
         JavaSparkContext.fromSparkContext(blocks.context()).broadcast(factors);
     TrainingData scaled =
         of(
-            scaled(blocks, shared),
+            grouped()
+                .view(block -> block.scaleColumns(shared.value()))
+                .copy(ROW_ORDER_BYTES * numStored)
+                .toJavaRDD(),
             numFeatures,
             rowsPerWorker,
             numStored,
@@ -193,48 +297,33 @@ public record TrainingData(
 
   /** Returns a persisted copy of the training and test examples in new variables; a Spark job. */
   public TrainingData standardized(Standardization change) {
-    // Part of the closure, not a broadcast: Kryo cannot read the model, which is a record.
-    TrainingData copy =
-        persisted(blocks.map(block -> change.apply(block)), numFeatures, rowsPerWorker);
+    Shared<Standardization> shared = new Shared<>(blocks.context(), change, numFeatures);
+    TrainingData copy = copy(block -> shared.get().apply(block));
     return test == null
         ? copy
-        : copy.withTest(test.map(block -> change.apply(block)).persist(test.getStorageLevel()));
+        : copy.withTest(
+            test.map(block -> shared.get().apply(block)).persist(test.getStorageLevel()));
   }
 
   /** Returns a persisted copy of the training examples after {@link RowSplitting}; a Spark job. */
   public TrainingData withHeavyRowsSplit() {
-    long[] rows = Arrays.stream(rowsPerWorker).map(count -> RowSplitting.GROWTH * count).toArray();
-    return persisted(blocks.map(RowSplitting::split), numFeatures, rows).with(test, null);
+    WorkerBlocks split =
+        new WorkerBlocks(
+            grouped().parts.map(RowSplitting::split),
+            grouped().layout.withRowsTimes(RowSplitting.GROWTH),
+            List.of());
+    return measured(split.copy(numStored * RowSplitting.GROWTH * ROW_ORDER_BYTES), numFeatures)
+        .with(test, null);
   }
 
-  /**
-   * Mean, deviation and bounds of every feature; a Spark job unless they are known. For wide data
-   * Spark merges them in the order in which they come, so they repeat to rounding, not bit for bit.
-   */
+  /** Mean, deviation and bounds of every feature; a Spark job unless they are known. */
   public FeatureStatistics featureStatistics() {
-    if (known != null) {
-      return known;
-    }
-    int width = numFeatures;
-    if ((long) width * numWorkers() > MAX_COLLECTED_STATISTICS) {
-      return DataLoader.statistics(blocks, width);
-    }
-    FeatureStatistics total = new FeatureStatistics(width);
-    blocks
-        .map(
-            block -> {
-              FeatureStatistics part = new FeatureStatistics(width);
-              part.add(block);
-              return part;
-            })
-        .collect()
-        .forEach(total::merge);
-    return total;
+    return known != null ? known : FeatureSums.statistics(grouped(), numFeatures);
   }
 
   /** max 1/p_j over the features that some example of a sparse data set stores; a Spark job. */
   public double maxInverseFrequency() {
-    return compact.map(block -> block.frequency().maxInverse()).reduce(Math::max);
+    return workerColumns().map(block -> block.frequency().maxInverse()).reduce(Math::max);
   }
 
   /**
@@ -242,7 +331,9 @@ public record TrainingData(
    * Spark job.
    */
   public double touchedFeatures(int batchSize) {
-    return compact.map(block -> block.frequency().expectedTouched(batchSize)).reduce(Math::max);
+    return workerColumns()
+        .map(block -> block.frequency().expectedTouched(batchSize))
+        .reduce(Math::max);
   }
 
   /**
@@ -250,20 +341,10 @@ public record TrainingData(
    * hold whole models in this process anyway; a Spark job.
    */
   public FeatureFrequency collectedFrequency() {
-    int[] counts = new int[numFeatures];
-    List<int[][]> parts =
-        compact
-            .map(
-                block -> {
-                  int[] own = new int[block.features().length];
-                  Arrays.setAll(own, block.frequency()::count);
-                  return new int[][] {block.features(), own};
-                })
-            .collect();
-    for (int[][] part : parts) {
-      for (int k = 0; k < part[0].length; k++) {
-        counts[part[0][k]] = part[1][k];
-      }
+    FeatureHistogram histogram = FeatureSums.histogram(grouped(), numFeatures, numStored);
+    long[] counts = new long[numFeatures];
+    for (int k = 0; k < histogram.features().length; k++) {
+      counts[histogram.features()[k]] = histogram.counts()[k];
     }
     return new FeatureFrequency(numRows(), counts);
   }

@@ -61,7 +61,7 @@ public record Tuning(
     double meanStored = (double) data.numStored() / data.numRows();
     int numRows = (int) Math.min(StepSizeProbe.ROWS, MOST_ENTRIES / Math.max(1, meanStored));
     int rowsPerWorker = Math.max(1, numRows / data.numWorkers());
-    List<ExampleBlock> parts = data.blocks().map(block -> first(block, rowsPerWorker)).collect();
+    List<ExampleBlock> parts = data.sample(rowsPerWorker);
     ExampleBlock sample = ExampleBlock.concat(parts);
     double[] scale = mayScale ? scale(sample, objective.lambda()) : null;
     Objective toTrain = scale == null ? objective : objective.ofScaledFeatures(scale);
@@ -167,14 +167,5 @@ public record Tuning(
   public static int batchSize(TrainingData data) {
     long even = data.numRows() / (BATCHES_PER_PASS * data.numWorkers());
     return (int) Math.max(SMALLEST_BATCH, Math.min(LARGEST_BATCH, even));
-  }
-
-  /** Examples lie in random order, or by label; each worker gives some. */
-  private static ExampleBlock first(ExampleBlock block, int numRows) {
-    int[] rows = new int[Math.min(numRows, block.numRows())];
-    for (int i = 0; i < rows.length; i++) {
-      rows[i] = (int) ((long) i * block.numRows() / rows.length);
-    }
-    return block.pick(rows);
   }
 }

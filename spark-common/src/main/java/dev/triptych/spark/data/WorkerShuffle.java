@@ -1,40 +1,44 @@
 package dev.triptych.spark.data;
 
-import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.data.FeatureScaling;
-import dev.triptych.spark.data.InputBlock.Summary;
+import dev.triptych.core.data.IndexPermutation;
+import dev.triptych.spark.rdd.GroupedRdd;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
-import java.util.stream.StreamSupport;
+import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.HashPartitioner;
+import org.apache.spark.api.java.JavaPairRDD;
 import org.apache.spark.api.java.JavaRDD;
-import org.jspecify.annotations.Nullable;
 import scala.Tuple2;
 
 /**
- * Brings all rows to their workers in one Spark shuffle of packed pieces: each input block sends
- * each worker one block of rows, and the worker copies every row to its place.
+ * Moves every row to its position on a worker. Each shuffle partition becomes one block, so no task
+ * holds more than a few blocks, and Spark can spill and read each of them separately.
  *
- * @param workers which positions each worker gets
- * @param order which position each row gets
- * @param summaries of the input blocks, by partition and place in it
- * @param numFeatures d
- * @param dense layout of the workers' blocks
- * @param scaling of the features, or null
+ * @param workers the positions of each worker
+ * @param interleaves whether consecutive positions go to different blocks, so that each block is a
+ *     sample of a worker whose rows are sorted by label
  */
 record WorkerShuffle(
-    EvenRanges workers,
-    RowOrder order,
-    List<List<Summary>> summaries,
-    int numFeatures,
-    boolean dense,
-    @Nullable FeatureScaling scaling)
+    EvenRanges workers, int blocksPerWorker, boolean interleaves, int numFeatures, boolean dense)
     implements Serializable {
+  private static final long MAX_SINGLE_BLOCK_VALUES = 1 << 21;
+  private static final long MIN_BLOCK_VALUES = 1 << 19;
+  private static final long MAX_BLOCK_VALUES = 1 << 24;
+
+  /** Blocks grow beyond this count, because shuffles with many tiny partitions are slow. */
+  private static final int PREFERRED_NUM_BLOCKS = 1024;
+
+  /** Shorter rows are sized as if they had this many values. */
+  private static final int MIN_VALUES_PER_ROW = 8;
+
+  private static final int VALUES_PER_PIECE = 1024;
 
   /** A permutation of all rows. */
   interface RowOrder extends Serializable {
@@ -42,90 +46,158 @@ record WorkerShuffle(
     long position(long sorted);
   }
 
-  /** The same for test rows, which stay in their order. */
-  WorkerShuffle ofTest(InputIndex test) {
-    int parts = (int) Math.min(workers.count(), test.numRows());
+  static WorkerShuffle of(InputIndex index, LoadOptions options, int numFeatures, boolean dense) {
+    long numRows = index.numRows();
+    int numBlocks =
+        blocksPerWorker(
+            numRows, dense ? numRows * numFeatures : index.numEntries(), options.numWorkers());
     return new WorkerShuffle(
-        new EvenRanges(test.numRows(), parts),
-        row -> row,
-        test.partitions(),
+        new EvenRanges(numRows, options.numWorkers()),
+        numBlocks,
+        numBlocks > 1 && options.distribution().kind() != DataDistribution.Kind.IID,
         numFeatures,
-        dense,
-        scaling);
+        dense);
   }
 
-  /** One partition per worker with one block each. */
-  JavaRDD<ExampleBlock> shuffle(JavaRDD<InputBlock> blocks) {
-    return blocks
-        .mapPartitionsWithIndex(this::pieces, false)
-        .mapToPair(piece -> new Tuple2<>(piece.worker, piece))
-        // The hash of a number is the number: partition w is for worker w.
-        .partitionBy(new HashPartitioner(workers.count()))
-        .values()
-        .mapPartitionsWithIndex(this::assemble, true);
+  /** Depends on the data alone, so that mini-batches are the same on every cluster. */
+  static int blocksPerWorker(long numRows, long numEntries, int numWorkers) {
+    long numValues = Math.max(numEntries, MIN_VALUES_PER_ROW * numRows);
+    long perWorker = numValues / numWorkers;
+    long perBlock =
+        Math.max(MIN_BLOCK_VALUES, Math.min(MAX_BLOCK_VALUES, numValues / PREFERRED_NUM_BLOCKS));
+    return perWorker <= MAX_SINGLE_BLOCK_VALUES
+        ? 1
+        : (int) Math.min(numRows / numWorkers, (perWorker + perBlock - 1) / perBlock);
   }
 
-  private Iterator<Piece> pieces(int partition, Iterator<InputBlock> blocks) {
-    Iterator<Summary> ofBlocks = summaries.get(partition).iterator();
-    Iterable<InputBlock> all = () -> blocks;
-    return StreamSupport.stream(all.spliterator(), false)
-        .flatMap(block -> cut(block.rows, ofBlocks.next()).stream())
-        .iterator();
+  /** Returns the workers' blocks, not yet cached. */
+  WorkerBlocks apply(
+      JavaRDD<InputBlock> input,
+      InputIndex index,
+      LoadOptions options,
+      BlockTransform transform,
+      int aggregationDepth) {
+    RowOrder order =
+        switch (options.distribution().kind()) {
+          case IID -> new IndexPermutation(index.numRows(), options.seed())::apply;
+          case BY_LABEL -> row -> row;
+          case DIRICHLET ->
+              new LabelSkew(
+                  index.rowsPerLabel(), workers, options.distribution().alpha(), options.seed());
+        };
+    JavaRDD<Tuple2<Integer, Piece>> pieces =
+        index.mapNumbered(
+            input,
+            (blocks, numbers) ->
+                GroupedRdd.flatMap(
+                    blocks,
+                    first ->
+                        cut(
+                            first,
+                            blocks,
+                            (block, row) -> order.position(numbers.next(block, row)),
+                            transform)));
+    // The hash of an Integer is its value, so partition b receives block b.
+    JavaRDD<ExampleBlock> blocks =
+        JavaPairRDD.fromJavaRDD(pieces)
+            .partitionBy(new HashPartitioner(numBlocks()))
+            .values()
+            .mapPartitionsWithIndex(this::assemble, true);
+    return new WorkerBlocks(
+        blocks,
+        new BlockLayout(
+            interleaves ? BlockLayout.Kind.INTERLEAVED : BlockLayout.Kind.CONSECUTIVE,
+            GroupedRdd.consecutive(numBlocks(), blocksPerWorker),
+            IntStream.range(0, numBlocks()).mapToLong(this::numRows).toArray(),
+            aggregationDepth),
+        List.of());
   }
 
-  private List<Piece> cut(ExampleBlock block, Summary summary) {
-    long[] next = summary.labelStarts.clone();
-    long[] positions = new long[block.numRows()];
-    IntStream.Builder[] rowsOf = new IntStream.Builder[workers.count()];
-    Arrays.setAll(rowsOf, w -> IntStream.builder());
-    for (int r = 0; r < positions.length; r++) {
-      positions[r] = order.position(next[summary.indexOf(block.label(r))]++);
-      rowsOf[workers.rangeOf(positions[r])].add(r);
+  private int numBlocks() {
+    return workers.count() * blocksPerWorker;
+  }
+
+  private int numRows(int block) {
+    return Math.toIntExact(blocksOf(block / blocksPerWorker).size(block % blocksPerWorker));
+  }
+
+  private EvenRanges blocksOf(int worker) {
+    return new EvenRanges(workers.size(worker), blocksPerWorker);
+  }
+
+  /** Takes enough input blocks for pieces of a useful size, and makes one piece per destination. */
+  private Iterator<Tuple2<Integer, Piece>> cut(
+      ExampleBlock first,
+      Iterator<ExampleBlock> rest,
+      RowNumbers positions,
+      BlockTransform transform) {
+    List<ExampleBlock> sources = new ArrayList<>(List.of(first));
+    long wanted = Math.min(MAX_BLOCK_VALUES, (long) VALUES_PER_PIECE * numBlocks());
+    for (long taken = first.numStored(); taken < wanted && rest.hasNext(); ) {
+      ExampleBlock next = rest.next();
+      sources.add(next);
+      taken += next.numStored() + next.numRows();
     }
-    List<Piece> pieces = new ArrayList<>();
-    for (int w = 0; w < rowsOf.length; w++) {
-      int[] rows = rowsOf[w].build().toArray();
-      if (rows.length > 0) {
-        long start = workers.start(w);
-        int[] places = Arrays.stream(rows).map(r -> (int) (positions[r] - start)).toArray();
-        ExampleBlock picked = block.pick(rows);
-        pieces.add(new Piece(w, places, scaling == null ? picked : scaling.apply(picked)));
+    // By destination, triples of source, row and place.
+    Map<Integer, IntStream.Builder> moves = new HashMap<>();
+    for (int s = 0; s < sources.size(); s++) {
+      for (int r = 0; r < sources.get(s).numRows(); r++) {
+        long position = positions.next(sources.get(s), r);
+        int worker = workers.rangeOf(position);
+        long inWorker = position - workers.start(worker);
+        EvenRanges blocks = blocksOf(worker);
+        int block = interleaves ? (int) (inWorker % blocksPerWorker) : blocks.rangeOf(inWorker);
+        long place = interleaves ? inWorker / blocksPerWorker : inWorker - blocks.start(block);
+        moves
+            .computeIfAbsent(worker * blocksPerWorker + block, key -> IntStream.builder())
+            .add(s)
+            .add(r)
+            .add((int) place);
       }
     }
-    return pieces;
+    sources.replaceAll(transform);
+    return IteratorUtils.transformedIterator(
+        moves.entrySet().iterator(),
+        move -> {
+          int[] triples = move.getValue().build().toArray();
+          ExampleBlock rows =
+              ExampleBlock.gather(
+                  numFeatures, sources, everyThird(triples, 0), everyThird(triples, 1), dense);
+          return new Tuple2<>(move.getKey(), new Piece(everyThird(triples, 2), rows.compressed()));
+        });
   }
 
-  private Iterator<ExampleBlock> assemble(int worker, Iterator<Piece> pieces) {
-    int numRows = Math.toIntExact(workers.size(worker));
+  private static int[] everyThird(int[] triples, int first) {
+    int[] values = new int[triples.length / 3];
+    Arrays.setAll(values, i -> triples[3 * i + first]);
+    return values;
+  }
+
+  private Iterator<ExampleBlock> assemble(int block, Iterator<Piece> pieces) {
     List<ExampleBlock> sources = new ArrayList<>();
-    int[] sourceOf = new int[numRows];
-    int[] rowOf = new int[numRows];
+    int[] sourceOf = new int[numRows(block)];
+    int[] rowOf = new int[sourceOf.length];
+    Arrays.fill(sourceOf, -1);
     while (pieces.hasNext()) {
       Piece piece = pieces.next();
       for (int r = 0; r < piece.places.length; r++) {
+        RowChecksum.requireUnchanged(sourceOf[piece.places[r]] < 0);
         sourceOf[piece.places[r]] = sources.size();
         rowOf[piece.places[r]] = r;
       }
       sources.add(piece.rows);
     }
-    try {
-      return List.of(ExampleBlock.gather(numFeatures, sources, sourceOf, rowOf, dense)).iterator();
-    } catch (ArithmeticException e) {
-      throw new InvalidInputException(
-          "the %s examples of worker %s hold more than the %s entries that fit one array; use more workers"
-              .formatted(numRows, worker, ExampleBlock.MAX_ENTRIES),
-          e);
-    }
+    RowChecksum.requireUnchanged(Arrays.stream(sourceOf).allMatch(source -> source >= 0));
+    ExampleBlock rows = ExampleBlock.gather(numFeatures, sources, sourceOf, rowOf, dense);
+    return List.of(blocksPerWorker > 1 ? rows.compressed() : rows).iterator();
   }
 
-  /** Rows on their way to a worker. A plain final class: Spark's Kryo cannot read records. */
+  /** Rows on their way to a block. A plain final class: Spark's Kryo cannot read records. */
   private static final class Piece implements Serializable {
-    final int worker;
     final int[] places;
     final ExampleBlock rows;
 
-    Piece(int worker, int[] places, ExampleBlock rows) {
-      this.worker = worker;
+    Piece(int[] places, ExampleBlock rows) {
       this.places = places;
       this.rows = rows;
     }

@@ -10,8 +10,11 @@ import dev.triptych.spark.worker.WatchedJob;
 import java.io.Serializable;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
@@ -23,6 +26,8 @@ import org.apache.spark.broadcast.Broadcast;
 public final class SnapshotEvaluator {
   /** Longest time in which not one task ends. */
   private static final Duration MAX_SILENCE = Duration.ofMinutes(10);
+
+  private static final long MAX_WEIGHTS_PER_PASS = 1 << 22;
 
   private SnapshotEvaluator() {}
 
@@ -93,19 +98,36 @@ public final class SnapshotEvaluator {
 
   private static double[] sumOverBlocks(
       JavaRDD<ExampleBlock> blocks, List<double[]> weights, BlockSum blockSum) {
+    return inPasses(
+        weights,
+        weights.isEmpty() ? 1 : weights.get(0).length,
+        some -> sumInOnePass(blocks, some, blockSum));
+  }
+
+  /** Evaluates snapshots in as many passes as keep the weights of a task below 32 MB. */
+  public static <S> double[] inPasses(
+      List<S> snapshots, long numWeights, Function<List<S>, double[]> pass) {
+    int perPass = (int) Math.max(1, MAX_WEIGHTS_PER_PASS / Math.max(1, numWeights));
+    return ListUtils.partition(snapshots, perPass).stream()
+        .map(pass)
+        .flatMapToDouble(Arrays::stream)
+        .toArray();
+  }
+
+  private static double[] sumInOnePass(
+      JavaRDD<ExampleBlock> blocks, List<double[]> weights, BlockSum blockSum) {
     Broadcast<double[][]> shared =
         JavaSparkContext.fromSparkContext(blocks.context())
             .broadcast(weights.toArray(new double[0][]));
     try {
       return total(
-          blocks.map(
-              block -> {
+          blocks.mapPartitions(
+              partition -> {
                 double[][] vectors = shared.value();
                 double[] sums = new double[vectors.length];
-                for (int i = 0; i < sums.length; i++) {
-                  sums[i] = blockSum.of(block, vectors[i]);
-                }
-                return sums;
+                partition.forEachRemaining(
+                    block -> Arrays.setAll(sums, i -> sums[i] + blockSum.of(block, vectors[i])));
+                return List.of(sums).iterator();
               }),
           weights.size());
     } finally {

@@ -7,8 +7,8 @@ import dev.triptych.spark.read.Cells;
 import dev.triptych.spark.read.DataFiles;
 import dev.triptych.spark.read.InternalRows;
 import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.read.RecordCursor;
-import java.io.IOException;
 import java.io.Serializable;
 import java.net.URI;
 import java.util.Arrays;
@@ -18,9 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
-import org.apache.spark.SparkEnv;
-import org.apache.spark.SparkException;
-import org.apache.spark.TaskContext;
 import org.apache.spark.ml.linalg.SQLDataTypes;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.catalyst.InternalRow;
@@ -74,7 +71,6 @@ final class TableProfile implements Serializable {
   long numRows;
   private final Map<String, Long> recordsBySplit = new HashMap<>();
   private final Occurrences malformed = new Occurrences();
-  private final Occurrences unreadable = new Occurrences();
 
   private TableProfile(int[] maxValues) {
     columns = Arrays.stream(maxValues).mapToObj(ColumnProfile::new).toArray(ColumnProfile[]::new);
@@ -101,17 +97,18 @@ final class TableProfile implements Serializable {
     selected[limits.length] = functions.col(RawTable.STATUS);
     boolean readsFiles = table.format() != null;
     TableProfile profile =
-        InternalRows.of(table.records().select(selected))
-            .mapPartitions(
-                records ->
-                    List.of(new TableProfile(limits).addAll(records, readsFiles, shapes, cells))
-                        .iterator())
-            .treeAggregate(new TableProfile(limits), TableProfile::merge, TableProfile::merge);
-    require(
-        profile.unreadable.count == 0,
-        "%s: cannot be read: %s",
-        file(table, profile.unreadable),
-        profile.unreadable.text);
+        ReadFailure.unwrapped(
+            () ->
+                InternalRows.of(table.records().select(selected))
+                    .mapPartitions(
+                        records ->
+                            List.of(
+                                    new TableProfile(limits)
+                                        .addAll(records, readsFiles, shapes, cells))
+                                .iterator())
+                    .treeAggregate(
+                        new TableProfile(limits), TableProfile::merge, TableProfile::merge));
+
     require(
         profile.malformed.count == 0,
         "%s: %s",
@@ -137,16 +134,8 @@ final class TableProfile implements Serializable {
         }
       }
     } catch (Exception e) {
-      // Spark retries the first failure, which may be transient. A repeated one is a damaged file.
-      boolean isLastChance =
-          TaskContext.get().attemptNumber() > 0 || SparkEnv.get().executorId().equals("driver");
-      if (!readsFiles
-          || !isLastChance
-          || !(e instanceof IOException || e instanceof SparkException)) {
-        throw e;
-      }
-      at.advance();
-      unreadable.add(at, InvalidInputException.firstLine(e.getCause() == null ? e : e.getCause()));
+      ReadFailure.throwIfUnreadable(e);
+      throw e;
     }
     return this;
   }
@@ -174,7 +163,7 @@ final class TableProfile implements Serializable {
     numRows += other.numRows;
     recordsBySplit.putAll(other.recordsBySplit);
     malformed.merge(other.malformed);
-    unreadable.merge(other.unreadable);
+
     for (int c = 0; c < columns.length; c++) {
       columns[c].merge(other.columns[c]);
     }

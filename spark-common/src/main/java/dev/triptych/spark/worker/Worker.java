@@ -1,7 +1,10 @@
 package dev.triptych.spark.worker;
 
+import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.spark.data.WorkerRows;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,9 +14,30 @@ import org.jspecify.annotations.Nullable;
  * @param numWorkers N
  * @param attempt 0 for the first attempt of the Spark task that hosts it, larger for each retry of
  *     the task or its stage
- * @param block its examples
- * @param compact the examples over the features they store, when the group was made of such blocks;
- *     {@code block} is then its rows
+ * @param rows its examples
+ * @param compact the features behind the columns of {@code rows} and their frequencies, or null if
+ *     column j is feature j
  */
 public record Worker(
-    int index, int numWorkers, int attempt, ExampleBlock block, @Nullable CompactBlock compact) {}
+    int index, int numWorkers, int attempt, WorkerRows rows, @Nullable CompactBlock compact) {
+  /** Creates a worker whose examples are in memory. */
+  public Worker(
+      int index, int numWorkers, int attempt, ExampleBlock block, @Nullable CompactBlock compact) {
+    this(index, numWorkers, attempt, WorkerRows.of(block), compact);
+  }
+
+  /** Returns the worker's mini-batches in a run. */
+  public BatchStream batches(RunSettings run) {
+    return rows.batches(run.batchSize(), run.seed(), index);
+  }
+
+  /**
+   * Returns all examples as one block.
+   *
+   * @deprecated They may not fit in memory; stream {@link #rows} instead.
+   */
+  @Deprecated
+  public ExampleBlock block() {
+    return rows.rowsPerBlock().length == 1 ? rows.block(0) : rows.sample(Integer.MAX_VALUE);
+  }
+}

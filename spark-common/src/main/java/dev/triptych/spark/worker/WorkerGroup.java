@@ -1,10 +1,14 @@
 package dev.triptych.spark.worker;
 
 import dev.triptych.core.data.CompactBlock;
-import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureIndex;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.data.WorkerRows;
+import dev.triptych.spark.rdd.GroupedRdd;
+import dev.triptych.spark.rdd.Placement;
 import java.io.Serializable;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -13,6 +17,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.SimpleFutureAction;
 import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaRDD;
@@ -25,8 +30,8 @@ import scala.util.Try;
 
 /**
  * N logical workers hosted by S ≤ N Spark tasks, so that all workers run at the same time whatever
- * the number of task slots. Task k hosts the workers whose partitions Spark grouped into it (by
- * locality where there is any).
+ * the number of task slots. Tasks host equally many workers, preferably those whose rows their
+ * executor has cached.
  *
  * <p>Not barrier mode: one failed task is retried alone.
  */
@@ -37,39 +42,62 @@ public final class WorkerGroup {
   private final JavaRDD<Worker> workers;
 
   private WorkerGroup(JavaRDD<Worker> workers, int maxTasks) {
+    int numWorkers = workers.getNumPartitions();
     int numTasks = Math.max(1, maxTasks);
-    this.workers = numTasks < workers.getNumPartitions() ? workers.coalesce(numTasks) : workers;
+    long[] ones = new long[numWorkers];
+    Arrays.fill(ones, 1);
+    this.workers =
+        numTasks >= numWorkers
+            ? workers
+            : GroupedRdd.concat(
+                workers,
+                Placement.groups(
+                    Placement.locations(workers),
+                    ones,
+                    numTasks,
+                    (numWorkers + numTasks - 1) / numTasks));
   }
 
   /**
    * @param maxTasks task slots that run at the same time, see {@link TaskSlots}
    */
   public static WorkerGroup of(TrainingData data, int maxTasks) {
-    int numWorkers = data.numWorkers();
-    return new WorkerGroup(
-        data.blocks()
-            .mapPartitionsWithIndex(
-                (index, blocks) -> {
-                  ExampleBlock block = blocks.next();
-                  return List.of(new Worker(index, numWorkers, attempt(), block, null)).iterator();
-                },
-                true),
-        maxTasks);
+    return new WorkerGroup(workersOf(data), maxTasks);
   }
 
   /** The same over the features that each worker's block stores; for sparse blocks. */
   public static WorkerGroup ofCompact(TrainingData data, int maxTasks) {
-    int numWorkers = data.numWorkers();
     return new WorkerGroup(
-        data.compact()
-            .mapPartitionsWithIndex(
-                (index, blocks) -> {
-                  CompactBlock block = blocks.next();
-                  return List.of(new Worker(index, numWorkers, attempt(), block.rows(), block))
+        workersOf(data)
+            .zipPartitions(
+                data.workerColumns(),
+                (workers, columns) -> {
+                  Worker worker = workers.next();
+                  CompactBlock compact = IteratorUtils.toList(columns).get(0);
+                  WorkerRows rows =
+                      worker.rows().map(new FeatureIndex(compact.features())::renumber);
+                  return List.of(
+                          new Worker(
+                              worker.index(), worker.numWorkers(), worker.attempt(), rows, compact))
                       .iterator();
-                },
-                true),
+                }),
         maxTasks);
+  }
+
+  private static JavaRDD<Worker> workersOf(TrainingData data) {
+    int numWorkers = data.numWorkers();
+    boolean isStreamed = data.isStreamed();
+    return data.workers()
+        .mapPartitionsWithIndex(
+            (index, each) -> {
+              WorkerRows rows = each.next();
+              if (!isStreamed || attempt() > 0) {
+                // Recomputes lost blocks before other workers start to wait for this one.
+                rows.forEach(block -> {});
+              }
+              return List.of(new Worker(index, numWorkers, attempt(), rows, null)).iterator();
+            },
+            true);
   }
 
   private static int attempt() {

@@ -1,6 +1,6 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.data.BatchSampler;
+import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.rounds.GossipNode;
@@ -10,15 +10,13 @@ import dev.triptych.spark.worker.Worker;
 /** The gradient of a worker's own mini-batches, at the worker's pace. Used by one thread. */
 final class LocalGradient implements GossipNode.Gradient {
   private final Objective objective;
-  private final Worker worker;
-  private final BatchSampler sampler;
+  private final BatchStream sampler;
   private final Pacer pacer;
 
   LocalGradient(Objective objective, RunSettings run, Worker worker) {
     this.objective = objective;
-    this.worker = worker;
-    this.sampler =
-        new BatchSampler(worker.block().numRows(), run.batchSize(), run.seed(), worker.index());
+
+    this.sampler = worker.batches(run);
     this.pacer = new Pacer(run.stragglers(), worker.index(), sampler.shareOfEpoch());
   }
 
@@ -26,9 +24,7 @@ final class LocalGradient implements GossipNode.Gradient {
   @Override
   public void at(long step, double[] weights, double[] gradient) {
     long begin = System.nanoTime();
-    int from = sampler.seek(step);
-    int end = from + sampler.batchSize();
-    objective.batchGradient(worker.block(), sampler.rows(), from, end, weights, gradient);
+    objective.batchGradient(sampler, step, 1, weights, gradient);
     try {
       pacer.finish(step, begin);
     } catch (InterruptedException e) {

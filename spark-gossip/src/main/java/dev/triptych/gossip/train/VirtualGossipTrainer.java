@@ -29,7 +29,7 @@ public record VirtualGossipTrainer(Costs costs) implements Trainer<GossipSetting
     VirtualCluster cluster =
         new VirtualCluster(costs, run.stragglers(), run.numWorkers(), 1, run.seed());
     return new GossipRun(
-            objective, data, settings, progress, new VirtualNodes(data.blocks().collect(), cluster))
+            objective, data, settings, progress, new VirtualNodes(data.collectByWorker(), cluster))
         .run();
   }
 }

@@ -35,8 +35,8 @@ import scala.Predef;
  * Triptych. The objective is MLlib's: (1/Σc) Σ c_i ℓ_i + regParam ((1 − α)/2 ‖w‖₂² + α ‖w‖₁) with
  * example weights c, α = elasticNetParam, w the coefficients of the standardised features (with
  * {@code standardization}) or of the features as they are, and an intercept that is not penalized.
- * Coefficients of constant features are 0. {@code maxBlockSizeInMB} and {@code aggregationDepth}
- * have no meaning here. With bounds on coefficients MLlib itself trains, in mode sync only.
+ * Coefficients of constant features are 0. {@code maxBlockSizeInMB} has no meaning here. With
+ * bounds on coefficients MLlib itself trains, in mode sync only.
  *
  * <p>{@code fit} returns MLlib's own model, which needs nothing of Triptych to be saved, loaded and
  * used; {@link dev.triptych.ml.RunSummary} has the run behind its summary.

@@ -11,6 +11,7 @@ import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.RatingsLoader;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.model.MllibModels;
+import dev.triptych.spark.read.InternalRows;
 import java.util.Arrays;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.recommendation.ALSModel;
@@ -57,6 +58,14 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeP
             functions.col(getUserCol()).as("user"),
             functions.col(getItemCol()).as("item"),
             functions.col(getRatingCol()).as("rating"));
+    if (!isDefined(numWorkers())
+        && dataset
+            .sparkSession()
+            .sparkContext()
+            .conf()
+            .getBoolean("spark.dynamicAllocation.enabled", false)) {
+      InternalRows.of(table).count(); // Attracts the executors that are counted next.
+    }
     int numWorkers =
         isDefined(numWorkers())
             ? getNumWorkers()

@@ -8,7 +8,6 @@ import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.spark.data.TrainingData;
-import java.util.List;
 import java.util.stream.IntStream;
 
 /**
@@ -21,7 +20,7 @@ record Conditioning(Problem original, Problem conditioned) {
 
   private static final int SAMPLE_ROWS = 64;
 
-  /** Profiles the data in a Spark job. The conditioned data is a second persisted copy. */
+  /** Profiles the data in a Spark job. The conditioned data is a persisted copy. */
   static Conditioning of(Problem given) {
     Objective objective = given.objective();
     TrainingData data = given.data();
@@ -66,14 +65,14 @@ record Conditioning(Problem original, Problem conditioned) {
   private static DataProfile profile(TrainingData data) {
     boolean isBinary = data.blocks().map(ExampleBlock::hasImplicitOnes).reduce(Boolean::logicalAnd);
     int numFeatures = isBinary ? 0 : data.numFeatures();
-    return data.blocks()
-        .mapPartitions(
-            blocks -> {
-              DataProfile profile = new DataProfile(numFeatures);
-              blocks.forEachRemaining(profile::add);
-              return List.of(profile).iterator();
-            })
-        .treeReduce(DataProfile::merge);
+    return data.summarize(
+        blocks -> {
+          DataProfile profile = new DataProfile(numFeatures);
+          blocks.forEachRemaining(profile::add);
+          return profile;
+        },
+        DataProfile::merge,
+        4L * Double.BYTES * numFeatures);
   }
 
   /**

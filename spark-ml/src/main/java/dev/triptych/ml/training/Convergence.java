@@ -177,7 +177,7 @@ record Convergence(
             objective.startingFrom(from.collectedWeights()),
             problem.data(),
             new SyncSettings(run, SyncSettings.Algorithm.LBFGS, stop)
-                .with(TrainingMethod.Sync.fastestAggregation(problem.data())),
+                .with(TrainingMethod.Sync.fastestAggregation(objective.model(), problem.data())),
             ProgressListener.SILENT);
   }
 

@@ -67,18 +67,18 @@ final class L1Pruning {
     double[] gradient =
         problem
             .data()
-            .blocks()
-            .map(
-                block -> {
+            .summarize(
+                blocks -> {
                   double[] part = new double[weights.length];
-                  model.addLossGradient(block, weights, scale, part);
+                  blocks.forEachRemaining(
+                      block -> model.addLossGradient(block, weights, scale, part));
                   return part;
-                })
-            .treeReduce(
+                },
                 (sum, part) -> {
                   Arrays.setAll(sum, j -> sum[j] + part[j]);
                   return sum;
-                });
+                },
+                (long) Double.BYTES * weights.length);
     problem.objective().addSmoothPenaltyGradient(weights, gradient);
     return gradient;
   }

@@ -3,6 +3,7 @@ package dev.triptych.ml.training;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.Transport;
+import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TrainingRun;
@@ -69,11 +70,17 @@ public sealed interface TrainingMethod {
      * Returns all-reduce where one Spark job can safely do all passes of L-BFGS. Its tasks wait for
      * each other, and in a cluster another job may hold a slot for a long time.
      */
-    public static Aggregation fastestAggregation(TrainingData data) {
+    public static Aggregation fastestAggregation(Model model, TrainingData data) {
       SparkContext spark = data.blocks().context();
       boolean ownsSlots =
           spark.isLocal() && spark.getSchedulingMode().equals(SchedulingMode.FIFO());
-      return data.numWorkers() == 1 || ownsSlots ? Aggregation.ALL_REDUCE : Aggregation.TREE;
+      // Every task has its own copy of the optimizer.
+      boolean fits =
+          ModelFootprint.sync(true, Aggregation.ALL_REDUCE).driverBytes(model, data)
+              < (double) Runtime.getRuntime().maxMemory() / 4;
+      return data.numWorkers() == 1 || (ownsSlots && fits)
+          ? Aggregation.ALL_REDUCE
+          : Aggregation.TREE;
     }
 
     @Override

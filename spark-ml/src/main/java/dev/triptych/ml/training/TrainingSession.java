@@ -1,5 +1,7 @@
 package dev.triptych.ml.training;
 
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.RunSettings;
@@ -29,12 +31,16 @@ public final class TrainingSession implements AutoCloseable {
    */
   public static final int MAX_CONDITIONED_PARAMETERS = 1 << 22;
 
+  /** Fewer weights stay in the CPU cache in row order too. */
+  private static final int MIN_TRANSPOSED_FEATURES = 1 << 12;
+
   private final Problem given;
   private final RequestedSteps requested;
   private final long seed;
   private final List<TrainingData> copies = new ArrayList<>();
   private @Nullable Conditioning conditioning;
   private @Nullable Tuning tuning;
+  private @Nullable Problem byColumn;
 
   private record Plan(Problem problem, RunSettings settings) {}
 
@@ -71,18 +77,54 @@ public final class TrainingSession implements AutoCloseable {
     return plan.problem().restore(run(method, plan, progress), settings.target());
   }
 
-  /** Runs the method for the sake of its model, which is then checked by the policy. */
+  /**
+   * Runs the method for the sake of its model, which is then checked by the policy. If training
+   * needs the data in another form, that replaces the given cache.
+   */
   public TrainingRun fit(
       TrainingMethod method,
       RunSettings settings,
       ConvergencePolicy policy,
       ProgressListener progress) {
-    Plan plan = plan(method, settings);
+    Plan plan = withOneCopy(method, plan(method, settings));
     TrainingRun run = run(method, plan, progress);
     if (run.stopReason() == StopReason.COMPLETED) {
       run = new Convergence(plan.problem(), plan.settings(), requested, policy).finish(method, run);
     }
     return plan.problem().restore(run, settings.target());
+  }
+
+  private Plan withOneCopy(TrainingMethod method, Plan plan) {
+    Problem problem = plan.problem();
+    if (!problem.conditioning().isEmpty()) {
+      given.data().blocks().unpersist(false);
+    }
+    boolean drawsMiniBatches =
+        plan.settings().optimizer().averages() && !problem.data().isInPlace();
+    if (!method.isLbfgs()
+        || drawsMiniBatches
+        || !prefersColumnOrder(problem.objective().model(), problem.data())) {
+      return plan;
+    }
+    if (byColumn == null) {
+      byColumn =
+          new Problem(
+              problem.objective(),
+              problem.data().inColumnOrder(),
+              problem.toOriginal(),
+              problem.labelUnit(),
+              problem.conditioning());
+      copies.add(byColumn.data());
+    }
+    return new Plan(byColumn, plan.settings());
+  }
+
+  /** Returns true if {@link #fit} with L-BFGS caches this data in column order. */
+  public static boolean prefersColumnOrder(Model model, TrainingData data) {
+    return model instanceof LinearModel
+        && data.numFeatures() > MIN_TRANSPOSED_FEATURES
+        && data.numFeatures() <= data.numStored()
+        && 2 * data.numStored() < data.numRows() * data.numFeatures();
   }
 
   private static TrainingRun run(TrainingMethod method, Plan plan, ProgressListener progress) {

@@ -1,0 +1,167 @@
+package dev.triptych.spark.data;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.data.BlockBuilder;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.LabelReader;
+import dev.triptych.core.data.LabelRule;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.spark.read.InternalRows;
+import java.math.BigInteger;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.util.ArrayData;
+import org.jspecify.annotations.Nullable;
+
+/** Parses the rows of an estimator: label, weight and feature vector, with MLlib's rules. */
+public final class VectorRows implements InputBlocks.RecordParser {
+  private static final BigInteger SMALL_TABLE_BYTES = BigInteger.valueOf(16L << 20);
+  private static final int LOCAL_TASKS_PER_CORE = 4;
+
+  private final double largestClass;
+  private final LabelReader labels = new LabelReader(LabelRule.of(LabelKind.REAL));
+  private int numFeatures = -1;
+  private int[] indices = {};
+  private double[] values = {};
+
+  private VectorRows(double largestClass) {
+    this.largestClass = largestClass;
+  }
+
+  /**
+   * Reads and caches a table of these three columns in one Spark job. Rows of weight 0 are left
+   * out.
+   *
+   * @param largestClass infinite if the labels are numbers
+   * @param summarizers gives the summarizer for a number of partitions
+   * @param summaries receives the summary of each partition
+   */
+  public static <T> PackedRows read(
+      Dataset<Row> table,
+      double largestClass,
+      int aggregationDepth,
+      IntFunction<BlockSummarizer<T>> summarizers,
+      Consumer<T> summaries) {
+    JavaRDD<InputBlock> blocks =
+        withoutTinyTasks(table)
+            .mapPartitions(
+                rows -> new InputBlocks(rows, () -> new VectorRows(largestClass), false));
+    return PackedRows.read(
+        blocks,
+        cached ->
+            InputIndex.scan(cached, false, summarizers.apply(cached.getNumPartitions()), summaries),
+        aggregationDepth);
+  }
+
+  /**
+   * On a cluster, large input keeps its partitions: pending tasks make dynamic allocation scale up.
+   */
+  private static JavaRDD<InternalRow> withoutTinyTasks(Dataset<Row> table) {
+    JavaRDD<InternalRow> rows = InternalRows.of(table);
+    int cores = rows.context().defaultParallelism();
+    if (rows.getNumPartitions() <= cores) {
+      return rows;
+    }
+    if (table
+                .queryExecution()
+                .optimizedPlan()
+                .stats()
+                .sizeInBytes()
+                .bigInteger()
+                .compareTo(SMALL_TABLE_BYTES)
+            < 0
+        && !rows.context().conf().getBoolean("spark.dynamicAllocation.enabled", false)) {
+      return rows.coalesce(cores);
+    }
+    return rows.context().isLocal() ? rows.coalesce(LOCAL_TASKS_PER_CORE * cores) : rows;
+  }
+
+  @Override
+  public void add(InternalRow row, BlockBuilder rows) {
+    requireValid(!row.isNullAt(0) && !row.isNullAt(1) && !row.isNullAt(2));
+    double label = row.getDouble(0);
+    double weight = row.getDouble(1);
+    requireValid(
+        Double.isInfinite(largestClass)
+            ? Double.isFinite(label)
+            : label >= 0 && label <= largestClass && label == Math.rint(label));
+    requireValid(weight >= 0 && Double.isFinite(weight));
+    // A vector is stored as (type, size, indices, values); a dense one has only values.
+    InternalRow vector = row.getStruct(2, 4);
+    ArrayData stored = vector.getArray(3);
+    ArrayData places = vector.getByte(0) == 0 ? vector.getArray(2) : null;
+    int size = places == null ? stored.numElements() : vector.getInt(1);
+    int count = readNonZeros(stored, places, size);
+    if (weight == 0) {
+      return;
+    }
+    if (numFeatures >= 0) {
+      requireSize(numFeatures, size);
+    }
+    numFeatures = size;
+    rows.widen(size);
+    if (places == null && 2L * count > size) {
+      rows.addDense(label, count == values.length ? values : stored.toDoubleArray());
+    } else {
+      rows.addSparse(label, indices, values, count);
+    }
+    rows.weigh(weight);
+  }
+
+  private int readNonZeros(ArrayData stored, @Nullable ArrayData places, int size) {
+    int length = stored.numElements();
+    requireValid(length <= size && (places == null || places.numElements() == length));
+    if (length > values.length) {
+      indices = new int[length];
+      values = new double[length];
+    }
+    int count = 0;
+    for (int k = 0, previous = -1; k < length; k++) {
+      double value = stored.getDouble(k);
+      int index = places == null ? k : places.getInt(k);
+      requireValid(Double.isFinite(value) && index > previous && index < size);
+      previous = index;
+      if (value != 0) {
+        indices[count] = index;
+        values[count++] = value;
+      }
+    }
+    return count;
+  }
+
+  @Override
+  public ExampleBlock finish(ExampleBlock block) {
+    return 2 * block.numStored() > (long) block.numRows() * block.numFeatures()
+        ? block.toDense()
+        : block;
+  }
+
+  private static void requireValid(boolean condition) {
+    if (!condition) {
+      throw new InvalidInputException("invalid row");
+    }
+  }
+
+  /** Rejects vectors of different sizes with MLlib's message. */
+  public static void requireSize(int expected, int size) {
+    if (size != expected) {
+      throw new IllegalArgumentException(
+          "requirement failed: Dimensions mismatch when adding new sample. Expecting %d but got %d."
+              .formatted(expected, size));
+    }
+  }
+
+  @Override
+  public int numFeatures() {
+    return Math.max(0, numFeatures);
+  }
+
+  @Override
+  public LabelReader labels() {
+    return labels;
+  }
+}

@@ -1,0 +1,72 @@
+package dev.triptych.spark.rdd;
+
+import java.io.Serializable;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.BinaryOperator;
+import org.apache.spark.HashPartitioner;
+import org.apache.spark.SparkContext;
+import org.apache.spark.TaskContext;
+import org.apache.spark.api.java.JavaRDD;
+import scala.Tuple2;
+
+/**
+ * Merges one value per partition in partition order, so that sums repeat bit for bit. Large values
+ * are merged on executors, which hold two at a time, and only the total reaches the driver.
+ */
+public final class TreeReduction {
+  /** The default of MLlib's {@code aggregationDepth}. */
+  public static final int DEFAULT_DEPTH = 2;
+
+  private static final long MAX_COLLECTED_BYTES = 64L << 20;
+
+  private TreeReduction() {}
+
+  /** Merges two values; may modify and return the first. */
+  public interface Merge<T> extends BinaryOperator<T>, Serializable {}
+
+  /** Returns true if the driver should collect so many values of this size directly. */
+  public static boolean fitsDriver(SparkContext spark, int numValues, long bytesEach) {
+    long limit = spark.conf().getSizeAsBytes("spark.driver.maxResultSize", "1g");
+    long total = numValues * bytesEach;
+    return numValues == 1
+        || ((numValues == 2 || total <= MAX_COLLECTED_BYTES) && (limit == 0 || total <= limit / 2));
+  }
+
+  /** Runs a Spark job with at most {@code depth} levels of merging. */
+  public static <T> T reduce(JavaRDD<T> values, Merge<T> merge, long bytesEach, int depth) {
+    JavaRDD<T> level = values;
+    if (!fitsDriver(values.context(), values.getNumPartitions(), bytesEach)) {
+      int fanIn = Math.max(2, (int) Math.ceil(Math.pow(values.getNumPartitions(), 1.0 / depth)));
+      while (level.getNumPartitions() > 1) {
+        level = nextLevel(level, merge, fanIn);
+      }
+    }
+    return fold(level.collect().iterator(), merge);
+  }
+
+  /** Every value gets its own shuffle partition, because a reducer's fetch order is arbitrary. */
+  private static <T> JavaRDD<T> nextLevel(JavaRDD<T> level, Merge<T> merge, int fanIn) {
+    int count = level.getNumPartitions();
+    JavaRDD<T> shuffled =
+        level
+            .mapToPair(value -> new Tuple2<>(TaskContext.getPartitionId(), value))
+            .partitionBy(new HashPartitioner(count))
+            .values();
+    return new GroupedRdd<T, T>(
+            shuffled,
+            GroupedRdd.consecutive(count, fanIn),
+            (group, members) ->
+                List.of(fold(GroupedRdd.inSequence(group, members), merge)).iterator(),
+            List.of())
+        .toJavaRDD();
+  }
+
+  private static <T> T fold(Iterator<T> values, Merge<T> merge) {
+    T total = values.next();
+    while (values.hasNext()) {
+      total = merge.apply(total, values.next());
+    }
+    return total;
+  }
+}

@@ -1,0 +1,5 @@
+/** RDD building blocks that know nothing about training: grouping, placement and reduction. */
+@NullMarked
+package dev.triptych.spark.rdd;
+
+import org.jspecify.annotations.NullMarked;
