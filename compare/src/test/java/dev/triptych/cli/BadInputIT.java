@@ -51,7 +51,7 @@ class BadInputIT {
   void aModelThatCannotFitNamesTheIndexAndTheMemory() throws IOException {
     assertRefused(
         run(write(GOOD[0], GOOD[1], GOOD[2], "1 2000000000:1").toString()),
-        "2000000000 features (the largest index): mode sync needs at least 223.5 GiB");
+        "2000000000 features (the largest index): mode sync needs at least 253.3 GiB");
     assertRefused(
         run(folder.resolve("data.libsvm").toString(), "--modes", "async"),
         "expected at most 1073741824 in a saved model");

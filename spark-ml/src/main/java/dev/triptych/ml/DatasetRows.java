@@ -27,6 +27,7 @@ import dev.triptych.sync.SyncSettings;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
@@ -247,7 +248,9 @@ public final class DatasetRows implements AutoCloseable {
   }
 
   private BlockTransform preparation(LabelKind kind, DatasetStatistics seen) {
-    LabelReader labels = new LabelReader(LabelRule.of(kind));
+    LabelReader labels =
+        new LabelReader(
+            new LabelRule(kind, kind == LabelKind.BINARY ? Map.of(0.0, -1.0, 1.0, 1.0) : Map.of()));
     for (double label : new double[] {seen.labels().min(0), seen.labels().max(0)}) {
       require(!Double.isNaN(labels.read(label)), "%s, got %s", labels.expected(label), label);
     }

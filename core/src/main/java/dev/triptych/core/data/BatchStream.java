@@ -2,6 +2,7 @@ package dev.triptych.core.data;
 
 import static dev.triptych.core.Arguments.check;
 
+import java.nio.IntBuffer;
 import java.util.stream.IntStream;
 
 /**
@@ -66,6 +67,21 @@ public final class BatchStream {
       moveTo(position);
       consumer.accept(block, rows, (int) (position - start), (int) (Math.min(last, end) - start));
     }
+  }
+
+  /** The same for consecutive mini-batches, as if they were one. */
+  public void forEach(long firstStep, int count, RowsConsumer consumer) {
+    if (count == 1 || blockOrder.length > 1 || batchSize == numRows) {
+      for (int k = 0; k < count; k++) {
+        forEach(firstStep + k, consumer);
+      }
+      return;
+    }
+    IntBuffer joined = IntBuffer.allocate(Math.toIntExact(count * batchSize));
+    for (int k = 0; k < count; k++) {
+      forEach(firstStep + k, (same, selected, from, to) -> joined.put(selected, from, to - from));
+    }
+    consumer.accept(block, joined.array(), 0, joined.capacity());
   }
 
   private int[] identity(int length) {

@@ -39,17 +39,16 @@ public final class SparseBatcher {
   public SparseBatch batch(BatchStream batches, long firstStep, int count) {
     List<SparseBatch> whole = new ArrayList<>(1);
     List<ExampleBlock> parts = new ArrayList<>();
-    for (long step = firstStep; step < firstStep + count; step++) {
-      batches.forEach(
-          step,
-          (source, rows, from, to) -> {
-            if (to - from == count * batches.batchSize()) {
-              whole.add(batch(source, rows, from, to));
-            } else {
-              parts.add(source.pick(Arrays.copyOfRange(rows, from, to)));
-            }
-          });
-    }
+    batches.forEach(
+        firstStep,
+        count,
+        (source, rows, from, to) -> {
+          if (to - from == count * batches.batchSize()) {
+            whole.add(batch(source, rows, from, to));
+          } else {
+            parts.add(source.pick(Arrays.copyOfRange(rows, from, to)));
+          }
+        });
     if (parts.isEmpty()) {
       return whole.get(0);
     }

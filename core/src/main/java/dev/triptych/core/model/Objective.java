@@ -226,12 +226,11 @@ public final class Objective implements Serializable {
       BatchStream batches, long firstStep, int count, double[] weights, double[] gradient) {
     Arrays.fill(gradient, 0);
     double scale = 1.0 / (double) (count * batches.batchSize());
-    for (long step = firstStep; step < firstStep + count; step++) {
-      batches.forEach(
-          step,
-          (block, rows, from, to) ->
-              model.addGradient(block, rows, from, to, weights, scale, gradient));
-    }
+    batches.forEach(
+        firstStep,
+        count,
+        (block, rows, from, to) ->
+            model.addGradient(block, rows, from, to, weights, scale, gradient));
     addPenaltyGradient(weights, 0, gradient);
   }
 

@@ -3,7 +3,7 @@ package dev.triptych.spark.data;
 import dev.triptych.core.data.ExampleBlock;
 import java.io.Serializable;
 import java.util.Arrays;
-import java.util.TreeMap;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,7 +85,7 @@ final class InputBlock implements Serializable {
       error = next.error;
     }
 
-    void setLabels(TreeMap<Double, Long> counts) {
+    void setLabels(SortedMap<Double, Long> counts) {
       labels = counts.keySet().stream().mapToDouble(Double::doubleValue).toArray();
       labelCounts = counts.values().stream().mapToLong(Long::longValue).toArray();
       labelStarts = new long[labels.length];

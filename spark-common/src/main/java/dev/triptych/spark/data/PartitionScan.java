@@ -6,6 +6,7 @@ import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import org.apache.commons.collections4.IteratorUtils;
 
@@ -50,7 +51,7 @@ final class PartitionScan<T> implements Serializable {
     }
   }
 
-  private static void count(ExampleBlock rows, boolean byLabel, TreeMap<Double, Long> counts) {
+  private static void count(ExampleBlock rows, boolean byLabel, Map<Double, Long> counts) {
     if (!byLabel) {
       counts.merge(0.0, (long) rows.numRows(), Long::sum);
       return;
