@@ -35,15 +35,20 @@ public record DenseMessage(Values vector) implements Message {
 
   /** sum ← sum + weight · this, for the components from {@code begin} to before {@code end}. */
   public void addTo(double weight, double[] sum, int begin, int end) {
+    addTo(weight, 0, sum, begin, end);
+  }
+
+  /** Adds weight · this[offset + p] to sum[p] for p in [begin, end). */
+  void addTo(double weight, int offset, double[] sum, int begin, int end) {
     if (vector instanceof Values.Doubles doubles) {
       double[] values = doubles.values();
       for (int p = begin; p < end; p++) {
-        sum[p] += weight * values[p];
+        sum[p] += weight * values[offset + p];
       }
     } else {
       float[] values = ((Values.Floats) vector).values();
       for (int p = begin; p < end; p++) {
-        sum[p] += weight * values[p];
+        sum[p] += weight * values[offset + p];
       }
     }
   }

@@ -26,24 +26,37 @@ record GradientTracking(String name) implements RoundAlgorithm {
   @Override
   public Message message(NodeState node, double[] gradient, double stepSize) {
     double[] x = node.weights();
-    double[] mixedTracker = node.kept(MIXED_TRACKER);
-    double[] before = node.kept(GRADIENT);
-    double[] tracker = gradient.clone();
-    for (int p = 0; mixedTracker != null && before != null && p < x.length; p++) {
-      tracker[p] = mixedTracker[p] + gradient[p] - before[p];
+    boolean firstRound = node.kept(MIXED_TRACKER) == null || node.kept(GRADIENT) == null;
+    double[] tracker = node.keptOrZeros(MIXED_TRACKER);
+    double[] before = node.keptOrZeros(GRADIENT);
+    for (int p = 0; p < x.length; p++) {
+      tracker[p] = firstRound ? gradient[p] : tracker[p] + gradient[p] - before[p];
     }
-    double[] adapted = x.clone();
-    node.adapt(adapted, tracker, stepSize);
-    double[] message = Arrays.copyOf(adapted, 2 * x.length);
+    // The previous gradient is no longer needed, so its array is scratch space for the step.
+    System.arraycopy(x, 0, before, 0, x.length);
+    node.adapt(before, tracker, stepSize);
+    double[] message = Arrays.copyOf(before, 2 * x.length);
     System.arraycopy(tracker, 0, message, x.length, x.length);
+    System.arraycopy(gradient, 0, before, 0, x.length);
     return DenseMessage.of(message);
   }
 
   @Override
   public void finish(NodeState node, double[] mixed, double[] gradient, double stepSize) {
     int length = gradient.length;
-    node.keep(MIXED_TRACKER, Arrays.copyOfRange(mixed, length, 2 * length));
-    node.keep(GRADIENT, gradient.clone());
+    System.arraycopy(mixed, length, node.keptOrZeros(MIXED_TRACKER), 0, length);
     node.finishRound(Arrays.copyOf(mixed, length));
+  }
+
+  /** Mixes each half of the messages directly into its destination. */
+  @Override
+  public void mixAndFinish(
+      NodeState node, double[] weights, Message[] messages, double[] gradient, double stepSize) {
+    double[] tracker = node.keptOrZeros(MIXED_TRACKER);
+    Arrays.fill(tracker, 0);
+    Mixing.addDense(weights, messages, tracker.length, tracker);
+    double[] x = new double[tracker.length];
+    Mixing.addDense(weights, messages, 0, x);
+    node.finishRound(x);
   }
 }

@@ -1,6 +1,6 @@
 package dev.triptych.gossip.algorithm;
 
-import org.jspecify.annotations.Nullable;
+import java.util.Arrays;
 
 /** The weighted sum at the heart of a round. */
 public final class Mixing {
@@ -18,30 +18,23 @@ public final class Mixing {
    */
   public static double[] mix(double[] weights, Message[] messages) {
     double[] sum = new double[messages[0].length()];
-    DenseMessage[] dense = dense(messages);
-    if (dense == null || sum.length <= BLOCK) {
+    if (sum.length > BLOCK && Arrays.stream(messages).allMatch(DenseMessage.class::isInstance)) {
+      addDense(weights, messages, 0, sum);
+    } else {
       for (int k = 0; k < weights.length; k++) {
         messages[k].addTo(weights[k], sum);
-      }
-      return sum;
-    }
-    for (int begin = 0; begin < sum.length; begin += BLOCK) {
-      int end = Math.min(sum.length, begin + BLOCK);
-      for (int k = 0; k < weights.length; k++) {
-        dense[k].addTo(weights[k], sum, begin, end);
       }
     }
     return sum;
   }
 
-  private static DenseMessage @Nullable [] dense(Message[] messages) {
-    DenseMessage[] dense = new DenseMessage[messages.length];
-    for (int k = 0; k < messages.length; k++) {
-      if (!(messages[k] instanceof DenseMessage one)) {
-        return null;
+  /** Adds Σ_k weights[k] · messages[k][offset + p] to each sum[p]. All messages must be dense. */
+  static void addDense(double[] weights, Message[] messages, int offset, double[] sum) {
+    for (int begin = 0; begin < sum.length; begin += BLOCK) {
+      int end = Math.min(sum.length, begin + BLOCK);
+      for (int k = 0; k < weights.length; k++) {
+        ((DenseMessage) messages[k]).addTo(weights[k], offset, sum, begin, end);
       }
-      dense[k] = one;
     }
-    return dense;
   }
 }

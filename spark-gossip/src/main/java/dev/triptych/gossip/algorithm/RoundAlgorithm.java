@@ -31,4 +31,13 @@ public interface RoundAlgorithm extends GossipAlgorithm {
    * @param gradient as given to {@link #message}, read only
    */
   void finish(NodeState node, double[] mixed, double[] gradient, double stepSize);
+
+  /**
+   * Calls {@link #finish} with the weighted sum of the messages. An override may avoid allocating
+   * that sum, but must give the same result.
+   */
+  default void mixAndFinish(
+      NodeState node, double[] weights, Message[] messages, double[] gradient, double stepSize) {
+    finish(node, Mixing.mix(weights, messages), gradient, stepSize);
+  }
 }

@@ -50,6 +50,12 @@ public record SinglePrecision(RoundAlgorithm algorithm) implements RoundAlgorith
   }
 
   @Override
+  public void mixAndFinish(
+      NodeState node, double[] weights, Message[] messages, double[] gradient, double stepSize) {
+    algorithm.mixAndFinish(node, weights, messages, gradient, stepSize);
+  }
+
+  @Override
   public @Nullable String obstacle(Topology topology, MixingSequence mixing) {
     return algorithm.obstacle(topology, mixing);
   }

@@ -3,7 +3,6 @@ package dev.triptych.gossip.rounds;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.gossip.algorithm.DenseMessage;
 import dev.triptych.gossip.algorithm.Message;
-import dev.triptych.gossip.algorithm.Mixing;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.gossip.mixing.MixingMatrix;
@@ -33,6 +32,8 @@ public final class GossipNode {
     void send(long round, Message message);
   }
 
+  private static final Message NO_MESSAGE = DenseMessage.of(new double[0]);
+
   private final RoundAlgorithm algorithm;
   private final MixingSequence mixingOfAll;
   private final LongToDoubleFunction stepSize;
@@ -44,7 +45,7 @@ public final class GossipNode {
   private long firstRound;
   // Whether members without weights take over a neighbour's before the first round.
   private boolean handover;
-  private Message own = DenseMessage.of(new double[0]);
+  private Message own = NO_MESSAGE;
 
   /**
    * A node that has yet to {@link #join}.
@@ -109,8 +110,9 @@ public final class GossipNode {
     for (int k = 0, next = 0; k < sources.length; k++) {
       messages[k] = sources[k] == state.node() ? own : heard[next++];
     }
-    double[] mixed = Mixing.mix(weights.weights(state.node()), messages);
-    algorithm.finish(state, mixed, gradient, stepSize.applyAsDouble(round));
+    own = NO_MESSAGE; // frees it before the next one is allocated
+    algorithm.mixAndFinish(
+        state, weights.weights(state.node()), messages, gradient, stepSize.applyAsDouble(round));
     boolean finite = DivergenceRule.isFinite(state.weights());
     round += finite ? 1 : 0;
     return finite;
