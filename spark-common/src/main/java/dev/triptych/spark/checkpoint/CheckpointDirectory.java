@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
@@ -20,6 +21,7 @@ import org.apache.hadoop.fs.FSError;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,14 +39,17 @@ public final class CheckpointDirectory {
   private static final int KEPT = 2;
 
   private final String option;
+  private final Configuration conf;
   private final FileSystem files;
   private final Path directory;
   private final String part;
   private boolean failing;
 
-  private CheckpointDirectory(String option, FileSystem files, Path directory, String part) {
+  private CheckpointDirectory(String option, Configuration conf, Path directory, String part)
+      throws IOException {
     this.option = option;
-    this.files = files;
+    this.conf = conf;
+    this.files = directory.getFileSystem(conf);
     this.directory = directory;
     this.part = part;
   }
@@ -58,7 +63,7 @@ public final class CheckpointDirectory {
       String option, String path, String part, Configuration conf) {
     try {
       Path directory = new Path(path);
-      return new CheckpointDirectory(option, directory.getFileSystem(conf), directory, part);
+      return new CheckpointDirectory(option, conf, directory, part);
     } catch (IOException | IllegalArgumentException e) {
       throw new InvalidInputException(option + ": " + path + ": " + e.getMessage(), e);
     }
@@ -67,6 +72,11 @@ public final class CheckpointDirectory {
   /** Writes the state of a part. */
   public interface StateSource {
     void writeTo(int part, OutputStream out) throws IOException, InterruptedException;
+  }
+
+  /** Runs tasks that write parts, and returns the parts they wrote. */
+  public interface PartTasks {
+    List<StagedPart> run(SharedParts destination) throws IOException;
   }
 
   /**
@@ -79,12 +89,27 @@ public final class CheckpointDirectory {
   public boolean write(
       long examples, Map<String, String> fingerprint, int numParts, StateSource source)
       throws InterruptedException {
+    return write(examples, fingerprint, numParts, source, null);
+  }
+
+  /**
+   * Writes a checkpoint like {@link #write(long, Map, int, StateSource)}, with the help of tasks.
+   *
+   * @param source provides the parts that the tasks did not write, one at a time
+   */
+  public boolean write(
+      long examples,
+      Map<String, String> fingerprint,
+      int numParts,
+      StateSource source,
+      @Nullable PartTasks tasks)
+      throws InterruptedException {
     try {
       TreeMap<Long, Path> existing = existing();
       long number = existing.isEmpty() ? 1 : existing.lastKey() + 1;
       Path unfinished = new Path(directory, UNFINISHED + number);
       try {
-        writeParts(unfinished, examples, fingerprint, numParts, source);
+        writeParts(unfinished, examples, fingerprint, numParts, source, tasks);
         Path finished = new Path(directory, PREFIX + "%010d".formatted(number));
         if (!files.rename(unfinished, finished)) {
           throw new IOException("could not rename " + unfinished + " to " + finished);
@@ -124,25 +149,54 @@ public final class CheckpointDirectory {
       long examples,
       Map<String, String> fingerprint,
       int numParts,
-      StateSource source)
+      StateSource source,
+      @Nullable PartTasks tasks)
       throws IOException, InterruptedException {
     files.delete(unfinished, true);
     files.mkdirs(unfinished);
+    Map<Integer, Manifest.Part> written =
+        tasks == null ? Map.of() : writeInTasks(unfinished, tasks);
     List<Manifest.Part> parts = new ArrayList<>();
     for (int k = 0; k < numParts; k++) {
-      CRC32C checksum = new CRC32C();
-      Path file = partFile(unfinished, k);
-      try (OutputStream out = new CheckedOutputStream(files.create(file, true), checksum)) {
-        source.writeTo(k, out);
-      }
-      parts.add(new Manifest.Part(files.getFileStatus(file).getLen(), checksum.getValue()));
+      Manifest.Part byTask = written.get(k);
+      parts.add(byTask != null ? byTask : writePart(files, partFile(unfinished, k), k, source));
     }
     try (OutputStream out = files.create(new Path(unfinished, MANIFEST), true)) {
       out.write(new Manifest(examples, fingerprint, parts).text().getBytes(StandardCharsets.UTF_8));
     }
   }
 
+  /** Commits only the files of task attempts whose results Spark accepted. */
+  private Map<Integer, Manifest.Part> writeInTasks(Path unfinished, PartTasks tasks)
+      throws IOException {
+    Path staging = new Path(unfinished, "staging-" + UUID.randomUUID());
+    Path marker = new Path(staging, "marker");
+    files.create(marker, true).close();
+    Map<Integer, Manifest.Part> written = new TreeMap<>();
+    for (StagedPart staged : tasks.run(new SharedParts(conf, marker, part))) {
+      Path file = new Path(staging, staged.fileName);
+      if (files.exists(file) && files.rename(file, partFile(unfinished, staged.index))) {
+        written.put(staged.index, new Manifest.Part(staged.bytes, staged.checksum));
+      }
+    }
+    files.delete(staging, true);
+    return written;
+  }
+
+  static Manifest.Part writePart(FileSystem files, Path file, int k, StateSource source)
+      throws IOException, InterruptedException {
+    CRC32C checksum = new CRC32C();
+    try (OutputStream out = new CheckedOutputStream(files.create(file, true), checksum)) {
+      source.writeTo(k, out);
+    }
+    return new Manifest.Part(files.getFileStatus(file).getLen(), checksum.getValue());
+  }
+
   private Path partFile(Path checkpoint, int k) {
+    return partFile(checkpoint, part, k);
+  }
+
+  static Path partFile(Path checkpoint, String part, int k) {
     return new Path(checkpoint, part + "-" + k + ".state");
   }
 
@@ -261,6 +315,11 @@ public final class CheckpointDirectory {
 
   /** A checkpoint that is whole. */
   public record Saved(CheckpointDirectory directory, Path path, Manifest manifest) {
+    /** Returns a handle with which tasks read the parts. */
+    public SharedParts shared() throws IOException {
+      return new SharedParts(directory.conf, new Path(path, MANIFEST), directory.part);
+    }
+
     /** The state of a part. */
     public InputStream open(int k) throws IOException {
       return directory.files.open(directory.partFile(path, k));
