@@ -61,6 +61,15 @@ public final class NodeState implements Serializable {
     return copy;
   }
 
+  /** Restores the optimizer after deserialization. The result takes over this state's vectors. */
+  public NodeState withOptimizer(Optimizer optimizer) {
+    NodeState restored = new NodeState(node, optimizer, optimizerState, weights);
+    restored.memory.putAll(memory);
+    restored.average = average;
+    restored.round = round;
+    return restored;
+  }
+
   /** 0-based. */
   public int node() {
     return node;
@@ -132,13 +141,18 @@ public final class NodeState implements Serializable {
 
   /** What {@link #writeTo} has written of a node with the same model and optimizer as another. */
   public static NodeState read(int node, NodeState like, StateReader in) throws IOException {
-    int numParameters = like.weights.length;
+    return read(node, like.weights.length, like.optimizer, in);
+  }
+
+  /** Reads what {@link #writeTo} wrote for a model of this size. */
+  public static NodeState read(int node, int numParameters, Optimizer optimizer, StateReader in)
+      throws IOException {
     long round = in.readLong();
     double[] weights = in.readVector(numParameters);
     OptimizerState optimizerState =
         new OptimizerState(
             in.readLong(), in.readVector(numParameters), in.readVector(numParameters));
-    NodeState state = new NodeState(node, like.optimizer, optimizerState, weights);
+    NodeState state = new NodeState(node, optimizer, optimizerState, weights);
     double[] average = in.isLegacy() ? new double[0] : in.readVector(numParameters);
     state.average = average.length == 0 ? null : average;
     state.round = round;

@@ -8,33 +8,31 @@ import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.gossip.mixing.TopologyReport;
 import dev.triptych.gossip.pairing.StepBudget;
-import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Versions;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.worker.WorkerGroup;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.IntToLongFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.apache.spark.api.java.JavaSparkContext;
-import org.apache.spark.broadcast.Broadcast;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The driver's side of one run. It trains in segments, one Spark job each; in between, the nodes'
- * states are here, the clock stands still and the weights are evaluated.
+ * The driver's side of one run. It trains in segments, one Spark job each; in between, the clock
+ * stands still and the weights are evaluated.
  *
  * <p>An update is a round, between two of which a run can be saved. Without rounds (AD-PSGD) it is
  * one node's step: the driver hands out steps and looks on; a slow node holds nobody up, and of the
@@ -54,7 +52,7 @@ final class GossipRun {
   private final double epochsPerUpdate;
   private final long totalUpdates;
   private final GossipTrace trace;
-  private final NodeState[] states;
+  private final RunStates states;
   private final List<NodeTally> tallies = new ArrayList<>();
   private double clockSeconds;
   private int numCheckpoints;
@@ -77,17 +75,20 @@ final class GossipRun {
     this.epochsPerUpdate = data.epochsPerStep(run.batchSize()) / (inRounds ? 1 : run.numWorkers());
     this.totalUpdates = Math.max(1, Math.round(run.epochs() / epochsPerUpdate));
     this.trace = new GossipTrace(objective, data, run.target());
-    double[] start =
-        objective.initialWeights(run.seed()).toArray(objective.model().numParameters());
-    this.states = new NodeState[run.numWorkers()];
-    // One for all, as large as one: each node takes a copy.
-    Arrays.fill(states, new NodeState(0, start, run.optimizer()));
+    this.states =
+        new RunStates(spark.sc(), settings.graph().mixing(), objective.initialWeights(run.seed()));
     for (int node = 0; node < run.numWorkers(); node++) {
       tallies.add(new NodeTally(node));
     }
   }
 
   TrainingRun run() {
+    try (states) {
+      return resumeAndRun();
+    }
+  }
+
+  private TrainingRun resumeAndRun() {
     long done = 0;
     if (settings.resumeFrom() != null) {
       RunCheckpoints.Progress saved = checkpoints("--resume", settings.resumeFrom()).read();
@@ -107,7 +108,10 @@ final class GossipRun {
   }
 
   private RunCheckpoints checkpoints(String option, String path) {
-    return RunCheckpoints.at(option, path, objective, data, settings, states, tallies);
+    NodeParts parts =
+        new NodeParts(
+            spark, WorkerGroup.of(data, nodes.numTasks()), new NodePartFormat(objective, run));
+    return RunCheckpoints.at(option, path, data, settings, parts, states, tallies);
   }
 
   private TrainingRun run(
@@ -149,9 +153,7 @@ final class GossipRun {
       tallies.get(node.node).add(node, secondsBefore);
       clockSeconds = Math.max(clockSeconds, secondsBefore + node.seconds);
     }
-    if (end < totalUpdates) {
-      takeOver(result, end);
-    }
+    result.sums.clear(); // frees memory for the evaluation
     boolean reached = trace.add(snapshots);
     if (!snapshots.isEmpty()) {
       progress.evaluated(trace.points().get(trace.points().size() - 1));
@@ -176,30 +178,16 @@ final class GossipRun {
   private @Nullable Long updateOf(long due, RoundSum sum, SegmentResult result) {
     if (budget != null) {
       // The steps of all nodes; where a task's snapshots were lost with it, those that were due.
-      return sum.numNodes() == states.length ? sum.steps() : due;
+      return sum.numNodes() == run.numWorkers() ? sum.steps() : due;
     }
     // Where nodes stopped at different rounds, the last snapshots are not everybody's.
     long numThere = result.nodes.values().stream().filter(node -> node.since <= due).count();
-    return sum.numNodes() == numThere ? (Long) due : null;
+    return result.numSnapshots.getOrDefault(due, 0) == numThere ? (Long) due : null;
   }
 
-  /** A node that came back too late takes the weights of a neighbour, as it would have in time. */
-  private void takeOver(SegmentResult result, long end) {
-    boolean allThere = result.states.size() == states.length;
-    for (int node = 0; node < states.length; node++) {
-      NodeState state = result.states.get(node);
-      if (state == null) {
-        int donor =
-            Epoch.donor(
-                settings.graph().mixing(), node, result.states.keySet(), new long[states.length]);
-        double[] weights = Objects.requireNonNull(result.states.get(donor)).weights();
-        state = new NodeState(node, weights, run.optimizer());
-      }
-      if (!allThere) {
-        state.restart(budget == null ? end : budget.granted(node));
-      }
-      states[node] = state;
-    }
+  /** Returns the round of each node after an update. */
+  private IntToLongFunction roundsAt(long update) {
+    return node -> budget == null ? update : budget.granted(node);
   }
 
   /** Trains all nodes from one update to another. */
@@ -208,22 +196,34 @@ final class GossipRun {
       budget.extendTo(end);
     }
     long numValues = (long) objective.model().numParameters() * run.numWorkers();
-    Broadcast<NodeState[]> shared = spark.broadcast(states);
-    try {
-      return nodes.train(
-          new Segment(
-              objective,
-              settings,
-              first,
-              end,
-              epochsPerUpdate,
-              SnapshotPlan.of(run, first, end, totalUpdates, numValues),
-              shared,
-              end < totalUpdates),
-          budget);
-    } finally {
-      shared.destroy();
+    SnapshotPlan plan = SnapshotPlan.of(run, first, end, totalUpdates, numValues);
+    boolean continues = end < totalUpdates;
+    // Each repetition follows the loss of at least one more state.
+    for (int attempt = 0; attempt < run.numWorkers(); attempt++) {
+      BlockStore output = states.newStore();
+      SegmentResult result =
+          nodes.train(
+              new Segment(
+                  objective,
+                  settings,
+                  first,
+                  end,
+                  epochsPerUpdate,
+                  plan,
+                  states.handles(),
+                  output,
+                  continues),
+              budget);
+      if (!result.mustRepeat) {
+        if (continues) {
+          states.advance(result.stateHandles(output), roundsAt(end));
+        }
+        return result;
+      }
+      states.replaceLost(result.lostStates, roundsAt(first));
     }
+    throw new IllegalStateException(
+        "executors repeatedly failed to read the node states of update " + first);
   }
 
   private TrainingRun result(StopReason reason, long done) {

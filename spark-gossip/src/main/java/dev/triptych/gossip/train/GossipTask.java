@@ -16,6 +16,7 @@ import dev.triptych.spark.worker.WorkerThreads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.spark.TaskContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,7 +37,7 @@ record GossipTask(Segment segment, DeskAddress driver) implements TaskBody<Segme
     boolean inRounds = segment.settings().algorithm() instanceof RoundAlgorithm;
     String runId = driver.runId();
     SegmentResult result = new SegmentResult();
-    List<NodeWorker> nodes = new ArrayList<>();
+    List<NodeWorker> nodes = new CopyOnWriteArrayList<>(); // also read by the client's thread
     List<PairWorker> inPairs = new ArrayList<>();
     try (Endpoint endpoint = Endpoint.open("task of run " + runId)) {
       for (Worker worker : workers) {
@@ -53,6 +54,7 @@ record GossipTask(Segment segment, DeskAddress driver) implements TaskBody<Segme
         }
       }
       nodes.addAll(inPairs);
+      boolean finished;
       try (EpochClient client =
           new EpochClient(
               driver,
@@ -63,6 +65,11 @@ record GossipTask(Segment segment, DeskAddress driver) implements TaskBody<Segme
         try {
           Epoch epoch = client.arrive(rounds(nodes));
           while (epoch != null) {
+            if (epoch.handovers().isEmpty() && nodes.stream().anyMatch(NodeWorker::lacksState)) {
+              result.mustRepeat = true;
+              client.stop("a node's state is lost");
+              break;
+            }
             epoch = run(epoch, client, workers, nodes);
           }
         } catch (NodeFailedException e) {
@@ -73,10 +80,29 @@ record GossipTask(Segment segment, DeskAddress driver) implements TaskBody<Segme
           result.failure = e.getMessage();
           client.stop("failed at " + e.getMessage());
         }
-        nodes.forEach(node -> node.addTo(result, client.isFinished()));
+        finished = client.isFinished();
       }
+      drain(nodes, finished, result, endpoint);
     }
     return result;
+  }
+
+  /** Moves the nodes into the result one by one, so that the sums can reuse their memory. */
+  private void drain(
+      List<NodeWorker> nodes, boolean finished, SegmentResult result, Endpoint endpoint)
+      throws InterruptedException {
+    while (!nodes.isEmpty()) {
+      nodes.remove(0).addTo(result, finished);
+      if (!result.states.isEmpty()
+          && !DriverLimit.allowsStates(segment.objective(), segment.run())) {
+        result.storeStates(
+            segment.output(), BlockNumbers.reserve(driver, endpoint, result.states.size()));
+      }
+    }
+    if (!DriverLimit.allowsVectors(segment.objective(), segment.run(), result.sums.size())) {
+      result.storeSums(
+          segment.output(), BlockNumbers.reserve(driver, endpoint, result.sums.size()));
+    }
   }
 
   /** Runs an epoch; returns the next one, or null. */

@@ -17,8 +17,8 @@ import dev.triptych.spark.data.TrainingData;
  * <p>AD-PSGD has no rounds: there one update is one node's gradient step, the nodes share the steps
  * that the epochs ask for as fast as each of them is, and snapshots are of nearly one time.
  *
- * <p>With a target the rounds are cut into segments, one Spark job each; the nodes' states come
- * back to the driver in between and the mean is evaluated while the clock stands still.
+ * <p>With a target the rounds are cut into segments, one Spark job each; in between, the mean is
+ * evaluated while the clock stands still. Large node states stay on the executors.
  */
 public final class GossipTrainer implements Trainer<GossipSettings> {
 

@@ -88,6 +88,17 @@ final class NodeTally implements Serializable {
     rejoined |= segment.rejoined;
   }
 
+  /** Returns a copy with only the counters that a checkpoint saves. */
+  NodeTally savedCounters() {
+    NodeTally copy = new NodeTally(node);
+    copy.batches = batches;
+    copy.computeSeconds = computeSeconds;
+    copy.waitSeconds = waitSeconds;
+    copy.bytesSent = bytesSent;
+    copy.bytesReceived = bytesReceived;
+    return copy;
+  }
+
   WorkerActivity activity() {
     return new WorkerActivity(node, batches, computeSeconds, waitSeconds);
   }

@@ -22,6 +22,7 @@ abstract class NodeWorker {
   final NodeTally tally;
   final SnapshotSchedule<NodeSnapshot> snapshots;
   private @Nullable Complaint complaint;
+  private boolean stateLost;
 
   NodeWorker(Segment segment, Worker worker) {
     this.segment = segment;
@@ -29,6 +30,21 @@ abstract class NodeWorker {
     this.gradientOf = new LocalGradient(segment.objective(), segment.run(), worker);
     this.tally = new NodeTally(number);
     this.snapshots = segment.snapshots().schedule();
+  }
+
+  /** Loads the starting state. If it is lost, returns a placeholder for a neighbor's weights. */
+  final NodeState loadState() {
+    NodeState state = segment.findState(number);
+    stateLost = state == null;
+    return state != null
+        ? state
+        : new NodeState(
+            number, segment.objective().model().numParameters(), segment.run().optimizer());
+  }
+
+  /** Returns true if the starting state was lost and no neighbor has replaced it yet. */
+  final boolean lacksState() {
+    return stateLost && round() == Epoch.NO_ROUND;
   }
 
   /** What a node does in an epoch, until all is done or its transport is halted. */
@@ -87,6 +103,9 @@ abstract class NodeWorker {
       if (segment.returnsStates()) {
         result.states.put(number, state);
       }
+    }
+    if (stateLost) {
+      result.lostStates.add(number);
     }
     tally.end(gradientOf.seconds());
     result.nodes.put(number, tally);

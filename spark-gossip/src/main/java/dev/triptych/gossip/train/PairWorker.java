@@ -10,6 +10,7 @@ import dev.triptych.gossip.pairing.PairingNode;
 import dev.triptych.gossip.pairing.Patience;
 import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.Neighbourhood;
+import dev.triptych.gossip.train.NodeWorker.EpochWork;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.worker.Worker;
@@ -46,7 +47,7 @@ final class PairWorker extends NodeWorker {
       Endpoint endpoint,
       LongConsumer progressed) {
     super(segment, worker);
-    this.state = segment.state(number);
+    this.state = loadState();
     this.steps = state.round();
     this.claims = new StepClaims(segment, number, driver, endpoint, progressed);
     this.weights = new double[state.weights().length];

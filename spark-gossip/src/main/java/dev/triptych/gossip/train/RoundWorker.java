@@ -9,6 +9,7 @@ import dev.triptych.gossip.exchange.RoundMailbox;
 import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.GossipNode;
 import dev.triptych.gossip.rounds.Neighbourhood;
+import dev.triptych.gossip.train.NodeWorker.EpochWork;
 import dev.triptych.spark.worker.Worker;
 
 /** Drives a {@link GossipNode}: brings its messages round by round. */
@@ -21,7 +22,7 @@ final class RoundWorker extends NodeWorker {
     super(segment, worker);
     this.node =
         new GossipNode(
-            segment.state(number),
+            loadState(),
             (RoundAlgorithm) segment.settings().algorithm(),
             segment.settings().graph().mixing(),
             round -> segment.run().stepSize().at(round * segment.epochsPerUpdate()),

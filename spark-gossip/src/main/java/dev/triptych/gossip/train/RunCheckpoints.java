@@ -6,7 +6,6 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import dev.triptych.core.training.TracePoint;
-import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Fingerprint;
 import dev.triptych.spark.data.TrainingData;
@@ -23,13 +22,13 @@ import java.util.Map;
  * A run between two rounds as files: one part per node with all that the node remembers and has
  * done, and a last one with the run's {@link Progress}.
  *
- * @param states by node
  * @param tallies by node
  */
 record RunCheckpoints(
     CheckpointDirectory directory,
     Map<String, String> fingerprint,
-    NodeState[] states,
+    NodeParts parts,
+    RunStates states,
     List<NodeTally> tallies) {
   private static final RecordCodec<Progress> CODEC = RecordCodec.of(Progress.class);
   private static final int MAX_PROGRESS_BYTES = 1 << 30;
@@ -51,11 +50,12 @@ record RunCheckpoints(
   static RunCheckpoints at(
       String option,
       String path,
-      Objective objective,
       TrainingData data,
       GossipSettings settings,
-      NodeState[] states,
+      NodeParts parts,
+      RunStates states,
       List<NodeTally> tallies) {
+    Objective objective = parts.format().objective();
     Map<String, String> fingerprint = Fingerprint.of(objective, data, settings.run());
     fingerprint.putAll(settings.graphInWords());
     fingerprint.put("mixing-checksum", settings.graph().mixing().checksum());
@@ -64,6 +64,7 @@ record RunCheckpoints(
         CheckpointDirectory.at(
             option, folder, "part", data.blocks().context().hadoopConfiguration()),
         fingerprint,
+        parts,
         states,
         tallies);
   }
@@ -74,8 +75,9 @@ record RunCheckpoints(
       return directory.write(
           progress.round(),
           fingerprint,
-          states.length + 1,
-          (part, to) -> writePart(part, progress, to));
+          tallies.size() + 1,
+          (part, to) -> writePart(part, progress, to),
+          parts.areOnDriver() ? null : shared -> parts.write(shared, states.handles(), tallies));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while a checkpoint was written", e);
@@ -83,14 +85,13 @@ record RunCheckpoints(
   }
 
   private void writePart(int part, Progress progress, OutputStream to) throws IOException {
+    if (part < tallies.size()) {
+      parts.format().write(states.handles().get(part), tallies.get(part), to);
+      return;
+    }
     OutputStream buffered = new BufferedOutputStream(to);
     StateWriter out = new StateWriter(buffered);
-    if (part < states.length) {
-      states[part].writeTo(out);
-      tallies.get(part).writeTo(out);
-    } else {
-      out.putBytes(CODEC.encode(progress).array());
-    }
+    out.putBytes(CODEC.encode(progress).array());
     out.finish();
     buffered.flush();
   }
@@ -103,23 +104,15 @@ record RunCheckpoints(
   Progress read() {
     CheckpointDirectory.Saved saved = directory.newest(fingerprint);
     try {
-      for (int node = 0; node < states.length; node++) {
-        try (InputStream in = new BufferedInputStream(saved.open(node))) {
-          StateReader state = new StateReader(in);
-          states[node] = NodeState.read(node, states[node], state);
-          if (!state.isLegacy()) {
-            tallies.get(node).read(state);
-          }
-          state.finish();
-        }
-      }
-      try (InputStream in = new BufferedInputStream(saved.open(states.length))) {
+      Map<Integer, StateHandle> restored = parts.read(saved, states.newStore(), tallies);
+      try (InputStream in = new BufferedInputStream(saved.open(tallies.size()))) {
         StateReader state = new StateReader(in);
         Progress progress =
             state.isLegacy()
                 ? LegacyProgress.read(state, tallies)
                 : CODEC.decode(ByteBuffer.wrap(state.readBytes(MAX_PROGRESS_BYTES)));
         state.finish();
+        states.advance(restored, node -> progress.round());
         return progress;
       }
     } catch (IOException | IllegalArgumentException e) {

@@ -4,18 +4,21 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.algorithm.NodeState;
 import java.io.Serializable;
-import org.apache.spark.broadcast.Broadcast;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What the tasks need to know to train from one update to another; shipped in task closures.
- * Updates are rounds; without rounds, the steps of all nodes together.
+ * What the tasks need to know to train from one update to another. Updates are rounds; without
+ * rounds, the steps of all nodes together.
  *
  * @param first updates done before
  * @param end updates done after it
  * @param epochsPerUpdate examples of one update / n
  * @param snapshots when the nodes copy their weights
  * @param states the nodes' states by node
- * @param returnsStates whether these come back
+ * @param output where tasks leave results that exceed the {@link DriverLimit}
+ * @param returnsStates whether the final states are needed
  */
 record Segment(
     Objective objective,
@@ -24,7 +27,8 @@ record Segment(
     long end,
     double epochsPerUpdate,
     SnapshotPlan snapshots,
-    Broadcast<NodeState[]> states,
+    List<StateHandle> states,
+    BlockStore output,
     boolean returnsStates)
     implements Serializable {
 
@@ -32,8 +36,13 @@ record Segment(
     return settings.run();
   }
 
-  /** A node's state at the beginning: a copy, because tasks in one process share the broadcast. */
+  /** Returns a copy of a node's starting state, or null if it was lost with its executor. */
+  @Nullable NodeState findState(int node) {
+    return states.get(node).load(node, objective, run());
+  }
+
+  /** Returns a copy of a simulated node's starting state, which cannot be lost. */
   NodeState state(int node) {
-    return states.value()[node].copyFor(node, run().optimizer());
+    return Objects.requireNonNull(findState(node));
   }
 }

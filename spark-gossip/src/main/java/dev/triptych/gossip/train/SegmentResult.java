@@ -2,14 +2,17 @@ package dev.triptych.gossip.train;
 
 import dev.triptych.gossip.algorithm.NodeState;
 import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What some nodes have done in a segment. A task adds up its nodes' weights before it answers, and
- * the driver adds each answer when it arrives, so that it never holds the weights of all nodes. A
- * plain class with open fields: Spark's Kryo serializer cannot read records.
+ * What some nodes have done in a segment. A task adds up its nodes' weights, and replaces sums and
+ * states above the {@link DriverLimit} with indices in the segment's {@link BlockStore}. A plain
+ * class with open fields: Spark's Kryo serializer cannot read records.
  */
 final class SegmentResult implements Serializable {
   private static final long serialVersionUID = 1L;
@@ -19,6 +22,14 @@ final class SegmentResult implements Serializable {
   final TreeMap<Integer, NodeTally> nodes = new TreeMap<>();
   // By node; empty unless they are asked for.
   final TreeMap<Integer, NodeState> states = new TreeMap<>();
+  // Block indices, by update and by node.
+  final TreeMap<Long, List<Integer>> storedSums = new TreeMap<>();
+  final TreeMap<Integer, Integer> storedStates = new TreeMap<>();
+  // By update, how many nodes took a snapshot. A sum has fewer if one of its blocks was lost.
+  final TreeMap<Long, Integer> numSnapshots = new TreeMap<>();
+  // Nodes whose starting state was unreadable, and whether that kept the segment from starting.
+  final TreeSet<Integer> lostStates = new TreeSet<>();
+  boolean mustRepeat;
   // Why a task's nodes could not go on. A result and not an exception, because then Spark would try
   // again what fails again.
   @Nullable String failure;
@@ -26,12 +37,41 @@ final class SegmentResult implements Serializable {
   /** A node's snapshots. */
   void add(List<NodeSnapshot> snapshots, SnapshotPlan plan) {
     for (NodeSnapshot node : snapshots) {
+      numSnapshots.merge(node.update(), 1, Integer::sum);
       add(node.update(), new RoundSum(node, plan.keepsNodes(node.update())));
     }
   }
 
-  private void add(long update, RoundSum sum) {
+  void add(long update, RoundSum sum) {
     sums.merge(update, sum, RoundSum::add);
+  }
+
+  /** Moves the states to consecutive blocks. */
+  void storeStates(BlockStore store, int firstIndex) {
+    for (int index = firstIndex; !states.isEmpty(); index++) {
+      storedStates.put(states.firstKey(), index);
+      store.put(index, states.pollFirstEntry().getValue());
+    }
+  }
+
+  /** Moves the sums to consecutive blocks. */
+  void storeSums(BlockStore store, int firstIndex) {
+    for (int index = firstIndex; !sums.isEmpty(); index++) {
+      addStoredSums(sums.firstKey(), List.of(index));
+      store.put(index, sums.pollFirstEntry().getValue());
+    }
+  }
+
+  private void addStoredSums(long update, List<Integer> indices) {
+    storedSums.computeIfAbsent(update, key -> new ArrayList<>()).addAll(indices);
+  }
+
+  /** Returns the final states by node, wherever they are. */
+  Map<Integer, StateHandle> stateHandles(BlockStore store) {
+    Map<Integer, StateHandle> handles = new TreeMap<>();
+    states.forEach((node, state) -> handles.put(node, new StateHandle.Inline(state)));
+    storedStates.forEach((node, index) -> handles.put(node, new StateHandle.Stored(store, index)));
+    return handles;
   }
 
   /** Other nodes' results. */
@@ -39,6 +79,11 @@ final class SegmentResult implements Serializable {
     other.sums.forEach(this::add);
     nodes.putAll(other.nodes);
     states.putAll(other.states);
+    other.storedSums.forEach(this::addStoredSums);
+    storedStates.putAll(other.storedStates);
+    other.numSnapshots.forEach((update, count) -> numSnapshots.merge(update, count, Integer::sum));
+    lostStates.addAll(other.lostStates);
+    mustRepeat |= other.mustRepeat;
     if (other.failure != null) {
       failure = failure == null ? other.failure : failure + "; " + other.failure;
     }

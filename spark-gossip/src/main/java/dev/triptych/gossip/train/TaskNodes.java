@@ -19,10 +19,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.JavaSparkContext;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Nodes in Spark's tasks: each segment is a job, whose tasks find each other at the driver. */
 final class TaskNodes implements Nodes {
+  private static final Logger log = LoggerFactory.getLogger(TaskNodes.class);
   private static final long PROGRESS_MILLIS = 200;
   private static final long MIN_SILENCE_NANOS = 5_000_000_000L;
   // The driver hears of a death within milliseconds, unless a machine is cut off.
@@ -68,17 +72,52 @@ final class TaskNodes implements Nodes {
       if (budget != null) {
         desk.answer(StepClaims.Claim.class, claim -> completedFuture(grant(budget, claim)));
       }
+      BlockNumbers.serve(desk);
       SegmentResult result = runTasks(segment, desk.address());
       membership.addAll(control.read(MembershipEpochs::notes));
       if (result.failure != null) {
         throw new IllegalStateException("run " + runId + " failed at " + result.failure);
       }
+      if (result.mustRepeat) {
+        report(
+            "nodes %s lost their state after update %d and take their neighbors' weights"
+                .formatted(result.lostStates, segment.first()));
+        return result;
+      }
       String reason = control.read(MembershipEpochs::stopReason);
       if (reason != null && result.nodes.values().stream().allMatch(n -> n.divergedAt == null)) {
         throw new RunStoppedException("run " + runId + " stopped: " + reason);
       }
+      addStoredSums(segment, result);
       return result;
     }
+  }
+
+  private void addStoredSums(Segment segment, SegmentResult result) {
+    StoredSums.total(JavaSparkContext.fromSparkContext(spark), segment.output(), result.storedSums)
+        .forEach(result::add);
+    List<Long> incomplete = new ArrayList<>();
+    result.numSnapshots.forEach(
+        (update, expected) -> {
+          RoundSum sum = result.sums.get(update);
+          if (sum == null && update == segment.end()) {
+            throw new IllegalStateException(
+                "run "
+                    + runId
+                    + " failed: the weights of all nodes were lost with their executors");
+          }
+          if (sum == null || sum.numNodes() < expected) {
+            incomplete.add(update);
+          }
+        });
+    if (!incomplete.isEmpty()) {
+      report("the means at updates " + incomplete + " omit nodes whose snapshots were lost");
+    }
+  }
+
+  private void report(String loss) {
+    log.warn("run {}: {}", runId, loss);
+    membership.add(loss);
   }
 
   private static StepBudget.Grant grant(StepBudget budget, StepClaims.Claim claim) {
@@ -98,15 +137,16 @@ final class TaskNodes implements Nodes {
   }
 
   /**
-   * Runs the tasks of a segment. Their results come straight to the driver: a shuffle would keep
-   * them in the executors, and what an executor takes with it nobody can train again.
+   * Runs the tasks of a segment. Their results avoid a shuffle, because Spark would replace lost
+   * shuffle output by rerunning a task, which cannot train without its neighbors.
    */
   private SegmentResult runTasks(Segment segment, DeskAddress driver) {
     SegmentResult all = new SegmentResult();
-    try {
+    try (SegmentBroadcast shared =
+        SegmentBroadcast.of(JavaSparkContext.fromSparkContext(spark), segment)) {
       List<Boolean> unused =
           workers.runApart(
-              new GossipTask(segment, driver),
+              shared.task(driver),
               result -> {
                 all.add(result);
                 return true;
