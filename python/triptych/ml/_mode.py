@@ -29,7 +29,7 @@ class ModeParams(JavaParams):
     seed : random seed
     syncAlgorithm : ``lbfgs`` (the default) uses maxIter and tol, others epochs and stepSize
     epochs : passes over the data, counted over all workers together (default: 10)
-    batchSize : mini-batch size per worker, 0 for full batch; by default 4 to 128
+    batchSize : mini-batch size per worker, 0 for full batch; by default chosen from the data
     stepSize : initial step size; by default tuned on a sample
     schedule : step-size decay; the default depends on the optimizer
     optimizer : optimizer for mini-batch updates; by default AdaGrad with averaged weights

@@ -59,7 +59,8 @@ final class RunOptions {
       paramLabel = "B",
       description =
           "Mini-batch size per worker; 0 for full batch (default: 4 to 128, aiming at 256"
-              + " mini-batches per epoch, or 128 in async mode).")
+              + " mini-batches per epoch, or 128 in async mode; up to thousands for linear"
+              + " models on large data).")
   @Nullable Integer batch;
 
   @Option(

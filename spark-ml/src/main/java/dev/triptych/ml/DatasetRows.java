@@ -168,7 +168,6 @@ public final class DatasetRows implements AutoCloseable {
     FeatureStatistics features = BlockSummary.featuresOf(parts);
     if (numFeatures > MOST_FEATURES_IN_CACHE
         && isLinear()
-        && isForLbfgs()
         && numStored < labels.numRows() * (double) numFeatures) {
       FeatureHistogram occurring = rows.histogram(numFeatures);
       columns = occurring.features();
@@ -277,7 +276,7 @@ public final class DatasetRows implements AutoCloseable {
     return params instanceof HasStandardization || params instanceof GeneralizedLinearRegression;
   }
 
-  private boolean isForLbfgs() {
+  boolean isForLbfgs() {
     return params.getMode().equals("sync") && params.getSyncAlgorithm().equals("lbfgs");
   }
 

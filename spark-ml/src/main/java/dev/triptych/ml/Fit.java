@@ -57,7 +57,9 @@ public record Fit(Model model, double[] weights, TrainingRun run) {
       trained = trained.startingFrom(columns.weightsFrom(start, model));
     }
     double[] ofValues = factors;
-    if (rows.columns() != null && Arrays.stream(factors).allMatch(factor -> factor > 0)) {
+    if (rows.columns() != null
+        && rows.isForLbfgs()
+        && Arrays.stream(factors).allMatch(factor -> factor > 0)) {
       // Of wide rows the values stay, and the penalty changes instead: that is one number a column.
       trained = trained.ofScaledFeatures(Arrays.stream(factors).map(f -> 1 / f).toArray());
       ofValues = Arrays.stream(factors).map(f -> 1).toArray();

@@ -133,7 +133,7 @@ public interface ModeParams<E> extends Params {
         ParamValidators.gt(0));
   }
 
-  /** Examples per worker and mini-batch, 0 for all; not set: 4 to 128 by the size of the data. */
+  /** Examples per worker and mini-batch, 0 for all; not set: chosen by the size of the data. */
   default E setBatchSize(int value) {
     return with(batchSize(), value);
   }

@@ -20,7 +20,10 @@ final class Moments implements Serializable {
   }
 
   void add(int column, double value, double weight) {
-    if (value != 0) {
+    if (value != 0 && value == means[column] && weight > 0) {
+      weights[column] += weight;
+      counts[column]++;
+    } else if (value != 0) {
       merge(column, 1, weight, value, 0);
     }
   }

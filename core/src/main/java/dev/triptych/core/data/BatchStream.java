@@ -3,6 +3,7 @@ package dev.triptych.core.data;
 import static dev.triptych.core.Arguments.check;
 
 import java.nio.IntBuffer;
+import java.util.BitSet;
 import java.util.stream.IntStream;
 
 /**
@@ -12,6 +13,7 @@ import java.util.stream.IntStream;
  * those of {@link BatchSampler}. Not thread-safe.
  */
 public final class BatchStream {
+  private static final int MIN_SORTED_ROWS = 256;
   private static final ExampleBlock NONE = ExampleBlock.empty(0);
 
   private final BlockSource source;
@@ -65,7 +67,12 @@ public final class BatchStream {
     long position = seek(step);
     for (long last = position + batchSize; position < last; position = end) {
       moveTo(position);
-      consumer.accept(block, rows, (int) (position - start), (int) (Math.min(last, end) - start));
+      int from = (int) (position - start);
+      int to = (int) (Math.min(last, end) - start);
+      if (blockOrder.length > 1 && to - from >= MIN_SORTED_ROWS) {
+        sortRows(from, to);
+      }
+      consumer.accept(block, rows, from, to);
     }
   }
 
@@ -82,6 +89,18 @@ public final class BatchStream {
       forEach(firstStep + k, (same, selected, from, to) -> joined.put(selected, from, to - from));
     }
     consumer.accept(block, joined.array(), 0, joined.capacity());
+  }
+
+  /** Order within a mini-batch does not matter, and ascending rows are prefetched from memory. */
+  private void sortRows(int from, int to) {
+    BitSet selected = new BitSet(rows.length);
+    for (int i = from; i < to; i++) {
+      selected.set(rows[i]);
+    }
+    for (int i = from, row = -1; i < to; i++) {
+      row = selected.nextSetBit(row + 1);
+      rows[i] = row;
+    }
   }
 
   private int[] identity(int length) {

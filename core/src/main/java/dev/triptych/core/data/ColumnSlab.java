@@ -15,7 +15,7 @@ import java.util.Objects;
 final class ColumnSlab implements Serializable {
   private static final long serialVersionUID = 1L;
 
-  private static final int MIN_RUN = 8;
+  private static final int MIN_RUN = 16;
 
   private final int numRows;
   private final int[] runColumns;

@@ -2,6 +2,7 @@ package dev.triptych.core.data;
 
 import java.io.Serializable;
 import java.util.Arrays;
+import java.util.Iterator;
 
 /**
  * Minimum, maximum, weighted mean and weighted standard deviation of every feature, zeros that are
@@ -65,20 +66,59 @@ public final class FeatureStatistics implements Serializable {
       squaredWeightSum += weight * weight;
       int length = block.rowLength(r);
       for (int k = 0; k < length; k++) {
-        int j = block.columnAt(r, k);
-        double x = block.valueAt(r, k);
-        counts[j]++;
-        double delta = x - means[j];
-        weights[j] += weight;
-        if (delta == 0 && counts[j] > 1) {
-          continue;
-        }
-        // The quotient first: it is 1 for the first value, so that constants have deviation 0.
-        means[j] += delta * (weight / weights[j]);
-        squares[j] += weight * delta * (x - means[j]);
-        minima[j] = Math.min(minima[j], x);
-        maxima[j] = Math.max(maxima[j], x);
+        add(block.columnAt(r, k), block.valueAt(r, k), 1, weight);
       }
+    }
+  }
+
+  /**
+   * Computes the statistics of wide, sparse blocks. Unweighted ones are only counted, which touches
+   * one cache line for each instead of three.
+   */
+  public static FeatureStatistics ofWide(Iterator<ExampleBlock> blocks, int numFeatures) {
+    FeatureStatistics total = new FeatureStatistics(numFeatures);
+    long[] ones = new long[numFeatures];
+    while (blocks.hasNext()) {
+      ExampleBlock block = blocks.next();
+      int[] columns = block.rows().columns;
+      if (columns == null || block.hasWeights()) {
+        total.add(block);
+        continue;
+      }
+      total.numRows += block.numRows();
+      total.weightSum += block.numRows();
+      total.squaredWeightSum += block.numRows();
+      StoredValues values = block.rows().values;
+      for (int e = 0; e < columns.length; e++) {
+        double x = values.get(e);
+        if (x == 1) {
+          ones[columns[e]]++;
+        } else {
+          total.add(columns[e], x, 1, 1);
+        }
+      }
+    }
+    for (int j = 0; j < numFeatures; j++) {
+      if (ones[j] > 0) {
+        total.add(j, 1, ones[j], (double) ones[j]);
+      }
+    }
+    return total;
+  }
+
+  /** Adds {@code count} equal values of this total weight. */
+  private void add(int j, double x, long count, double weight) {
+    counts[j] += count;
+    double delta = x - means[j];
+    weights[j] += weight;
+    // The quotient first: it is 1 for the first value, so that constants have deviation 0.
+    means[j] += delta * (weight / weights[j]);
+    squares[j] += weight * delta * (x - means[j]);
+    if (x < minima[j]) {
+      minima[j] = x;
+    }
+    if (x > maxima[j]) {
+      maxima[j] = x;
     }
   }
 

@@ -21,7 +21,9 @@ final class RowKernels {
     double s1 = 0;
     double s2 = 0;
     double s3 = 0;
-    if (values.areOnes()) {
+    double[] table = values.table;
+    byte[] codes = values.codes;
+    if (table == null) {
       for (; e < end - 3; e += 4) {
         s0 += weights[columns[e]];
         s1 += weights[columns[e + 1]];
@@ -31,15 +33,25 @@ final class RowKernels {
       for (; e < end; e++) {
         s0 += weights[columns[e]];
       }
-    } else {
+    } else if (codes == null) {
       for (; e < end - 3; e += 4) {
-        s0 += values.get(e) * weights[columns[e]];
-        s1 += values.get(e + 1) * weights[columns[e + 1]];
-        s2 += values.get(e + 2) * weights[columns[e + 2]];
-        s3 += values.get(e + 3) * weights[columns[e + 3]];
+        s0 += table[e] * weights[columns[e]];
+        s1 += table[e + 1] * weights[columns[e + 1]];
+        s2 += table[e + 2] * weights[columns[e + 2]];
+        s3 += table[e + 3] * weights[columns[e + 3]];
       }
       for (; e < end; e++) {
-        s0 += values.get(e) * weights[columns[e]];
+        s0 += table[e] * weights[columns[e]];
+      }
+    } else {
+      for (; e < end - 3; e += 4) {
+        s0 += table[codes[e] & 0xFF] * weights[columns[e]];
+        s1 += table[codes[e + 1] & 0xFF] * weights[columns[e + 1]];
+        s2 += table[codes[e + 2] & 0xFF] * weights[columns[e + 2]];
+        s3 += table[codes[e + 3] & 0xFF] * weights[columns[e + 3]];
+      }
+      for (; e < end; e++) {
+        s0 += table[codes[e] & 0xFF] * weights[columns[e]];
       }
     }
     return s0 + s1 + (s2 + s3);
@@ -81,18 +93,24 @@ final class RowKernels {
     StoredValues values = rows.values;
     int start = rows.start(row);
     int end = rows.start(row + 1);
+    double[] table = values.table;
+    byte[] codes = values.codes;
     if (columns == null) {
       double[] dense = values.array();
       for (int j = 0; j < end - start; j++) {
         target[j] += scale * dense[start + j];
       }
-    } else if (values.areOnes()) {
+    } else if (table == null) {
       for (int e = start; e < end; e++) {
         target[columns[e]] += scale;
       }
+    } else if (codes == null) {
+      for (int e = start; e < end; e++) {
+        target[columns[e]] += scale * table[e];
+      }
     } else {
       for (int e = start; e < end; e++) {
-        target[columns[e]] += scale * values.get(e);
+        target[columns[e]] += scale * table[codes[e] & 0xFF];
       }
     }
   }

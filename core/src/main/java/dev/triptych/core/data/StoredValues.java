@@ -15,8 +15,8 @@ final class StoredValues implements Serializable {
   private static final int HASH_BITS = 11;
 
   // The values, or the dictionary if there are codes. Null if all values are 1.
-  private final double @Nullable [] table;
-  private final byte @Nullable [] codes;
+  final double @Nullable [] table;
+  final byte @Nullable [] codes;
 
   private StoredValues(double @Nullable [] table, byte @Nullable [] codes) {
     this.table = table;

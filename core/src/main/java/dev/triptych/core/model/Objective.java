@@ -120,6 +120,9 @@ public final class Objective implements Serializable {
       return 1;
     }
     int width = model.parametersPerFeature();
+    if (width == 1 && slotScale == null) {
+      return scale[parameter];
+    }
     return scale[parameter / width] * (slotScale == null ? 1 : slotScale[parameter % width]);
   }
 

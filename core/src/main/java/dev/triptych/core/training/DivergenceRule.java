@@ -17,11 +17,12 @@ public final class DivergenceRule {
 
   /** Whether every value is a finite number. */
   public static boolean isFinite(double[] vector) {
-    double sum = 0;
     for (double v : vector) {
-      sum += v * 0;
+      if (!Double.isFinite(v)) {
+        return false;
+      }
     }
-    return sum == 0;
+    return true;
   }
 
   /**

@@ -270,9 +270,9 @@ public final class DataLoader {
       case NONE -> new Scaling(null, 0);
       case FACTOR -> new Scaling(FeatureScaling.factor(numFeatures, scale.factor()), 0);
       case STANDARD ->
-          new Scaling(FeatureScaling.standard(rows.statistics(block -> block, numFeatures)), 0);
+          new Scaling(FeatureScaling.standard(statisticsForScaling(rows, numFeatures)), 0);
       case MINMAX -> {
-        FeatureStatistics statistics = rows.statistics(block -> block, numFeatures);
+        FeatureStatistics statistics = statisticsForScaling(rows, numFeatures);
         FeatureScaling rule = FeatureScaling.minMax(statistics);
         long added =
             IntStream.of(rule.shiftedFeatures())
@@ -281,6 +281,11 @@ public final class DataLoader {
         yield new Scaling(rule, added);
       }
     };
+  }
+
+  /** Checkpoints hold a checksum of the scaled values, so the rounding must not change. */
+  private static FeatureStatistics statisticsForScaling(PackedRows rows, int numFeatures) {
+    return FeatureSums.statistics(rows.grouped(rows.parallelism()), numFeatures, false);
   }
 
   /** Mean, deviation and bounds of every feature; a Spark job. */

@@ -6,10 +6,16 @@ import dev.triptych.core.data.FeatureStatistics;
 /** Per-feature summaries of a data set. Each is one Spark job with one result on the driver. */
 final class FeatureSums {
   private static final long STATISTICS_BYTES = 48;
+  private static final int MAX_NARROW = 1 << 12;
 
   private FeatureSums() {}
 
   static FeatureStatistics statistics(WorkerBlocks data, int numFeatures) {
+    return statistics(data, numFeatures, numFeatures > MAX_NARROW);
+  }
+
+  /** Without {@code countsOnes}, rows are added one by one, which rounds differently. */
+  static FeatureStatistics statistics(WorkerBlocks data, int numFeatures, boolean countsOnes) {
     HeapLimit.check(
         data.context(),
         "computing feature statistics",
@@ -18,6 +24,9 @@ final class FeatureSums {
         2.0 * STATISTICS_BYTES * numFeatures);
     return data.summarize(
         blocks -> {
+          if (countsOnes) {
+            return FeatureStatistics.ofWide(blocks, numFeatures);
+          }
           FeatureStatistics statistics = new FeatureStatistics(numFeatures);
           blocks.forEachRemaining(statistics::add);
           return statistics;

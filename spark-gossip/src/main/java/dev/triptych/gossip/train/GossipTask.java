@@ -7,6 +7,7 @@ import dev.triptych.gossip.rounds.Complaint;
 import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.Neighbourhood;
 import dev.triptych.gossip.train.NodeWorker.EpochWork;
+import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
@@ -32,6 +33,9 @@ import org.slf4j.LoggerFactory;
 record GossipTask(Segment segment, DeskAddress driver) implements TaskBody<SegmentResult> {
   private static final Logger log = LoggerFactory.getLogger(GossipTask.class);
 
+  /** With gradient tracking, including messages and snapshots. */
+  private static final long NODE_BYTES_PER_PARAMETER = 144;
+
   @Override
   public SegmentResult run(List<Worker> workers) throws Exception {
     boolean inRounds = segment.settings().algorithm() instanceof RoundAlgorithm;
@@ -39,7 +43,10 @@ record GossipTask(Segment segment, DeskAddress driver) implements TaskBody<Segme
     SegmentResult result = new SegmentResult();
     List<NodeWorker> nodes = new CopyOnWriteArrayList<>(); // also read by the client's thread
     List<PairWorker> inPairs = new ArrayList<>();
-    try (Endpoint endpoint = Endpoint.open("task of run " + runId)) {
+    long numBytes =
+        NODE_BYTES_PER_PARAMETER * workers.size() * segment.objective().model().numParameters();
+    try (HeapReservation unused = new HeapReservation(numBytes);
+        Endpoint endpoint = Endpoint.open("task of run " + runId)) {
       for (Worker worker : workers) {
         if (inRounds) {
           nodes.add(new RoundWorker(segment, worker));

@@ -36,6 +36,11 @@ record Convergence(
   /** With fewer rows, the default epochs are too few steps, and further passes cost little. */
   private static final int SMALL_TABLE_ROWS = 10_000;
 
+  /** On large, wide data, L-BFGS would take as long as the mini-batch run that it checks. */
+  private static final int MAX_PROBED_ON_LARGE_DATA = 1 << 17;
+
+  private static final long LARGE_DATA_VALUES = 1 << 24;
+
   // Relative decreases of the objective.
   private static final double REFINE_ABOVE = 0.005;
   private static final double WARN_ABOVE = 0.05;
@@ -53,8 +58,7 @@ record Convergence(
     }
     Objective objective = problem.objective();
     boolean canProbe =
-        run.weights() != null
-            && objective.model().numParameters() <= ConvergencePolicy.MAX_PROBED_PARAMETERS;
+        run.weights() != null && objective.model().numParameters() <= maxProbedParameters(method);
     if (canProbe && mayRefine()) {
       return refine(run);
     }
@@ -75,6 +79,13 @@ record Convergence(
       check(result);
     }
     return result;
+  }
+
+  private int maxProbedParameters(TrainingMethod method) {
+    if (problem.data().numStored() < LARGE_DATA_VALUES) {
+      return ConvergencePolicy.MAX_PROBED_PARAMETERS;
+    }
+    return method.isLbfgs() ? Integer.MAX_VALUE : MAX_PROBED_ON_LARGE_DATA;
   }
 
   private boolean mayRefine() {

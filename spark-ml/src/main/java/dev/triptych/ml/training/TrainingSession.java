@@ -1,5 +1,7 @@
 package dev.triptych.ml.training;
 
+import dev.triptych.async.train.Transport;
+import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
@@ -33,6 +35,8 @@ public final class TrainingSession implements AutoCloseable {
 
   /** Fewer weights stay in the CPU cache in row order too. */
   private static final int MIN_TRANSPOSED_FEATURES = 1 << 12;
+
+  private static final int MAX_USUAL_BATCH = 128;
 
   private final Problem given;
   private final RequestedSteps requested;
@@ -150,16 +154,44 @@ public final class TrainingSession implements AutoCloseable {
 
   private Plan plan(TrainingMethod method, RunSettings settings) {
     String directory = method.resumeDirectory();
-    if (directory != null) {
-      Map<String, String> saved =
-          CheckpointDirectory.newestFingerprint(
-              "--resume", directory, given.data().blocks().context().hadoopConfiguration());
-      Plan untuned = untunedPlan(method, settings, saved);
-      Plan legacy = untuned != null ? untuned : legacyPlan(method, settings, saved);
-      if (legacy != null) {
-        return legacy;
-      }
+    if (directory == null) {
+      return withLargeBatches(method, newPlan(method, settings));
     }
+    Map<String, String> saved =
+        CheckpointDirectory.newestFingerprint(
+            "--resume", directory, given.data().blocks().context().hadoopConfiguration());
+    Plan plan = untunedPlan(method, settings, saved);
+    plan = plan != null ? plan : legacyPlan(method, settings, saved);
+    plan = plan != null ? plan : newPlan(method, settings);
+    // The first releases never enlarged mini-batches.
+    return String.valueOf(plan.settings().batchSize()).equals(saved.get("batch"))
+        ? plan
+        : withLargeBatches(method, plan);
+  }
+
+  /** Enlarges default mini-batches of convex models until messages no longer dominate. */
+  private Plan withLargeBatches(TrainingMethod method, Plan plan) {
+    Model model = plan.problem().objective().model();
+    if (!requested.equals(RequestedSteps.NONE)
+        || method.takesPlainSteps()
+        || !Standardization.isAffine(model)) {
+      return plan;
+    }
+    BatchSizes sizes = BatchSizes.of(model, plan.problem().data());
+    int size = 0;
+    if (method instanceof TrainingMethod.Gossip) {
+      size = sizes.gossip();
+    } else if (method instanceof TrainingMethod.Async async
+        && async.transport() == Transport.SOCKET) {
+      size = sizes.async() / async.settings().apply(plan.settings()).traffic().pushEvery();
+    }
+    return size <= MAX_USUAL_BATCH
+        ? plan
+        : new Plan(
+            plan.problem(), new RequestedSteps(null, null, null, size).over(plan.settings()));
+  }
+
+  private Plan newPlan(TrainingMethod method, RunSettings settings) {
     RunSettings tuned = requested.optimizer() == null ? method.tuned(this::tuning, settings) : null;
     if (tuned != null) {
       return new Plan(conditioning().conditioned(), requested.over(tuned));
