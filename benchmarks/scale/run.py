@@ -1,0 +1,78 @@
+"""Fits one logistic regression with several solvers, each in a fresh process, and prints the medians."""
+
+from __future__ import annotations
+
+import argparse
+import subprocess
+import sys
+from itertools import islice
+from pathlib import Path
+from statistics import median
+
+import solvers
+import workloads
+
+HOME = Path(__file__).resolve().parents[2]
+WORK = HOME / "target" / "scale"
+MODES = ["sync", "async", "gossip"]
+SOLVERS = [*MODES, *(f"train-{mode}" for mode in MODES), "mllib", "snapml", "vw"]
+
+
+def parse() -> argparse.Namespace:
+    parser = argparse.ArgumentParser("benchmark-scale", description=__doc__)
+    parser.add_argument("data", help="clicks:ROWS, dense:ROWS or a LIBSVM file with two classes")
+    parser.add_argument("solvers", nargs="+", help=f"{', '.join(SOLVERS)}; NAME@JAR runs another build")
+    parser.add_argument("--master", default="local[2]")
+    parser.add_argument("--heap", default="4g", help="of the driver and of each executor")
+    parser.add_argument("--fits", type=int, default=1, help="with more than one, the first is a warm-up")
+    parser.add_argument("--max-iter", type=int, default=100)
+    parser.add_argument("--epochs", type=float, help="of async and gossip")
+    parser.add_argument("--partitions", type=int, help="repartition an estimator's input")
+    parser.add_argument("--conf", action="append", default=[], metavar="KEY=VALUE")
+    parser.add_argument("--memory", action="store_true", help="sample an estimator's heap and cache")
+    parser.add_argument("--only", help=argparse.SUPPRESS)
+    options = parser.parse_args()
+    for solver in options.solvers:
+        if solver.partition("@")[0] not in SOLVERS:
+            parser.error(f"expected one of {', '.join(SOLVERS)}, got {solver}")
+    return options
+
+
+def measure(solver: str, folder: Path, options: argparse.Namespace) -> str:
+    name, _, jar = solver.partition("@")
+    jar = jar or str(HOME / "compare" / "target" / "triptych.jar")
+    if name == "snapml":
+        fits = solvers.snap_ml(folder, options)
+    elif name == "vw":
+        fits = solvers.vowpal_wabbit(folder)
+    elif name.startswith("train-"):
+        fits = solvers.command(name.removeprefix("train-"), jar, folder, options)
+    else:
+        fits = solvers.estimator(name, jar, folder, options)
+    # MLlib takes minutes on large data, where a warm-up makes no difference.
+    results = [next(fits)]
+    if options.fits > 1 and results[0].get("seconds", 0) < 100:
+        results = list(islice(fits, options.fits - 1))
+    medians = {key: median(each[key] for each in results if key in each) for key in results[0]}
+    return ", ".join(f"{key} {value:.{7 if key == 'objective' else 2}f}" for key, value in medians.items())
+
+
+def main() -> int:
+    options = parse()
+    folder = workloads.prepare(options.data, WORK / "data")
+    if options.only:
+        print(f"{options.only}: {measure(options.only, folder, options)}")
+        return 0
+    status = 0
+    for solver in options.solvers:
+        log = WORK / f"{solver.partition('@')[0]}.log"
+        with log.open("w") as errors:
+            child = [sys.executable, *sys.argv, "--only", solver]
+            if subprocess.run(child, stderr=errors, timeout=solvers.TIMEOUT_SECONDS).returncode != 0:
+                print(f"{solver}: failed; see {log}", flush=True)
+                status = 1
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,136 @@
+"""The solvers. Each yields the measurements of one fit after another."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import tempfile
+import threading
+import time
+from argparse import Namespace
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import pyspark
+import scipy.sparse as sp
+import workloads
+from pyspark.ml import classification as mllib
+from pyspark.sql import SparkSession
+
+import triptych
+from triptych.ml import classification
+
+Measurements = dict[str, float]
+TIMEOUT_SECONDS = 4 * 3600
+
+
+def _spark_settings(options: Namespace) -> dict[str, str]:
+    os.environ.update(SPARK_LOCAL_IP="127.0.0.1", SPARK_HOME=pyspark.__path__[0], SPARK_SCALA_VERSION="2.13")
+    return {
+        "spark.master": options.master,
+        "spark.driver.memory": options.heap,
+        "spark.executor.memory": options.heap,
+        "spark.ui.enabled": "false",
+        "spark.ui.showConsoleProgress": "false",
+        **dict(each.split("=", 1) for each in options.conf),
+    }
+
+
+@contextmanager
+def _watching_memory(spark: Any, result: Measurements, enabled: bool) -> Iterator[None]:
+    """Samples the driver's heap after a full collection, and the cache, every five seconds."""
+    done = threading.Event()
+
+    def watch() -> None:
+        memory = spark._jvm.java.lang.management.ManagementFactory.getMemoryMXBean()
+        while enabled and not done.wait(5):
+            spark._jvm.System.gc()
+            result["peak heap MB"] = max(result.get("peak heap MB", 0), memory.getHeapMemoryUsage().getUsed() / 1e6)
+            for rdd in spark._jsc.sc().getRDDStorageInfo():
+                name = f"MB of {rdd.name()}"
+                result[name] = max(result.get(name, 0), (rdd.memSize() + rdd.diskSize()) / 1e6)
+
+    thread = threading.Thread(target=watch, daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        done.set()
+        thread.join(60)
+
+
+def estimator(mode: str, jar: str, folder: Path, options: Namespace) -> Iterator[Measurements]:
+    """Times LogisticRegression.fit, including the Parquet scan."""
+    spark = SparkSession.builder.config(map={"spark.jars": jar, **_spark_settings(options)}).getOrCreate()
+    rows = spark.read.parquet(str(folder))
+    rows.count()
+    rows = rows.repartition(options.partitions) if options.partitions else rows
+    params = {"regParam": workloads.LAMBDA, "standardization": False, "maxIter": options.max_iter}
+    epochs = {"epochs": options.epochs} if options.epochs else {}
+    while True:
+        result: Measurements = {}
+        with _watching_memory(spark, result, options.memory):
+            start = time.monotonic()
+            if mode == "mllib":
+                model = mllib.LogisticRegression(**params).fit(rows)
+            else:
+                model = classification.LogisticRegression(mode=mode, **params, **epochs).fit(rows)
+            result["seconds"] = time.monotonic() - start
+        if mode != "mllib":
+            last = triptych.trace(model).tail(1)[0]
+            result.update({"passes": last.epochs, "s per pass": last.seconds / last.epochs})
+        yield {**result, "objective": workloads.objective(folder, model.coefficients.toArray(), model.intercept)}
+
+
+def command(mode: str, jar: str, folder: Path, options: Namespace) -> Iterator[Measurements]:
+    """Times the whole process of the train command, which reports its own objective."""
+    submit = [f"{pyspark.__path__[0]}/bin/spark-submit"]
+    submit += [f"--conf={key}={value}" for key, value in _spark_settings(options).items()]
+    submit += [jar, "train", "--mode", mode, "--data", str(folder), "--intercept", f"--lambda={workloads.LAMBDA}"]
+    submit += [f"--epochs={options.epochs}"] if options.epochs and mode != "sync" else []
+    while True:
+        with tempfile.TemporaryDirectory() as out:
+            start = time.monotonic()
+            subprocess.run([*submit, "--out", out], check=True, timeout=TIMEOUT_SECONDS, stdout=2)
+            seconds = time.monotonic() - start
+            last = json.loads(Path(out, "runs.json").read_text())["runs"][0]["trace"][-1]
+        yield {"seconds": seconds, "passes": last["epochs"], "objective": last["objective"]}
+
+
+def snap_ml(folder: Path, options: Namespace) -> Iterator[Measurements]:
+    """Times reading and fitting with two threads."""
+    import snapml
+
+    while True:
+        start = time.monotonic()
+        xs, ys = zip(*workloads.read(folder))
+        x, y = sp.vstack(xs).tocsr() if sp.issparse(xs[0]) else np.vstack(xs), np.concatenate(ys)
+        model = snapml.LogisticRegression(
+            regularizer=workloads.LAMBDA * len(y), fit_intercept=True, n_jobs=2, max_iter=options.max_iter
+        ).fit(x, y)
+        seconds = time.monotonic() - start
+        weights, intercept = np.ravel(model.coef_).astype(float), float(np.ravel(model.intercept_)[0])
+        yield {"seconds": seconds, "objective": workloads.objective(folder, weights, intercept)}
+
+
+def vowpal_wabbit(folder: Path) -> Iterator[Measurements]:
+    """Times passes over Vowpal Wabbit's binary cache."""
+    import vowpalwabbit
+    from sklearn.datasets import dump_svmlight_file
+
+    with tempfile.TemporaryDirectory() as work:
+        libsvm, text = Path(work, "part"), Path(work, "rows")
+        with text.open("w") as out:
+            for x, y in workloads.read(folder):
+                dump_svmlight_file(x.copy(), 2 * y - 1, str(libsvm))
+                out.writelines(line.replace(" ", " | ", 1) for line in libsvm.read_text().splitlines(True))
+        arguments = ["-d", str(text), "-c", "-b", "20", "--loss_function=logistic", "--holdout_off", "--quiet"]
+        vowpalwabbit.Workspace(arg_list=arguments).finish()
+        while True:
+            start = time.monotonic()
+            vowpalwabbit.Workspace(arg_list=arguments).finish()
+            yield {"s per pass": time.monotonic() - start}
