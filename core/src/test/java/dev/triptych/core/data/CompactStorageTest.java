@@ -120,4 +120,30 @@ class CompactStorageTest {
     assertThat(new FeatureFrequency(6_000_000_000L, half.merge(half).counts()).inverse(0))
         .isEqualTo(2);
   }
+
+  @Test
+  void countingOnesGivesTheSameStatistics() {
+    List<ExampleBlock> blocks =
+        List.of(mixed(3).withWeights(null), mixed(5), mixed(1).withWeights(null));
+    FeatureStatistics expected = new FeatureStatistics(FEATURES);
+    blocks.forEach(expected::add);
+    assertThat(FeatureStatistics.ofWide(blocks.iterator(), FEATURES))
+        .satisfies(
+            wide -> {
+              for (int j = 0; j < FEATURES; j++) {
+                assertThat(
+                        new double[] {
+                          wide.mean(j), wide.standardDeviation(j), wide.min(j), wide.max(j)
+                        })
+                    .containsExactly(
+                        new double[] {
+                          expected.mean(j),
+                          expected.standardDeviation(j),
+                          expected.min(j),
+                          expected.max(j)
+                        },
+                        within(1e-12));
+              }
+            });
+  }
 }

@@ -65,7 +65,7 @@ final class FeatureCounts implements Serializable {
 
   private static Iterator<CompactBlock> renumbered(
       Iterator<ExampleBlock> blocks, Iterator<CompactBlock> columns) {
-    CompactBlock empty = columns.next();
+    CompactBlock empty = IteratorUtils.toList(columns).get(0);
     FeatureIndex index = new FeatureIndex(empty.features());
     return IteratorUtils.transformedIterator(
         blocks, block -> empty.withRows(index.renumber(block)));

@@ -10,7 +10,7 @@ import dev.triptych.spark.data.TrainingData;
  *
  * @param valuesPerRow multiplications for one row's scores
  */
-record BatchSizes(double rowsPerWorker, double valuesPerRow, int numParameters) {
+record BatchSizes(double rowsPerWorker, double valuesPerRow, int numParameters, double epochs) {
   /** Computing on this many values takes a few round trips. */
   private static final double ROUND_TRIP_VALUES = 1 << 16;
 
@@ -23,12 +23,16 @@ record BatchSizes(double rowsPerWorker, double valuesPerRow, int numParameters) 
   /** Exchanging, mixing and updating one weight takes as long as computing on this many values. */
   private static final double VALUES_PER_WEIGHT = 8;
 
-  static BatchSizes of(Model model, TrainingData data) {
+  /** AdaGrad overshoots at first, so even a short run needs this many steps. */
+  private static final double MIN_STEPS = 300;
+
+  static BatchSizes of(Model model, TrainingData data, double epochs) {
     double numRows = (double) data.numRows();
     return new BatchSizes(
         numRows / data.numWorkers(),
         (double) data.numStored() / numRows * model.parametersPerFeature(),
-        model.numParameters());
+        model.numParameters(),
+        epochs);
   }
 
   int async() {
@@ -42,6 +46,9 @@ record BatchSizes(double rowsPerWorker, double valuesPerRow, int numParameters) 
   }
 
   private int rows(double numValues, int minStepsPerEpoch) {
-    return (int) Math.min(numValues / valuesPerRow, rowsPerWorker / minStepsPerEpoch);
+    return (int)
+        Math.min(
+            numValues / valuesPerRow,
+            rowsPerWorker / Math.max(minStepsPerEpoch, MIN_STEPS / epochs));
   }
 }

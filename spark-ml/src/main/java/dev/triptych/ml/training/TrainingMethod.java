@@ -77,7 +77,7 @@ public sealed interface TrainingMethod {
       // Every task has its own copy of the optimizer.
       boolean fits =
           ModelFootprint.sync(true, Aggregation.ALL_REDUCE).driverBytes(model, data)
-              < (double) Runtime.getRuntime().maxMemory() / 4;
+              < (double) Runtime.getRuntime().maxMemory() / 6;
       return data.numWorkers() == 1 || (ownsSlots && fits)
           ? Aggregation.ALL_REDUCE
           : Aggregation.TREE;

@@ -177,7 +177,7 @@ public final class TrainingSession implements AutoCloseable {
         || !Standardization.isAffine(model)) {
       return plan;
     }
-    BatchSizes sizes = BatchSizes.of(model, plan.problem().data());
+    BatchSizes sizes = BatchSizes.of(model, plan.problem().data(), plan.settings().epochs());
     int size = 0;
     if (method instanceof TrainingMethod.Gossip) {
       size = sizes.gossip();
