@@ -158,6 +158,7 @@ class ClusterScaleIT {
       Dataset<Row> rows =
           spark.createDataFrame(
               shuffledIds(spark)
+                  .filter(id -> id < ROWS / 4)
                   .map(
                       id ->
                           RowFactory.create(

@@ -1,9 +1,11 @@
 package dev.triptych.spark.rdd;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -86,11 +88,21 @@ public final class Placement {
         moved.add(p);
       }
     }
+    if (Arrays.stream(sizes).allMatch(size -> size == sizes[0])) {
+      byLocation.values().forEach(Placement::makeConsecutive);
+    }
     moved.forEach(p -> smallest(all).add(p, sizes[p]));
     return all.stream()
-        .map(group -> group.members.build().toArray())
+        .map(group -> group.members.stream().mapToInt(p -> p).toArray())
         .sorted(Comparator.comparingInt(members -> members[0]))
         .toArray(int[][]::new);
+  }
+
+  /** Consecutive workers are neighbors in a ring, which stays connected if their task is lost. */
+  private static void makeConsecutive(List<Group> groups) {
+    Iterator<Integer> ascending =
+        groups.stream().flatMap(group -> group.members.stream()).sorted().toList().iterator();
+    groups.forEach(group -> group.members.replaceAll(member -> ascending.next()));
   }
 
   private static Group smallest(List<Group> groups) {
@@ -98,7 +110,7 @@ public final class Placement {
   }
 
   private static final class Group {
-    final IntStream.Builder members = IntStream.builder();
+    final List<Integer> members = new ArrayList<>();
     long size;
 
     void add(int partition, long partitionSize) {

@@ -44,4 +44,10 @@ class PlacementTest {
     assertThat(Placement.groups(locations, sizes, 2, 3))
         .isDeepEqualTo(new int[][] {{0, 1, 2}, {3}});
   }
+
+  @Test
+  void equalPartitionsOfOneExecutorStayConsecutive() {
+    assertThat(Placement.groups(Collections.nCopies(5, ""), new long[] {1, 1, 1, 1, 1}, 2, 3))
+        .isDeepEqualTo(new int[][] {{0, 1, 2}, {3, 4}});
+  }
 }
