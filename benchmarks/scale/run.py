@@ -68,7 +68,7 @@ def main() -> int:
         log = WORK / f"{solver.partition('@')[0]}.log"
         with log.open("w") as errors:
             child = [sys.executable, *sys.argv, "--only", solver]
-            if subprocess.run(child, stderr=errors, timeout=solvers.TIMEOUT_SECONDS).returncode != 0:
+            if subprocess.run(child, check=False, stderr=errors, timeout=solvers.TIMEOUT_SECONDS).returncode != 0:
                 print(f"{solver}: failed; see {log}", flush=True)
                 status = 1
     return status
