@@ -17,11 +17,23 @@ import org.jspecify.annotations.Nullable;
  * dev.triptych.async.worker.Traffic#pushEvery}): their mean is the mean over all their examples.
  *
  * @param pushEvery H ≥ 1
+ * @param block the examples if they were given as one block, else null
+ * @param sampler the sampler of that block, else null
  */
-public record LocalData(Objective objective, BatchStream batches, int pushEvery) {
+public record LocalData(
+    Objective objective,
+    BatchStream batches,
+    int pushEvery,
+    @Nullable ExampleBlock block,
+    @Nullable BatchSampler sampler) {
+  /** For a worker whose examples are streamed. */
+  public LocalData(Objective objective, BatchStream batches, int pushEvery) {
+    this(objective, batches, pushEvery, null, null);
+  }
+
   /** For a worker whose examples are one block. */
   public LocalData(Objective objective, ExampleBlock block, BatchSampler sampler, int pushEvery) {
-    this(objective, sampler.stream(block), pushEvery);
+    this(objective, sampler.stream(block), pushEvery, block, sampler);
   }
 
   /**
@@ -69,7 +81,7 @@ public record LocalData(Objective objective, BatchStream batches, int pushEvery)
     return step -> {
       SparseBatch batch = batcher.batch(batches, step * pushEvery, pushEvery);
       int[] touched = batch.keys();
-      if (features != null) {
+      if (features != null && features.length < objective.model().numFeatures()) {
         touched = new int[touched.length];
         for (int k = 0; k < touched.length; k++) {
           touched[k] = features[batch.keys()[k]];
