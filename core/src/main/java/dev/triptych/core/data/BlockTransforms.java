@@ -9,7 +9,7 @@ import java.util.function.IntUnaryOperator;
 final class BlockTransforms {
   private BlockTransforms() {}
 
-  static ExampleBlock concat(List<ExampleBlock> blocks) {
+  static ExampleBlock concat(List<ExampleBlock> blocks, boolean keepsCodes) {
     int numFeatures = blocks.get(0).numFeatures();
     int[] sourceOf =
         new int[Math.toIntExact(blocks.stream().mapToLong(ExampleBlock::numRows).sum())];
@@ -24,11 +24,16 @@ final class BlockTransforms {
         rowOf[next++] = r;
       }
     }
-    return gather(numFeatures, blocks, sourceOf, rowOf, dense);
+    return gather(numFeatures, blocks, sourceOf, rowOf, dense, keepsCodes);
   }
 
   static ExampleBlock gather(
-      int numFeatures, List<ExampleBlock> sources, int[] sourceOf, int[] rowOf, boolean dense) {
+      int numFeatures,
+      List<ExampleBlock> sources,
+      int[] sourceOf,
+      int[] rowOf,
+      boolean dense,
+      boolean keepsCodes) {
     int numRows = rowOf.length;
     double[] labels = new double[numRows];
     double[] weights = new double[numRows];
@@ -48,13 +53,18 @@ final class BlockTransforms {
       }
       offsets[i + 1] = (int) end;
     }
-    double[] values = new double[ones ? 0 : offsets[numRows]];
+    StoredValues coded =
+        keepsCodes && !dense && !ones
+            ? StoredValues.gatherCodes(sources, sourceOf, rowOf, offsets)
+            : null;
+    boolean copiesValues = !ones && coded == null;
+    double[] values = new double[copiesValues ? offsets[numRows] : 0];
     int[] columns = new int[dense ? 0 : offsets[numRows]];
     for (int i = 0; i < numRows; i++) {
       RowStorage source = sources.get(sourceOf[i]).rows();
       int row = rowOf[i];
       if (!dense) {
-        source.copyRow(row, columns, ones ? null : values, offsets[i]);
+        source.copyRow(row, columns, copiesValues ? values : null, offsets[i]);
       } else if (source.columns == null) {
         source.values.copyTo(source.start(row), values, offsets[i], source.length(row));
       } else {
@@ -66,7 +76,7 @@ final class BlockTransforms {
     if (dense) {
       return ExampleBlock.dense(numFeatures, labels, values).withWeights(weights);
     }
-    StoredValues stored = StoredValues.of(StoredValues.unlessOnes(values));
+    StoredValues stored = coded != null ? coded : StoredValues.of(StoredValues.unlessOnes(values));
     RowStorage rows =
         isInRange
             ? new RowStorage(numRows, numFeatures, offsets, columns, stored)

@@ -127,14 +127,10 @@ final class ColumnSlab implements Serializable {
       int length = runLengths[k];
       double weight = weights[runColumns[k]];
       if (length < 0) {
-        double product = weight * runValues.get(v++);
-        for (int end = e - length; e < end; e++) {
-          scores[runRows[e]] += product;
-        }
+        addAtRows(weight * runValues.get(v++), e, e - length, scores);
+        e -= length;
       } else if (length == numRows) {
-        for (int r = 0; r < length; r++) {
-          scores[r] += weight * runValues.get(v + r);
-        }
+        runValues.addScaled(v, length, weight, scores);
         v += length;
       } else {
         for (int i = 0; i < length; i++) {
@@ -144,6 +140,17 @@ final class ColumnSlab implements Serializable {
         v += length;
       }
     }
+    addRareScores(weights, scores);
+  }
+
+  // The inner loops are methods of their own, so that the JIT keeps their variables in registers.
+  private void addAtRows(double addend, int from, int to, double[] scores) {
+    for (int e = from; e < to; e++) {
+      scores[runRows[e]] += addend;
+    }
+  }
+
+  private void addRareScores(double[] weights, double[] scores) {
     for (int e = 0; e < rareColumns.length; e++) {
       scores[rareRows[e]] += weights[rareColumns[e]] * rareValues.get(e);
     }
@@ -158,7 +165,7 @@ final class ColumnSlab implements Serializable {
         sum = sumAtRows(scales, e, e - length) * runValues.get(v++);
         e -= length;
       } else if (length == numRows) {
-        sum = dotWithFullColumn(scales, v);
+        sum = runValues.dot(v, length, scales);
         v += length;
       } else {
         for (int i = 0; i < length; i++) {
@@ -169,6 +176,10 @@ final class ColumnSlab implements Serializable {
       }
       target[runColumns[k]] += sum;
     }
+    addRareRows(scales, target);
+  }
+
+  private void addRareRows(double[] scales, double[] target) {
     for (int e = 0; e < rareColumns.length; e++) {
       target[rareColumns[e]] += scales[rareRows[e]] * rareValues.get(e);
     }
@@ -187,15 +198,6 @@ final class ColumnSlab implements Serializable {
       sum += scales[runRows[e]];
     }
     return sum;
-  }
-
-  private double dotWithFullColumn(double[] scales, int v) {
-    double sum = 0;
-    int r = 0;
-    for (; r < numRows - 1; r += 2) {
-      sum += scales[r] * runValues.get(v + r) + scales[r + 1] * runValues.get(v + r + 1);
-    }
-    return r < numRows ? sum + scales[r] * runValues.get(v + r) : sum;
   }
 
   /** Visits all entries in ascending order of column. */

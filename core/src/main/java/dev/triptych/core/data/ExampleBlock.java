@@ -147,7 +147,14 @@ public final class ExampleBlock implements Serializable {
    */
   public static ExampleBlock concat(List<ExampleBlock> blocks) {
     require(!blocks.isEmpty(), "no blocks");
-    return blocks.size() == 1 ? blocks.get(0) : BlockTransforms.concat(blocks);
+    return blocks.size() == 1 ? blocks.get(0) : BlockTransforms.concat(blocks, false);
+  }
+
+  /**
+   * Like {@link #concat}, but {@linkplain #compressed compressed} values stay so where possible.
+   */
+  public static ExampleBlock concatEncoded(List<ExampleBlock> blocks) {
+    return blocks.size() == 1 ? blocks.get(0) : BlockTransforms.concat(blocks, true);
   }
 
   /**
@@ -159,7 +166,15 @@ public final class ExampleBlock implements Serializable {
    */
   public static ExampleBlock gather(
       int numFeatures, List<ExampleBlock> sources, int[] sourceOf, int[] rowOf, boolean dense) {
-    return BlockTransforms.gather(numFeatures, sources, sourceOf, rowOf, dense);
+    return BlockTransforms.gather(numFeatures, sources, sourceOf, rowOf, dense, false);
+  }
+
+  /**
+   * Like {@link #gather}, but {@linkplain #compressed compressed} values stay so where possible.
+   */
+  public static ExampleBlock gatherEncoded(
+      int numFeatures, List<ExampleBlock> sources, int[] sourceOf, int[] rowOf, boolean dense) {
+    return BlockTransforms.gather(numFeatures, sources, sourceOf, rowOf, dense, true);
   }
 
   /** The same examples with all their zeros. */

@@ -41,6 +41,9 @@ public final class FeatureIndex implements Serializable {
 
   /** Returns a sparse block in which each feature is replaced by its position. */
   public ExampleBlock renumber(ExampleBlock block) {
+    if (block.numFeatures() == size && positionOf(size - 1) == size - 1) {
+      return block.withLayout(size, false);
+    }
     return block.withRows(
         BlockTransforms.renumber(
             block.withLayout(block.numFeatures(), false).rows(), this::positionOf, size));

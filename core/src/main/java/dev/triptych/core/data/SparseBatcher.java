@@ -1,9 +1,10 @@
 package dev.triptych.core.data;
 
+import java.nio.IntBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.IntStream;
+import java.util.Objects;
 
 /**
  * Makes the {@link SparseBatch}es of one worker, without sorting: a bitmap over the features holds
@@ -32,52 +33,31 @@ public final class SparseBatcher {
 
   /** Rows {@code selected[from..to)}. */
   public SparseBatch batch(int[] selected, int from, int to) {
-    return batch(block, selected, from, to);
+    return batch(List.of(block), new int[to - from], Arrays.copyOfRange(selected, from, to));
   }
 
   /** The rows of consecutive mini-batches, from any blocks with the same number of features. */
   public SparseBatch batch(BatchStream batches, long firstStep, int count) {
-    List<SparseBatch> whole = new ArrayList<>(1);
-    List<ExampleBlock> parts = new ArrayList<>();
+    List<ExampleBlock> sources = new ArrayList<>(2);
+    int[] sourceOf = new int[Math.toIntExact(count * batches.batchSize())];
+    IntBuffer rowOf = IntBuffer.allocate(sourceOf.length);
     batches.forEach(
         firstStep,
         count,
         (source, rows, from, to) -> {
-          if (to - from == count * batches.batchSize()) {
-            whole.add(batch(source, rows, from, to));
-          } else {
-            parts.add(source.pick(Arrays.copyOfRange(rows, from, to)));
-          }
+          Arrays.fill(sourceOf, rowOf.position(), rowOf.position() + to - from, sources.size());
+          rowOf.put(rows, from, to - from);
+          sources.add(source);
         });
-    if (parts.isEmpty()) {
-      return whole.get(0);
-    }
-    ExampleBlock joined = ExampleBlock.concat(parts);
-    return batch(joined, IntStream.range(0, joined.numRows()).toArray(), 0, joined.numRows());
+    return batch(sources, sourceOf, rowOf.array());
   }
 
-  private SparseBatch batch(ExampleBlock block, int[] selected, int from, int to) {
-    int numRows = to - from;
-    int[] rowOffsets = new int[numRows + 1];
-    double[] labels = new double[numRows];
-    double[] weights = block.hasWeights() ? new double[numRows] : null;
-    for (int i = 0; i < numRows; i++) {
-      int row = selected[from + i];
-      labels[i] = block.label(row);
-      if (weights != null) {
-        weights[i] = block.weight(row);
-      }
-      rowOffsets[i + 1] = Math.addExact(rowOffsets[i], block.rowLength(row));
-    }
-    int[] columns = new int[rowOffsets[numRows]];
-    double[] values = block.hasImplicitOnes() ? null : new double[columns.length];
-    for (int i = 0; i < numRows; i++) {
-      block.rows().copyRow(selected[from + i], columns, values, rowOffsets[i]);
-    }
-    for (int column : columns) {
-      touched[column >>> 6] |= 1L << column;
-      touchedWords[column >>> 12] |= 1L << (column >>> 6);
-    }
+  private SparseBatch batch(List<ExampleBlock> sources, int[] sourceOf, int[] rowOf) {
+    ExampleBlock copy =
+        ExampleBlock.gatherEncoded(block.numFeatures(), sources, sourceOf, rowOf, false);
+    RowStorage rows = copy.rows();
+    int[] columns = Objects.requireNonNull(rows.columns);
+    mark(columns);
     int[] keys = takeKeys(columns.length);
     int[] occurrences = new int[keys.length];
     for (int e = 0; e < columns.length; e++) {
@@ -91,10 +71,23 @@ public final class SparseBatcher {
     return new SparseBatch(
         keys,
         occurrences,
-        new ExampleBlock(
-            labels,
-            weights,
-            new RowStorage(numRows, keys.length, rowOffsets, columns, StoredValues.of(values))));
+        copy.withRows(
+            new RowStorage(rows.numRows, keys.length, rows.offsets, columns, rows.values)));
+  }
+
+  private void mark(int[] columns) {
+    for (int column : columns) {
+      touched[column >>> 6] |= 1L << column;
+    }
+    if (columns.length < touched.length) {
+      for (int column : columns) {
+        touchedWords[column >>> 12] |= 1L << (column >>> 6);
+      }
+    } else {
+      for (int word = 0; word < touched.length; word++) {
+        touchedWords[word >>> 6] |= 1L << word;
+      }
+    }
   }
 
   /** Reads the touched features out in ascending order and ranks their words. */

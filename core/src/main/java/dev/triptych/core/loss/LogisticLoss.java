@@ -1,5 +1,7 @@
 package dev.triptych.core.loss;
 
+import dev.triptych.core.loss.Loss.LabelKind;
+
 /** log(1 + exp(−ys)), y ∈ {−1, +1}; evaluated without overflow for either sign of the margin. */
 public final class LogisticLoss extends NamedLoss {
   public LogisticLoss() {
@@ -33,8 +35,9 @@ public final class LogisticLoss extends NamedLoss {
       double onePlus = 1 + e;
       // Kahan's log1p; Math.log1p has no machine code of its own.
       double log = onePlus == 1 ? e : Math.log(onePlus) * (e / (onePlus - 1));
-      values[k] = margin > 0 ? log : log - margin;
-      derivatives[k] = -label * (margin > 0 ? e : 1) / onePlus;
+      // Without branches, because the margin's sign is unpredictable.
+      values[k] = log + Math.max(0, -margin);
+      derivatives[k] = -label * Math.max(e, Math.copySign(1, -margin)) / onePlus;
     }
   }
 }

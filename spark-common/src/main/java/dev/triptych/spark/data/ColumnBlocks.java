@@ -47,7 +47,7 @@ final class ColumnBlocks implements Iterator<ExampleBlock> {
     } while (source.hasNext()
         && numValues < maxValues
         && numRows + source.peek().numRows() <= MAX_ROWS);
-    ExampleBlock block = ExampleBlock.concat(parts).toColumnOrder();
+    ExampleBlock block = ExampleBlock.concatEncoded(parts).toColumnOrder();
     bytesPerValue = (double) block.numBytes() / Math.max(1, numValues);
     return block;
   }

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.HashPartitioner;
 import org.apache.spark.api.java.JavaPairRDD;
@@ -25,6 +26,8 @@ import scala.Tuple2;
  * the driver or is held by anyone. A plain final class: Spark's Kryo cannot read records.
  */
 final class FeatureCounts implements Serializable {
+  private static final int MANY_FEATURES = 1 << 14;
+
   private final int from;
   private final int to;
   private final int[] features;
@@ -51,7 +54,7 @@ final class FeatureCounts implements Serializable {
     JavaRDD<FeatureCounts> sums = sent(counts, ranges.count()).mapPartitions(FeatureCounts::sums);
     JavaRDD<CompactBlock> columns =
         sent(sums, ranges.count())
-            .mapPartitions(pieces -> List.of(columns(pieces, numRows)).iterator())
+            .mapPartitions(pieces -> List.of(columns(pieces, numRows, numFeatures)).iterator())
             .setName("feature frequencies")
             .persist(StorageLevel.MEMORY_AND_DISK());
     return new CompactView(blocks.zipPartitions(columns, FeatureCounts::renumbered), columns)
@@ -135,13 +138,22 @@ final class FeatureCounts implements Serializable {
         .iterator();
   }
 
-  private static CompactBlock columns(Iterator<FeatureCounts> sums, long numRows) {
+  private static CompactBlock columns(Iterator<FeatureCounts> sums, long numRows, int numFeatures) {
     List<FeatureCounts> pieces = new ArrayList<>();
     sums.forEachRemaining(pieces::add);
     pieces.sort(Comparator.comparingInt(piece -> piece.from));
     long[] counts = pieces.stream().flatMapToLong(piece -> Arrays.stream(piece.counts)).toArray();
-    return CompactBlock.of(
-        ExampleBlock.empty(0), joined(pieces), new FeatureFrequency(numRows, counts));
+    int[] features = joined(pieces);
+    if (features.length >= Math.max(MANY_FEATURES, numFeatures / 4)) {
+      // Keeping all features costs less than renumbering every block in every epoch.
+      long[] all = new long[numFeatures];
+      for (int k = 0; k < features.length; k++) {
+        all[features[k]] = counts[k];
+      }
+      counts = all;
+      features = IntStream.range(0, numFeatures).toArray();
+    }
+    return CompactBlock.of(ExampleBlock.empty(0), features, new FeatureFrequency(numRows, counts));
   }
 
   private static int[] joined(List<FeatureCounts> pieces) {

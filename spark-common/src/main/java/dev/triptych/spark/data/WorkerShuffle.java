@@ -38,7 +38,8 @@ record WorkerShuffle(
   /** Shorter rows are sized as if they had this many values. */
   private static final int MIN_VALUES_PER_ROW = 8;
 
-  private static final int VALUES_PER_PIECE = 1024;
+  private static final int MIN_VALUES_PER_PIECE = 1024;
+  private static final long MIN_VALUES_PER_CUT = 1 << 20;
 
   /** A permutation of all rows. */
   interface RowOrder extends Serializable {
@@ -132,7 +133,10 @@ record WorkerShuffle(
       RowNumbers positions,
       BlockTransform transform) {
     List<ExampleBlock> sources = new ArrayList<>(List.of(first));
-    long wanted = Math.min(MAX_BLOCK_VALUES, (long) VALUES_PER_PIECE * numBlocks());
+    long wanted =
+        Math.min(
+            MAX_BLOCK_VALUES,
+            Math.max(MIN_VALUES_PER_CUT, (long) MIN_VALUES_PER_PIECE * numBlocks()));
     for (long taken = first.numStored(); taken < wanted && rest.hasNext(); ) {
       ExampleBlock next = rest.next();
       sources.add(next);
@@ -161,7 +165,7 @@ record WorkerShuffle(
         move -> {
           int[] triples = move.getValue().build().toArray();
           ExampleBlock rows =
-              ExampleBlock.gather(
+              ExampleBlock.gatherEncoded(
                   numFeatures, sources, everyThird(triples, 0), everyThird(triples, 1), dense);
           return new Tuple2<>(move.getKey(), new Piece(everyThird(triples, 2), rows.compressed()));
         });
@@ -187,9 +191,16 @@ record WorkerShuffle(
       }
       sources.add(piece.rows);
     }
-    RowChecksum.requireUnchanged(Arrays.stream(sourceOf).allMatch(source -> source >= 0));
-    ExampleBlock rows = ExampleBlock.gather(numFeatures, sources, sourceOf, rowOf, dense);
-    return List.of(blocksPerWorker > 1 ? rows.compressed() : rows).iterator();
+    if (Arrays.stream(sourceOf).anyMatch(source -> source < 0)) {
+      // The senders have verified their rows. Spark deletes shuffle files when it shuts down.
+      throw new IllegalStateException("the shuffle output for block " + block + " is incomplete");
+    }
+    return List.of(
+            blocksPerWorker > 1
+                ? ExampleBlock.gatherEncoded(numFeatures, sources, sourceOf, rowOf, dense)
+                    .compressed()
+                : ExampleBlock.gather(numFeatures, sources, sourceOf, rowOf, dense))
+        .iterator();
   }
 
   /** Rows on their way to a block. A plain final class: Spark's Kryo cannot read records. */
