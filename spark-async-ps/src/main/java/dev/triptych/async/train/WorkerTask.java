@@ -84,8 +84,10 @@ record WorkerTask(
     loop.start();
     RunPhase phase = await(servers.answer(), tally);
     tally.begin();
+    long prepareNanos = 0;
     while (phase == RunPhase.RUNNING) {
-      long began = System.nanoTime();
+      // A straggler is also slower at preparing its mini-batch.
+      long began = System.nanoTime() - prepareNanos;
       tally.now(Activity.COMPUTING);
       loop.compute();
       pacer.finish(loop.step() * traffic.pushEvery(), traffic.pushEvery(), began);
@@ -93,7 +95,9 @@ record WorkerTask(
       loop.push();
       tally.numPushes++;
       tally.now(Activity.COMPUTING);
+      long pushed = System.nanoTime();
       loop.prepare(); // while the message is under way
+      prepareNanos = System.nanoTime() - pushed;
       tally.now(Activity.COMMUNICATING);
       phase = await(servers.answer(), tally);
     }
