@@ -7,6 +7,7 @@ import dev.triptych.core.data.SparseBatch;
 import dev.triptych.core.data.SparseBatcher;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,7 @@ public final class StepSizeProbe {
 
   private static final int BATCH = 8;
   private static final int MOST_DOUBLINGS = 40;
+  private static final double FITTED_CROSS_ENTROPY = 0.02;
 
   /** Up to this width, scaled features are probed with dense gradients. */
   private static final int MAX_DENSE_SCALED = 1 << 14;
@@ -56,11 +58,28 @@ public final class StepSizeProbe {
    * @param first the step size to try first
    */
   public static double find(Objective objective, ExampleBlock rows, double first, long seed) {
+    return find(objective, rows, first, seed, Double.NEGATIVE_INFINITY);
+  }
+
+  /**
+   * Like {@link #find}, but stops as soon as a neural network fits the sample. On separable data
+   * ever longer steps lower the loss further, until they saturate the sigmoids, whose gradient then
+   * vanishes for good.
+   */
+  public static double findWithoutSaturation(
+      Objective objective, ExampleBlock rows, double first, long seed) {
+    return objective.model() instanceof MultilayerPerceptron
+        ? find(objective, rows, first, seed, FITTED_CROSS_ENTROPY)
+        : find(objective, rows, first, seed);
+  }
+
+  private static double find(
+      Objective objective, ExampleBlock rows, double first, long seed, double lowEnough) {
     StepSizeProbe probe = new StepSizeProbe(objective, rows, seed);
     double lowest = probe.objectiveAfter(first);
     double best = first;
     for (double factor : new double[] {2, 0.5}) {
-      for (int k = 0; k < MOST_DOUBLINGS; k++) {
+      for (int k = 0; k < MOST_DOUBLINGS && lowest > lowEnough; k++) {
         double value = probe.objectiveAfter(best * factor);
         if (!(value < lowest)) {
           break;

@@ -54,16 +54,17 @@ public record Tuning(
    * dev.triptych.core.conditioning.Standardization}.
    */
   public static Tuning of(Objective objective, TrainingData data, long seed) {
-    return of(objective, data, seed, canBeScaled(objective, data));
+    return of(objective, data, seed, true);
   }
 
-  private static Tuning of(Objective objective, TrainingData data, long seed, boolean mayScale) {
+  private static Tuning of(Objective objective, TrainingData data, long seed, boolean isLegacy) {
     double meanStored = (double) data.numStored() / data.numRows();
     int numRows = (int) Math.min(StepSizeProbe.ROWS, MOST_ENTRIES / Math.max(1, meanStored));
     int rowsPerWorker = Math.max(1, numRows / data.numWorkers());
     List<ExampleBlock> parts = data.sample(rowsPerWorker);
     ExampleBlock sample = ExampleBlock.concat(parts);
-    double[] scale = mayScale ? scale(sample, objective.lambda()) : null;
+    double[] scale =
+        isLegacy && canBeScaled(objective, data) ? scale(sample, objective.lambda()) : null;
     Objective toTrain = scale == null ? objective : objective.ofScaledFeatures(scale);
     if (scale != null) {
       sample = sample.scaleColumns(scale);
@@ -71,7 +72,10 @@ public record Tuning(
     double first =
         AutoStepSize.of(
             "adagrad", 1, scale == null ? data.meanSquaredNorm() : meanStored, meanStored);
-    double stepSize = StepSizeProbe.find(toTrain, sample, first, seed);
+    double stepSize =
+        isLegacy
+            ? StepSizeProbe.find(toTrain, sample, first, seed)
+            : StepSizeProbe.findWithoutSaturation(toTrain, sample, first, seed);
     return new Tuning(
         batchSize(data), stepSize, secondsPerExample(toTrain, sample, stepSize, seed), scale);
   }
