@@ -8,6 +8,8 @@ from pyspark.ml.param import Param, Params, TypeConverters
 from pyspark.ml.wrapper import JavaParams
 from pyspark.sql.utils import is_remote
 
+from triptych.ml._shared import SharedFits
+
 Self = TypeVar("Self", bound="ModeParams")
 
 _NO_JAR = (
@@ -28,7 +30,7 @@ class ModeParams(JavaParams):
         fits use one worker on a cluster and one per partition in local mode
     seed : random seed
     syncAlgorithm : ``lbfgs`` (the default) uses maxIter and tol, others epochs and stepSize
-    epochs : passes over the data, counted over all workers together (default: 10)
+    epochs : passes over the data, counted over all workers together (default: up to 10)
     batchSize : mini-batch size per worker, 0 for full batch; by default chosen from the data
     stepSize : initial step size; by default tuned on a sample
     schedule : step-size decay; the default depends on the optimizer
@@ -97,6 +99,13 @@ class ModeParams(JavaParams):
             if "Unsupported ML operator" in str(e):  # what a Spark Connect server says
                 raise RuntimeError(_NO_JAR) from None
             raise
+
+    def fitMultiple(self, dataset: Any, paramMaps: Any) -> Any:
+        """Fits a model for each param map, as in PySpark, but loads the dataset once."""
+        fit = super().fitMultiple  # type: ignore[misc]
+        if is_remote() or len(paramMaps) < 2:
+            return fit(dataset, paramMaps)
+        return SharedFits(dataset, len(paramMaps), lambda shared: fit(shared, paramMaps))
 
     @keyword_only
     def setParams(self: Self, **params: Any) -> Self:

@@ -63,6 +63,7 @@ public final class DatasetRows implements AutoCloseable {
   private static final double WORK_OF_A_SHORT_LOCAL_PASS = 2e6;
 
   private final ModeParams<?> params;
+
   private final Dataset<Row> table;
   private final double largestClass;
   private final Supplier<RDD<Instance>> checked;
@@ -77,6 +78,7 @@ public final class DatasetRows implements AutoCloseable {
       double largestClass,
       Supplier<RDD<Instance>> checked) {
     this.params = params;
+
     this.table = table;
     this.largestClass = largestClass;
     this.checked = checked;
@@ -117,23 +119,53 @@ public final class DatasetRows implements AutoCloseable {
    */
   public DatasetStatistics statistics() {
     if (statistics == null) {
-      statistics = look();
+      DatasetRows owner = SharedRows.load(table, this);
+      if (owner == null) {
+        statistics = look();
+      } else {
+        packed = Objects.requireNonNull(owner.packed).borrowed();
+        columns = owner.columns;
+        statistics = owner.statistics();
+      }
     }
     return statistics;
+  }
+
+  /** Returns a copy that has read the rows and owns their cache. */
+  DatasetRows loadedCopy() {
+    DatasetRows copy = new DatasetRows(params, table, largestClass, checked);
+    try {
+      copy.statistics = copy.look();
+      return copy;
+    } catch (Exception e) {
+      copy.close();
+      throw e;
+    }
+  }
+
+  /** Returns true if both would cache the same rows and compute the same statistics. */
+  boolean loadsLike(DatasetRows other) {
+    return params.getClass().equals(other.params.getClass())
+        && largestClass == other.largestClass
+        && aggregationDepth() == other.aggregationDepth()
+        && table.sameSemantics(other.table);
+  }
+
+  private int aggregationDepth() {
+    return params instanceof HasAggregationDepth tree
+        ? tree.getAggregationDepth()
+        : TreeReduction.DEFAULT_DEPTH;
   }
 
   private DatasetStatistics look() {
     boolean haveClasses = params instanceof Classifier;
     List<BlockSummary> parts = new ArrayList<>();
-    int depth =
-        params instanceof HasAggregationDepth tree
-            ? tree.getAggregationDepth()
-            : TreeReduction.DEFAULT_DEPTH;
+
     PackedRows rows =
         VectorRows.read(
             table,
             largestClass,
-            depth,
+            aggregationDepth(),
             count -> blocks -> new BlockSummary(blocks, haveClasses, count),
             parts::add);
     packed = rows;

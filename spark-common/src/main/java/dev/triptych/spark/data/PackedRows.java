@@ -30,7 +30,11 @@ public final class PackedRows implements AutoCloseable {
   private final JavaRDD<InputBlock> cached;
   private final int aggregationDepth;
 
-  private PackedRows(JavaRDD<InputBlock> cached, InputIndex index, int aggregationDepth) {
+  private final boolean ownsCache;
+
+  private PackedRows(
+      JavaRDD<InputBlock> cached, InputIndex index, int aggregationDepth, boolean ownsCache) {
+    this.ownsCache = ownsCache;
     this.cached = cached;
     this.index = index;
     this.aggregationDepth = aggregationDepth;
@@ -50,11 +54,16 @@ public final class PackedRows implements AutoCloseable {
       int aggregationDepth) {
     blocks.setName("input rows").persist(StorageLevel.MEMORY_AND_DISK());
     try {
-      return new PackedRows(blocks, scan.apply(blocks), aggregationDepth);
+      return new PackedRows(blocks, scan.apply(blocks), aggregationDepth, true);
     } catch (Exception e) {
       blocks.unpersist(false);
       throw e;
     }
+  }
+
+  /** Returns the same rows for one of several fits, which leaves the cache in place. */
+  public PackedRows borrowed() {
+    return new PackedRows(cached, index, aggregationDepth, false);
   }
 
   /** Returns true if reading stopped at an invalid row. */
@@ -130,7 +139,7 @@ public final class PackedRows implements AutoCloseable {
     return new WorkerBlocks(
         blocks(),
         new BlockLayout(BlockLayout.Kind.IN_PLACE, groups, rows, aggregationDepth),
-        List.of(cached.rdd()));
+        ownsCache ? List.of(cached.rdd()) : List.of());
   }
 
   /** Returns true if this many workers in place would read partitions from other executors. */
@@ -172,7 +181,7 @@ public final class PackedRows implements AutoCloseable {
 
   @Override
   public void close() {
-    if (cached.getStorageLevel().isValid()) {
+    if (ownsCache && cached.getStorageLevel().isValid()) {
       cached.unpersist(false);
     }
   }

@@ -185,6 +185,7 @@ public record TrainingData(
   }
 
   private TrainingData withBlocks(WorkerBlocks others) {
+    compact.unpersist(false);
     return of(others.toJavaRDD(), numFeatures, rowsPerWorker, numStored, meanSquaredNorm)
         .with(test, known);
   }

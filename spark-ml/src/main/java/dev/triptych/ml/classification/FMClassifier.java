@@ -8,6 +8,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.SharedRows;
 import java.util.function.Supplier;
 import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.ml.classification.FMClassificationTrainingSummary;
@@ -15,6 +16,7 @@ import org.apache.spark.ml.classification.FMClassificationTrainingSummaryImpl;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.sql.Dataset;
+import scala.collection.immutable.Seq;
 
 /**
  * Two classes by a factorization machine: MLlib's estimator with all its params, trained by
@@ -37,6 +39,11 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
   public FMClassifier(String uid) {
     super(uid);
     ModeParams.setDefaults(this);
+  }
+
+  @Override
+  public Seq<FMClassificationModel> fit(Dataset<?> dataset, Seq<ParamMap> paramMaps) {
+    return SharedRows.fit(this, dataset, paramMaps);
   }
 
   @Override

@@ -10,6 +10,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.WarmStart;
 import java.util.function.Supplier;
 import org.apache.spark.ml.classification.LinearSVCModel;
@@ -20,6 +21,7 @@ import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.sql.Dataset;
 import org.jspecify.annotations.Nullable;
 import scala.Predef;
+import scala.collection.immutable.Seq;
 
 /**
  * A linear support vector machine: MLlib's estimator with all its params, trained by Triptych. The
@@ -44,6 +46,11 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
   public LinearSVC(String uid) {
     super(uid);
     ModeParams.setDefaults(this);
+  }
+
+  @Override
+  public Seq<LinearSVCModel> fit(Dataset<?> dataset, Seq<ParamMap> paramMaps) {
+    return SharedRows.fit(this, dataset, paramMaps);
   }
 
   @Override

@@ -11,6 +11,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.WarmStart;
 import java.util.Arrays;
 import java.util.Locale;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import scala.Predef;
+import scala.collection.immutable.Seq;
 
 /**
  * Logistic regression, binary or multinomial: MLlib's estimator with all its params, trained by
@@ -55,6 +57,11 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
   public LogisticRegression(String uid) {
     super(uid);
     ModeParams.setDefaults(this);
+  }
+
+  @Override
+  public Seq<LogisticRegressionModel> fit(Dataset<?> dataset, Seq<ParamMap> paramMaps) {
+    return SharedRows.fit(this, dataset, paramMaps);
   }
 
   @Override

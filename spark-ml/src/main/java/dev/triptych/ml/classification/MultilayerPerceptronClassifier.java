@@ -7,6 +7,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.SharedRows;
 import java.util.function.Supplier;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationModel;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationTrainingSummary;
@@ -15,6 +16,7 @@ import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.sql.Dataset;
+import scala.collection.immutable.Seq;
 
 /**
  * A multilayer perceptron: MLlib's estimator with all its params, trained by Triptych. Sigmoid
@@ -38,6 +40,12 @@ public class MultilayerPerceptronClassifier
   public MultilayerPerceptronClassifier(String uid) {
     super(uid);
     ModeParams.setDefaults(this);
+  }
+
+  @Override
+  public Seq<MultilayerPerceptronClassificationModel> fit(
+      Dataset<?> dataset, Seq<ParamMap> paramMaps) {
+    return SharedRows.fit(this, dataset, paramMaps);
   }
 
   @Override

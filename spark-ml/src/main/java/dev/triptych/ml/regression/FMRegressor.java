@@ -7,10 +7,12 @@ import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.SharedRows;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.regression.FMRegressionModel;
 import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.sql.Dataset;
+import scala.collection.immutable.Seq;
 
 /**
  * Regression by a factorization machine: MLlib's estimator with all its params, trained by
@@ -33,6 +35,11 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
   public FMRegressor(String uid) {
     super(uid);
     ModeParams.setDefaults(this);
+  }
+
+  @Override
+  public Seq<FMRegressionModel> fit(Dataset<?> dataset, Seq<ParamMap> paramMaps) {
+    return SharedRows.fit(this, dataset, paramMaps);
   }
 
   @Override

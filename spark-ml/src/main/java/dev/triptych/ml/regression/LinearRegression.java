@@ -9,6 +9,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.WarmStart;
 import java.lang.reflect.Constructor;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.jspecify.annotations.Nullable;
+import scala.collection.immutable.Seq;
 
 /**
  * Linear regression: MLlib's estimator with all its params. In mode sync MLlib itself solves the
@@ -49,6 +51,11 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
   public LinearRegression(String uid) {
     super(uid);
     ModeParams.setDefaults(this);
+  }
+
+  @Override
+  public Seq<LinearRegressionModel> fit(Dataset<?> dataset, Seq<ParamMap> paramMaps) {
+    return SharedRows.fit(this, dataset, paramMaps);
   }
 
   @Override

@@ -1,0 +1,54 @@
+package dev.triptych.ml;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import dev.triptych.ml.classification.LogisticRegression;
+import java.util.List;
+import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.api.java.function.MapFunction;
+import org.apache.spark.ml.classification.LogisticRegressionModel;
+import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.util.LongAccumulator;
+import org.junit.jupiter.api.Test;
+import scala.jdk.javaapi.CollectionConverters;
+
+class SharedRowsIT {
+  @Test
+  void paramMapsReadTheRowsOncePerSetOfColumnsAndGiveTheModelsOfSeparateFits() {
+    Dataset<Row> source = Frames.halves(200, 1);
+    SparkContext spark = source.sparkSession().sparkContext();
+    LongAccumulator numRead = spark.longAccumulator();
+    Dataset<Row> rows =
+        source.map(
+            (MapFunction<Row, Row>)
+                row -> {
+                  numRead.add(1);
+                  return row;
+                },
+            source.encoder());
+    LogisticRegression estimator = new LogisticRegression();
+    List<ParamMap> grid =
+        List.of(
+            new ParamMap().put(estimator.regParam().w(0.1)),
+            new ParamMap().put(estimator.mode().w("gossip")),
+            new ParamMap().put(estimator.weightCol().w("weight")),
+            new ParamMap().put(estimator.standardization().w(false)));
+    int before = spark.newRddId();
+
+    List<LogisticRegressionModel> models =
+        CollectionConverters.asJava(
+            estimator.fit(rows, CollectionConverters.asScala(grid).toList()));
+
+    assertThat(numRead.sum()).isEqualTo(2 * 200);
+    assertThat(JavaSparkContext.fromSparkContext(spark).getPersistentRDDs().keySet())
+        .allMatch(id -> id < before);
+    for (int k = 0; k < grid.size(); k++) {
+      assertThat(models.get(k).coefficients().toArray())
+          .containsExactly(estimator.fit(rows, grid.get(k)).coefficients().toArray(), within(1e-9));
+    }
+  }
+}
