@@ -48,7 +48,7 @@ final class RunOptions {
       names = "--epochs",
       paramLabel = "E",
       description =
-          "Passes over the data by all workers together (default: 10, after which train"
+          "Passes over the data by all workers together (default: up to 10, after which train"
               + " continues an unconverged linear model with L-BFGS; a comparison runs to"
               + " --target or 0.1%% relative suboptimality, for at most ten times the fastest"
               + " time to --target or 1%%).")
@@ -153,8 +153,9 @@ final class RunOptions {
   @Option(
       names = "--snapshots",
       paramLabel = "K",
-      description = "Approximate number of trace points (default: ${DEFAULT-VALUE}).")
-  int snapshots = 60;
+      description =
+          "Approximate number of trace points (default: 60, or 10 for train on large data).")
+  @Nullable Integer snapshots;
 
   /** Null stands for auto. */
   static final class AutoOrNumber implements ITypeConverter<Double> {
@@ -185,7 +186,7 @@ final class RunOptions {
     requirePositive("--epochs", epochs);
     require(seeds >= 1, "--seeds: expected at least 1, got %d", seeds);
     require(batch == null || batch >= 0, "--batch: expected 0 (all) or more, got %d", batch);
-    require(snapshots >= 4, "--snapshots: expected at least 4, got %d", snapshots);
+    require(snapshots() >= 4, "--snapshots: expected at least 4, got %d", snapshots());
     require(
         target == null || Double.isFinite(target),
         "--target: expected a finite number, got %s",
@@ -208,7 +209,7 @@ final class RunOptions {
   RunSettings settings() {
     return new RunSettings(
         workers,
-        new Budget(epochs == null ? USUAL_EPOCHS : epochs, target, null, snapshots),
+        new Budget(epochs == null ? USUAL_EPOCHS : epochs, target, null, snapshots()),
         new Steps(0, StepSize.constant(1), new AdaGrad()),
         seed,
         stragglers(seed),
@@ -258,5 +259,9 @@ final class RunOptions {
     return computeDelay == null
         ? Stragglers.of(0, false, factors, drawnBy)
         : Stragglers.of(computeDelay.time.toNanos(), computeDelay.exponential, factors, drawnBy);
+  }
+
+  int snapshots() {
+    return snapshots == null ? 60 : snapshots;
   }
 }

@@ -44,11 +44,10 @@ final class SyncOptions {
   @Option(
       names = "--tolerance",
       paramLabel = "TOL",
-      defaultValue = "1e-6",
       description =
-          "Convergence tolerance for lbfgs: the relative change in the objective, like"
-              + " MLlib's tol (default: ${DEFAULT-VALUE}).")
-  double tolerance;
+          "Convergence tolerance, relative to the objective: for lbfgs, like MLlib's tol (default: 1e-6),"
+              + " and for train in async and gossip modes without --epochs (default: 0.001 on large data).")
+  @Nullable Double tolerance;
 
   private final RunOptions run;
 
@@ -59,9 +58,9 @@ final class SyncOptions {
   /** Refuses what cannot work. */
   void check() {
     require(
-        tolerance >= 0 && tolerance < 1,
+        tolerance() >= 0 && tolerance() < 1,
         "--tolerance: expected a number from 0 to below 1, got %s",
-        tolerance);
+        tolerance());
     int batch = run.batch == null ? 1 : run.batch;
     SyncSettings.check(algorithm(), aggregations(false).get(0), backupWorkers, run.workers, batch);
   }
@@ -85,9 +84,13 @@ final class SyncOptions {
   }
 
   SyncSettings settings(RunSettings settings, int localSteps, Aggregation how) {
-    return new SyncSettings(settings, algorithm(), tolerance)
+    return new SyncSettings(settings, algorithm(), tolerance())
         .with(how)
         .withBackupWorkers(backupWorkers)
         .withLocalSteps(localSteps);
+  }
+
+  double tolerance() {
+    return tolerance == null ? 1e-6 : tolerance;
   }
 }

@@ -14,6 +14,7 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.ml.training.ConvergencePolicy;
+import dev.triptych.ml.training.Stopping;
 import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.peer.MllibTrainer;
@@ -58,6 +59,9 @@ final class VariantTrainer {
 
   /** After three L-BFGS goes on faster than further ones. */
   private static final int LOCAL_PASSES = 3;
+
+  /** Each snapshot costs a pass over the data. */
+  private static final int SNAPSHOTS_OF_LARGE_DATA = 10;
 
   private final TrainingOptions options;
   private final Trainers trainers;
@@ -140,6 +144,11 @@ final class VariantTrainer {
       double epochs = options.run.isSimulated ? MOST_SIMULATED_EPOCHS : MOST_EPOCHS;
       settings = settings.with(new Budget(epochs, end, most, settings.snapshots()));
     }
+    if (!options.compares && options.run.snapshots == null && Stopping.isLarge(problem.data())) {
+      settings =
+          settings.with(
+              new Budget(settings.epochs(), settings.target(), null, SNAPSHOTS_OF_LARGE_DATA));
+    }
     TrainingRun trained = train(variant, settings, keep, progress);
     Double level = objectiveAt(Level.HEADLINE);
     Double seconds = level == null ? null : trained.secondsTo(level);
@@ -201,7 +210,11 @@ final class VariantTrainer {
     ConvergencePolicy policy =
         new ConvergencePolicy(
             options.run.epochs == null && !options.gossip.allowDisconnected,
-            new StopRule(Integer.MAX_VALUE, options.sync.tolerance),
+            Stopping.of(
+                problem.objective(),
+                problem.data(),
+                new StopRule(Integer.MAX_VALUE, options.sync.tolerance()),
+                options.sync.tolerance != null),
             "--epochs",
             "--optimizer and --step-size",
             warning -> LOG.warn("{}: {}", variant.label(), warning));

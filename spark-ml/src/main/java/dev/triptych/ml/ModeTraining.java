@@ -25,6 +25,7 @@ import dev.triptych.gossip.train.GossipSettings;
 import dev.triptych.gossip.train.GossipTrainer;
 import dev.triptych.ml.training.ConvergencePolicy;
 import dev.triptych.ml.training.ModelFootprint;
+import dev.triptych.ml.training.Stopping;
 import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.spark.ProgressListener;
@@ -68,7 +69,7 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
     ConvergencePolicy policy =
         new ConvergencePolicy(
             !params.isSet(params.epochs()),
-            stopRule(),
+            stopping(),
             isLbfgs ? "maxIter" : "epochs",
             "optimizer and stepSize",
             warning -> LOG.warn("{}: {}", params.uid(), warning));
@@ -87,8 +88,12 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
     return run;
   }
 
-  private StopRule stopRule() {
-    return new StopRule(params.getMaxIter(), params.getTol());
+  private Stopping stopping() {
+    return Stopping.of(
+        objective,
+        data,
+        new StopRule(params.getMaxIter(), params.getTol()),
+        params.hasParam("tol") && params.isSet(params.getParam("tol")));
   }
 
   /**
@@ -107,7 +112,7 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
         new SyncTrainer(),
         algorithm,
         0,
-        run -> new SyncSettings(run, algorithm, stopRule()).with(aggregation));
+        run -> new SyncSettings(run, algorithm, stopping().lbfgs()).with(aggregation));
   }
 
   private TrainingMethod async() {

@@ -28,10 +28,8 @@ record LocalStart(MiniBatches batches, int numPasses, int stepsPerPass) implemen
     long mostPasses = Math.round(run.epochs()) - 1;
     if (settings.localPasses() < 1
         || mostPasses < 1
-        || data.isInPlace()
         || run.batchSize() == 0
-        || objective.regularizer().l1() > 0
-        || objective.model().numParameters() > MOST_PARAMETERS) {
+        || !suits(objective, data)) {
       return null;
     }
     int stepsPerPass = (int) Math.max(1, Math.round(1 / data.epochsPerStep(run.batchSize())));
@@ -40,5 +38,11 @@ record LocalStart(MiniBatches batches, int numPasses, int stepsPerPass) implemen
         new MiniBatches(objective, run, run.batchSize(), batches.shares(), 1.0 / stepsPerPass),
         knowsCurvature ? 1 : (int) Math.min(settings.localPasses(), mostPasses),
         stepsPerPass);
+  }
+
+  static boolean suits(Objective objective, TrainingData data) {
+    return !data.isInPlace()
+        && objective.regularizer().l1() == 0
+        && objective.model().numParameters() <= MOST_PARAMETERS;
   }
 }

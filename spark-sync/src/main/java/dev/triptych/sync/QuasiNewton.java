@@ -109,7 +109,8 @@ final class QuasiNewton implements Algorithm {
     Evaluation smooth = coordinates.of(this::evaluate);
     double[] start = coordinates.coordinates(weights);
     SyncSettings settings = plan.settings();
-    StopRule rule = new StopRule(iterations, settings.stop().tolerance());
+    StopRule rule =
+        new StopRule(iterations, settings.stop().tolerance(), settings.stop().extrapolates());
     Watcher watcher =
         (iteration, point, value) -> {
           stopped =

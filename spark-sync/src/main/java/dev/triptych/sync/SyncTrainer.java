@@ -30,6 +30,11 @@ public final class SyncTrainer implements Trainer<SyncSettings> {
     return settings.aggregation().runner().run(plan, data, preparationNanos, progress);
   }
 
+  /** Returns true if L-BFGS would begin with the local passes that its settings allow. */
+  public static boolean canStartLocally(Objective objective, TrainingData data) {
+    return LocalStart.suits(objective, data);
+  }
+
   /** Each step is a Spark job. */
   static TrainingRun trainInJobs(
       TrainingPlan plan, TrainingData data, long preparationNanos, ProgressListener progress) {

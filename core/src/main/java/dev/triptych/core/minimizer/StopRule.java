@@ -15,11 +15,21 @@ import org.jspecify.annotations.Nullable;
  *
  * @param maxIterations at least 0
  * @param tolerance not negative
+ * @param extrapolates whether 5 values within the tolerance suffice while progress slows; fewer
+ *     than 5 then never do
  */
-public record StopRule(int maxIterations, double tolerance) implements Serializable {
+public record StopRule(int maxIterations, double tolerance, boolean extrapolates)
+    implements Serializable {
   private static final int REMEMBERED = 20;
   private static final double SMALLEST_GRADIENT = 1e-8;
   private static final double MAX_ORDINARY_UNIT = 10;
+
+  private static final int SHORT_WINDOW = 5;
+
+  /** MLlib's rule. */
+  public StopRule(int maxIterations, double tolerance) {
+    this(maxIterations, tolerance, false);
+  }
 
   public StopRule {
     check(maxIterations >= 0, "maxIterations must not be negative");
@@ -56,6 +66,9 @@ public record StopRule(int maxIterations, double tolerance) implements Serializa
         largest = Math.max(largest, values[k]);
       }
       boolean steady = count > 0 && Math.abs(largest - value) <= rule.tolerance * Math.abs(first);
+      if (rule.extrapolates) {
+        steady = count >= SHORT_WINDOW && (steady || hasNegligibleTail(value));
+      }
       values[count % values.length] = value;
       count++;
       if (iterations >= rule.maxIterations) {
@@ -69,6 +82,15 @@ public record StopRule(int maxIterations, double tolerance) implements Serializa
               <= Math.max(rule.tolerance * Math.abs(value) / unit, SMALLEST_GRADIENT * unit)
           ? Minimum.Ending.GRADIENT_CONVERGED
           : null;
+    }
+
+    private boolean hasNegligibleTail(double value) {
+      if (count < 2 * SHORT_WINDOW) {
+        return false;
+      }
+      double middle = values[(count - SHORT_WINDOW) % values.length];
+      double earlier = values[(count - 2 * SHORT_WINDOW) % values.length];
+      return middle - value <= Math.min(rule.tolerance * Math.abs(value), earlier - middle);
     }
   }
 }

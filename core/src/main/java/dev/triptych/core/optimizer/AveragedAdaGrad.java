@@ -51,6 +51,12 @@ public record AveragedAdaGrad(double warmUp) implements Optimizer {
 
   @Override
   public void apply(Slice slice, Derivatives gradient, double stepSize, long update) {
+    apply(slice, gradient, stepSize, update, 0);
+  }
+
+  /** The same with {@code damping} added to ε. */
+  void apply(Slice slice, Derivatives gradient, double stepSize, long update, double damping) {
+    double epsilon = EPSILON + damping;
     double alpha = stepSize * Math.min(1, update / warmUp);
     double before = totalWeight(update - 1);
     double[] weights = slice.weights();
@@ -60,7 +66,7 @@ public record AveragedAdaGrad(double warmUp) implements Optimizer {
       int j = gradient.coordinate(k);
       double g = gradient.values()[k];
       sums[j] += g * g;
-      double step = -alpha * g / (Math.sqrt(sums[j]) + EPSILON);
+      double step = -alpha * g / (Math.sqrt(sums[j]) + epsilon);
       weights[j] += step;
       steps[j] += before * step;
     }

@@ -17,7 +17,8 @@ public final class Optimizers {
           new AdaGrad(),
           AveragedAdaGrad.of(1),
           new Adam(0.9, 0.999),
-          new Ftrl(1, 0, 0));
+          new Ftrl(1, 0, 0),
+          new DampedAdaGrad(AveragedAdaGrad.of(1), 0, 1, 1));
 
   private Optimizers() {}
 

@@ -12,10 +12,21 @@ import org.jspecify.annotations.Nullable;
  * @param target stop when F(w) ≤ target; null to run all epochs
  * @param maxSeconds stop when the training clock shows more; null for no such bound
  * @param snapshots how many trace points to aim at
+ * @param tolerance of the {@link PlateauRule} that ends async and gossip runs; 0 for none
  */
 public record Budget(
-    double epochs, @Nullable Double target, @Nullable Double maxSeconds, int snapshots)
+    double epochs,
+    @Nullable Double target,
+    @Nullable Double maxSeconds,
+    int snapshots,
+    double tolerance)
     implements Serializable {
+  /** A budget without a convergence test. */
+  public Budget(
+      double epochs, @Nullable Double target, @Nullable Double maxSeconds, int snapshots) {
+    this(epochs, target, maxSeconds, snapshots, 0);
+  }
+
   public Budget {
     check(epochs > 0 && !Double.isInfinite(epochs), "epochs must be positive, got %s", epochs);
     check(target == null || Double.isFinite(target), "target must be a number, got %s", target);

@@ -137,6 +137,10 @@ public record RunSettings(
    * @param total steps in all epochs
    */
   public long nextStop(long done, long total) {
+    if (budget.tolerance() > 0) {
+      long perEpoch = (long) Math.ceil(total / epochs());
+      return Math.min(total, (done / perEpoch + 1) * perEpoch);
+    }
     return budget.mayEndSooner()
         ? Math.min(total, done + (long) Math.max(1, Math.max(total / epochs() / 2, done / 4.0)))
         : total;
@@ -155,6 +159,9 @@ public record RunSettings(
    * @param total steps in all epochs
    */
   public long snapshotInterval(long done, long total) {
+    if (budget.tolerance() > 0 && snapshots() <= epochs()) {
+      return total; // Every stop adds a trace point.
+    }
     if (!budget.mayEndSooner()) {
       return Math.max(1, total / snapshots());
     }
@@ -182,6 +189,9 @@ public record RunSettings(
     words.put("optimizer", optimizer().name());
     if (target() != null) {
       words.put("target", String.valueOf(target()));
+    }
+    if (budget.tolerance() > 0) {
+      words.put("tolerance", String.valueOf(budget.tolerance()));
     }
     words.put("seed", String.valueOf(seed));
     if (!stragglers.isNone()) {

@@ -116,7 +116,9 @@ class OptimizerPropertyTest {
 
   @Provide
   Arbitrary<Optimizer> optimizers() {
-    List<Optimizer> all = new ArrayList<>(List.of(AveragedAdaGrad.of(1)));
+    List<Optimizer> all =
+        new ArrayList<>(
+            List.of(AveragedAdaGrad.of(1), new DampedAdaGrad(AveragedAdaGrad.of(1), 0.01, 10, 4)));
     Optimizers.names().forEach(name -> all.add(Optimizers.byName(name).orElseThrow()));
     return Arbitraries.of(all);
   }

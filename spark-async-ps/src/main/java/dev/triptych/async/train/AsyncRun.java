@@ -6,6 +6,7 @@ import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.timeline.Timeline;
+import dev.triptych.core.training.PlateauRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.StopReason;
@@ -100,6 +101,8 @@ final class AsyncRun {
         reason = StopReason.TARGET_REACHED;
       } else if (clocks < numClocks && run.isOutOfTime(clockNanos / 1e9)) {
         reason = StopReason.OUT_OF_TIME;
+      } else if (PlateauRule.hasConverged(trace, run.budget().tolerance())) {
+        break;
       }
     }
     return outcome(reason);

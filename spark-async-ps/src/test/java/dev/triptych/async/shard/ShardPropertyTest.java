@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Selection;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
+import dev.triptych.core.optimizer.DampedAdaGrad;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.OptimizerState;
 import dev.triptych.core.optimizer.Optimizers;
@@ -23,7 +24,9 @@ import net.jqwik.api.Provide;
 class ShardPropertyTest {
   @Provide
   Arbitrary<Optimizer> optimizers() {
-    List<Optimizer> all = new ArrayList<>(List.of(AveragedAdaGrad.of(1)));
+    List<Optimizer> all =
+        new ArrayList<>(
+            List.of(AveragedAdaGrad.of(1), new DampedAdaGrad(AveragedAdaGrad.of(1), 0.01, 10, 4)));
     Optimizers.names().forEach(name -> all.add(Optimizers.byName(name).orElseThrow()));
     return Arbitraries.of(all);
   }

@@ -3,6 +3,7 @@ package dev.triptych.gossip.train;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.timeline.Timeline;
+import dev.triptych.core.training.PlateauRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.StalenessHistogram;
@@ -119,7 +120,8 @@ final class GossipRun {
     long done = first;
     StopReason reason = StopReason.COMPLETED;
     while (done < totalUpdates && reason == StopReason.COMPLETED) {
-      long end = run.nextStop(done, totalUpdates);
+      long stop = run.nextStop(done, totalUpdates);
+      long end = stop;
       if (cuts != null) {
         end = Math.min(end, cuts.after(done, clockSeconds, System.nanoTime()));
       }
@@ -131,6 +133,9 @@ final class GossipRun {
         reason = StopReason.TARGET_REACHED;
       } else if (end < totalUpdates && run.isOutOfTime(clockSeconds)) {
         reason = StopReason.OUT_OF_TIME;
+      } else if (end == stop
+          && PlateauRule.hasConverged(trace.points(), run.budget().tolerance())) {
+        break;
       } else if (end < totalUpdates
           && checkpoints != null
           && cuts != null

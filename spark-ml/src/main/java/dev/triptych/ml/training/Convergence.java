@@ -9,6 +9,7 @@ import dev.triptych.core.model.Curvature;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.PlateauRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
@@ -17,6 +18,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.RequestedSteps;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
 import java.util.Locale;
@@ -36,10 +38,11 @@ record Convergence(
   /** With fewer rows, the default epochs are too few steps, and further passes cost little. */
   private static final int SMALL_TABLE_ROWS = 10_000;
 
-  /** On large, wide data, L-BFGS would take as long as the mini-batch run that it checks. */
+  /**
+   * On large, wide data, L-BFGS would take as long as the mini-batch run that it checks, so a
+   * converged trace is trusted.
+   */
   private static final int MAX_PROBED_ON_LARGE_DATA = 1 << 17;
-
-  private static final long LARGE_DATA_VALUES = 1 << 24;
 
   // Relative decreases of the objective.
   private static final double REFINE_ABOVE = 0.005;
@@ -58,7 +61,8 @@ record Convergence(
     }
     Objective objective = problem.objective();
     boolean canProbe =
-        run.weights() != null && objective.model().numParameters() <= maxProbedParameters(method);
+        run.weights() != null
+            && objective.model().numParameters() <= maxProbedParameters(method, run);
     if (canProbe && mayRefine()) {
       return refine(run);
     }
@@ -81,11 +85,27 @@ record Convergence(
     return result;
   }
 
-  private int maxProbedParameters(TrainingMethod method) {
-    if (problem.data().numStored() < LARGE_DATA_VALUES) {
+  private int maxProbedParameters(TrainingMethod method, TrainingRun run) {
+    if (!Stopping.isLarge(problem.data())) {
       return ConvergencePolicy.MAX_PROBED_PARAMETERS;
     }
-    return method.isLbfgs() ? Integer.MAX_VALUE : MAX_PROBED_ON_LARGE_DATA;
+    if (method.isLbfgs()) {
+      return Integer.MAX_VALUE;
+    }
+    // Workers exchange sparse messages, whereas L-BFGS sums a dense vector from each of them.
+    return mayRefine() && isStillImproving(run) && lbfgsFitsDriver()
+        ? TrainingSession.MAX_CONDITIONED_PARAMETERS
+        : MAX_PROBED_ON_LARGE_DATA;
+  }
+
+  private static boolean isStillImproving(TrainingRun run) {
+    return !PlateauRule.hasConverged(run.trace(), REFINE_ABOVE);
+  }
+
+  private boolean lbfgsFitsDriver() {
+    return ModelFootprint.sync(true, Aggregation.TREE)
+            .driverBytes(problem.objective().model(), problem.data())
+        < (double) Runtime.getRuntime().maxMemory() / 4;
   }
 
   private boolean mayRefine() {
@@ -105,7 +125,7 @@ record Convergence(
     if (!isNeeded) {
       return run;
     }
-    TrainingRun more = lbfgs(run, MAX_REFINEMENT_PASSES, policy.stop());
+    TrainingRun more = lbfgs(run, MAX_REFINEMENT_PASSES, policy.stop().lbfgs());
     TrainingRun result = run;
     if (more.stopReason() == StopReason.COMPLETED && more.updates() > 0) {
       TrainingRun refined = problem.extend(run, more.collectedWeights(), last(more).progress());
@@ -148,7 +168,7 @@ record Convergence(
   }
 
   private boolean hasConverged(TrainingRun lbfgs, double maxPasses) {
-    return lbfgs.updates() < policy.stop().maxIterations()
+    return lbfgs.updates() < policy.stop().lbfgs().maxIterations()
         && last(lbfgs).epochs() < Math.floor(maxPasses);
   }
 

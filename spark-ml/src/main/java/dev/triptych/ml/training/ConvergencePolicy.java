@@ -1,20 +1,19 @@
 package dev.triptych.ml.training;
 
-import dev.triptych.core.minimizer.StopRule;
 import java.util.function.Consumer;
 
 /**
  * What to do about a run that has not converged when its budget ends.
  *
  * @param mayRefine whether L-BFGS may continue it; false if the user set the budget
- * @param stop when L-BFGS stops
+ * @param stop when training has converged
  * @param budgetOption the option or param that allows a longer run, for the warning
  * @param stepOptions the options or params that set optimizer and step size, for the warning
  * @param warnings receives the warning
  */
 public record ConvergencePolicy(
     boolean mayRefine,
-    StopRule stop,
+    Stopping stop,
     String budgetOption,
     String stepOptions,
     Consumer<String> warnings) {

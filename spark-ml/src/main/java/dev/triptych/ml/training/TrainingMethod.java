@@ -117,8 +117,14 @@ public sealed interface TrainingMethod {
 
     @Override
     public @Nullable RunSettings tuned(Supplier<Tuning> tuning, RunSettings run) {
-      int numInFlight = consistency.averagesClocks() ? 1 : run.numWorkers();
-      return transport == Transport.SOCKET ? tuning.get().asynchronous(run, numInFlight) : null;
+      return transport == Transport.SOCKET
+          ? tuning.get().asynchronous(run, numInFlight(run))
+          : null;
+    }
+
+    /** Returns how many gradients are computed at the same weights and applied one by one. */
+    int numInFlight(RunSettings run) {
+      return consistency.averagesClocks() ? 1 : run.numWorkers();
     }
 
     @Override

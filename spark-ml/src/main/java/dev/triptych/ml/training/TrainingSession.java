@@ -1,7 +1,5 @@
 package dev.triptych.ml.training;
 
-import dev.triptych.async.train.Transport;
-import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
@@ -15,6 +13,7 @@ import dev.triptych.spark.checkpoint.Fingerprint;
 import dev.triptych.spark.data.RequestedSteps;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.Tuning;
+import dev.triptych.sync.SyncTrainer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,8 +34,6 @@ public final class TrainingSession implements AutoCloseable {
 
   /** Fewer weights stay in the CPU cache in row order too. */
   private static final int MIN_TRANSPOSED_FEATURES = 1 << 12;
-
-  private static final int MAX_USUAL_BATCH = 128;
 
   private final Problem given;
   private final RequestedSteps requested;
@@ -91,6 +88,9 @@ public final class TrainingSession implements AutoCloseable {
       ConvergencePolicy policy,
       ProgressListener progress) {
     Plan plan = withOneCopy(method, plan(method, settings));
+    if (policy.mayRefine()) {
+      plan = new Plan(plan.problem(), policy.stop().apply(method, plan.settings()));
+    }
     TrainingRun run = run(method, plan, progress);
     if (run.stopReason() == StopReason.COMPLETED) {
       run = new Convergence(plan.problem(), plan.settings(), requested, policy).finish(method, run);
@@ -104,7 +104,8 @@ public final class TrainingSession implements AutoCloseable {
       given.data().blocks().unpersist(false);
     }
     boolean drawsMiniBatches =
-        plan.settings().optimizer().averages() && !problem.data().isInPlace();
+        plan.settings().optimizer().averages()
+            && SyncTrainer.canStartLocally(problem.objective(), problem.data());
     if (!method.isLbfgs()
         || drawsMiniBatches
         || !prefersColumnOrder(problem.objective().model(), problem.data())) {
@@ -155,7 +156,7 @@ public final class TrainingSession implements AutoCloseable {
   private Plan plan(TrainingMethod method, RunSettings settings) {
     String directory = method.resumeDirectory();
     if (directory == null) {
-      return withLargeBatches(method, newPlan(method, settings));
+      return forLargeRun(method, newPlan(method, settings));
     }
     Map<String, String> saved =
         CheckpointDirectory.newestFingerprint(
@@ -163,32 +164,18 @@ public final class TrainingSession implements AutoCloseable {
     Plan plan = untunedPlan(method, settings, saved);
     plan = plan != null ? plan : legacyPlan(method, settings, saved);
     plan = plan != null ? plan : newPlan(method, settings);
-    // The first releases never enlarged mini-batches.
-    return String.valueOf(plan.settings().batchSize()).equals(saved.get("batch"))
-        ? plan
-        : withLargeBatches(method, plan);
+    boolean beganUnadapted =
+        String.valueOf(plan.settings().batchSize()).equals(saved.get("batch"))
+            && String.valueOf(plan.settings().stepSize().initial()).equals(saved.get("step-size"));
+    return beganUnadapted ? plan : forLargeRun(method, plan);
   }
 
-  /** Enlarges default mini-batches of convex models until messages no longer dominate. */
-  private Plan withLargeBatches(TrainingMethod method, Plan plan) {
-    Model model = plan.problem().objective().model();
-    if (!requested.equals(RequestedSteps.NONE)
-        || method.takesPlainSteps()
-        || !Standardization.isAffine(model)) {
-      return plan;
-    }
-    BatchSizes sizes = BatchSizes.of(model, plan.problem().data(), plan.settings().epochs());
-    int size = 0;
-    if (method instanceof TrainingMethod.Gossip) {
-      size = sizes.gossip();
-    } else if (method instanceof TrainingMethod.Async async
-        && async.transport() == Transport.SOCKET) {
-      size = sizes.async() / async.settings().apply(plan.settings()).traffic().pushEvery();
-    }
-    return size <= MAX_USUAL_BATCH
-        ? plan
-        : new Plan(
-            plan.problem(), new RequestedSteps(null, null, null, size).over(plan.settings()));
+  private Plan forLargeRun(TrainingMethod method, Plan plan) {
+    return requested.equals(RequestedSteps.NONE)
+        ? new Plan(
+            plan.problem(),
+            new LargeRunSteps(plan.problem(), method, this::tuning).apply(plan.settings()))
+        : plan;
   }
 
   private Plan newPlan(TrainingMethod method, RunSettings settings) {

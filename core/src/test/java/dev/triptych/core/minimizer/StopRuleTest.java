@@ -1,0 +1,29 @@
+package dev.triptych.core.minimizer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.function.IntToDoubleFunction;
+import org.junit.jupiter.api.Test;
+
+class StopRuleTest {
+  private static int iterations(boolean extrapolates, IntToDoubleFunction objective) {
+    StopRule.History history = new StopRule.History(new StopRule(100, 1e-6, extrapolates));
+    int k = 0;
+    while (history.ending(k, objective.applyAsDouble(k), 1) == null) {
+      k++;
+    }
+    return k;
+  }
+
+  @Test
+  void geometricConvergenceIsRecognizedAfterFiveIterationsInsteadOfTwenty() {
+    IntToDoubleFunction withinToleranceAtSeven = k -> 1 + 0.5 * Math.pow(0.14, k);
+    assertThat(iterations(true, withinToleranceAtSeven)).isEqualTo(12);
+    assertThat(iterations(false, withinToleranceAtSeven)).isEqualTo(27);
+  }
+
+  @Test
+  void aTinyFirstStepAfterAWarmStartIsNotConvergence() {
+    assertThat(iterations(true, k -> 1 - 3e-7 * k * k)).isEqualTo(100);
+  }
+}
