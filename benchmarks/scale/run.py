@@ -15,11 +15,23 @@ import workloads
 HOME = Path(__file__).resolve().parents[2]
 WORK = HOME / "target" / "scale"
 MODES = ["sync", "async", "gossip"]
-SOLVERS = [*MODES, *(f"train-{mode}" for mode in MODES), "mllib", "snapml", "vw"]
+SOLVERS = [*MODES, *(f"train-{mode}" for mode in MODES), "mllib", "snapml", "vw", "straggler", "bandwidth"]
+CLUSTER = "local-cluster[2,1,4096]"
 
 
-def parse() -> argparse.Namespace:
-    parser = argparse.ArgumentParser("benchmark-scale", description=__doc__)
+def suite(real_data: str) -> list[list[str]]:
+    """The arguments behind the tables of docs/benchmarks.md."""
+    runs = []
+    for data in ("clicks:2e6", "dense:1e6", real_data):
+        runs.append([data, "snapml", *MODES, "vw", "mllib", "--fits=4"])
+        runs.append([data, *MODES, "mllib", "--fits=4", f"--master={CLUSTER}"])
+        runs.append([data, "straggler", "bandwidth"])
+    return runs
+
+
+def parse(arguments: list[str]) -> argparse.Namespace:
+    epilog = "benchmark-scale all LIBSVM_FILE runs every comparison on wide, dense and that real data."
+    parser = argparse.ArgumentParser("benchmark-scale", description=__doc__, epilog=epilog)
     parser.add_argument("data", help="clicks:ROWS, dense:ROWS or a LIBSVM file with two classes")
     parser.add_argument("solvers", nargs="+", help=f"{', '.join(SOLVERS)}; NAME@JAR runs another build")
     parser.add_argument("--master", default="local[2]")
@@ -31,7 +43,9 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--conf", action="append", default=[], metavar="KEY=VALUE")
     parser.add_argument("--memory", action="store_true", help="sample an estimator's heap and cache")
     parser.add_argument("--only", help=argparse.SUPPRESS)
-    options = parser.parse_args()
+    options = parser.parse_args(arguments)
+    if not options.data.startswith(("clicks:", "dense:")) and not Path(options.data).is_file():
+        parser.error(f"expected clicks:ROWS, dense:ROWS or a LIBSVM file, got {options.data}")
     for solver in options.solvers:
         if solver.partition("@")[0] not in SOLVERS:
             parser.error(f"expected one of {', '.join(SOLVERS)}, got {solver}")
@@ -45,6 +59,10 @@ def measure(solver: str, folder: Path, options: argparse.Namespace) -> str:
         fits = solvers.snap_ml(folder, options)
     elif name == "vw":
         fits = solvers.vowpal_wabbit(folder)
+    elif name == "straggler":
+        fits = solvers.straggler(jar, folder, options)
+    elif name == "bandwidth":
+        fits = solvers.memory_bandwidth()
     elif name.startswith("train-"):
         fits = solvers.command(name.removeprefix("train-"), jar, folder, options)
     else:
@@ -54,20 +72,25 @@ def measure(solver: str, folder: Path, options: argparse.Namespace) -> str:
     if options.fits > 1 and results[0].get("seconds", 0) < 100:
         results = list(islice(fits, options.fits - 1))
     medians = {key: median(each[key] for each in results if key in each) for key in results[0]}
-    return ", ".join(f"{key} {value:.{7 if key == 'objective' else 2}f}" for key, value in medians.items())
+    return ", ".join(f"{key} {value:.{7 if key == 'objective' else 3}f}" for key, value in medians.items())
 
 
-def main() -> int:
-    options = parse()
+def main(arguments: list[str]) -> int:
+    if len(arguments) == 2 and arguments[0] == "all":
+        runs = suite(arguments[1])
+        parse(runs[-1])  # Rejects a missing file before the long runs.
+        return max(main(each) for each in runs)
+    options = parse(arguments)
     folder = workloads.prepare(options.data, WORK / "data")
     if options.only:
         print(f"{options.only}: {measure(options.only, folder, options)}")
         return 0
+    print(f"# {folder.name}, {options.master}, {options.heap}", flush=True)
     status = 0
     for solver in options.solvers:
         log = WORK / f"{solver.partition('@')[0]}.log"
         with log.open("w") as errors:
-            child = [sys.executable, *sys.argv, "--only", solver]
+            child = [sys.executable, __file__, *arguments, "--only", solver]
             if subprocess.run(child, check=False, stderr=errors, timeout=solvers.TIMEOUT_SECONDS).returncode != 0:
                 print(f"{solver}: failed; see {log}", flush=True)
                 status = 1
@@ -75,4 +98,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(sys.argv[1:]))

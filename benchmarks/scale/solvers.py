@@ -10,6 +10,7 @@ import threading
 import time
 from argparse import Namespace
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -49,10 +50,12 @@ def _watching_memory(spark: Any, result: Measurements, enabled: bool) -> Iterato
         memory = spark._jvm.java.lang.management.ManagementFactory.getMemoryMXBean()
         while enabled and not done.wait(5):
             spark._jvm.System.gc()
-            result["peak heap MB"] = max(result.get("peak heap MB", 0), memory.getHeapMemoryUsage().getUsed() / 1e6)
+            heap = memory.getHeapMemoryUsage().getUsed()
+            stored = spark._jsc.sc().env().memoryManager().storageMemoryUsed()
+            sizes = {"peak heap MB": heap, "outside storage MB": heap - stored}
             for rdd in spark._jsc.sc().getRDDStorageInfo():
-                name = f"MB of {rdd.name()}"
-                result[name] = max(result.get(name, 0), (rdd.memSize() + rdd.diskSize()) / 1e6)
+                sizes[f"MB of {rdd.name()}"] = rdd.memSize() + rdd.diskSize()
+            result.update({name: max(result.get(name, 0), size / 1e6) for name, size in sizes.items()})
 
     thread = threading.Thread(target=watch, daemon=True)
     thread.start()
@@ -86,19 +89,51 @@ def estimator(mode: str, jar: str, folder: Path, options: Namespace) -> Iterator
         yield {**result, "objective": workloads.objective(folder, model.coefficients.toArray(), model.intercept)}
 
 
-def command(mode: str, jar: str, folder: Path, options: Namespace) -> Iterator[Measurements]:
-    """Times the whole process of the train command, which reports its own objective."""
+def _train(arguments: list[str], jar: str, folder: Path, options: Namespace) -> list[Measurements]:
+    """Runs the train command and returns its trace."""
     submit = [f"{pyspark.__path__[0]}/bin/spark-submit"]
     submit += [f"--conf={key}={value}" for key, value in _spark_settings(options).items()]
-    submit += [jar, "train", "--mode", mode, "--data", str(folder), "--intercept", f"--lambda={workloads.LAMBDA}"]
-    submit += [f"--epochs={options.epochs}"] if options.epochs and mode != "sync" else []
+    submit += [jar, "train", "--data", str(folder), "--intercept", f"--lambda={workloads.LAMBDA}", *arguments]
+    with tempfile.TemporaryDirectory() as out:
+        subprocess.run([*submit, "--out", out], check=True, timeout=TIMEOUT_SECONDS, stdout=2)
+        return list(json.loads(Path(out, "runs.json").read_text())["runs"][0]["trace"])
+
+
+def command(mode: str, jar: str, folder: Path, options: Namespace) -> Iterator[Measurements]:
+    """Times the whole process of the train command, which reports its own objective."""
+    epochs = [f"--epochs={options.epochs}"] if options.epochs and mode != "sync" else []
     while True:
-        with tempfile.TemporaryDirectory() as out:
+        start = time.monotonic()
+        last = _train([f"--mode={mode}", *epochs], jar, folder, options)[-1]
+        yield {"seconds": time.monotonic() - start, "passes": last["epochs"], "objective": last["objective"]}
+
+
+def straggler(jar: str, folder: Path, options: Namespace) -> Iterator[Measurements]:
+    """Training seconds to 1% relative suboptimality, with one of two workers five times slower."""
+    modes = {
+        "sync": ["--mode=sync"],
+        "async": ["--mode=async"],
+        "ad-psgd": ["--mode=gossip", "--gossip-algorithm=ad-psgd"],
+    }
+    common = ["--workers=2", "--slow-worker=1:5x", "--epochs=10", "--snapshots=40", "--no-weights"]
+    while True:
+        traces = {name: _train(mode + common, jar, folder, options) for name, mode in modes.items()}
+        optimum = min(trace[-1]["objective"] for trace in traces.values())
+        target = optimum + 0.01 * (traces["sync"][0]["objective"] - optimum)
+        yield {
+            name: next((point["seconds"] for point in trace if point["objective"] <= target), float("inf"))
+            for name, trace in traces.items()
+        }
+
+
+def memory_bandwidth() -> Iterator[Measurements]:
+    """Reads 1 GB sequentially with two threads, five times."""
+    halves = [np.ones(62_500_000, np.int64) for _ in range(2)]
+    with ThreadPoolExecutor(2) as threads:
+        while True:
             start = time.monotonic()
-            subprocess.run([*submit, "--out", out], check=True, timeout=TIMEOUT_SECONDS, stdout=2)
-            seconds = time.monotonic() - start
-            last = json.loads(Path(out, "runs.json").read_text())["runs"][0]["trace"][-1]
-        yield {"seconds": seconds, "passes": last["epochs"], "objective": last["objective"]}
+            list(threads.map(np.max, halves * 5))
+            yield {"GB per s": 5 / (time.monotonic() - start)}
 
 
 def snap_ml(folder: Path, options: Namespace) -> Iterator[Measurements]:
