@@ -70,6 +70,8 @@ public record Curvature(Objective objective, LinearModel model, long numRows, in
   public void add(ExampleBlock block, double[] weights, double[] sum) {
     int size = model.numParameters();
     Loss loss = model.loss();
+    int[] columns = new int[size];
+    double[] values = new double[size];
     for (int r = 0; r < block.numRows(); r++) {
       double c =
           block.weight(r)
@@ -82,16 +84,19 @@ public record Curvature(Objective objective, LinearModel model, long numRows, in
       int stored = block.rowLength(r);
       for (int k = 0; k < stored; k++) {
         int j = block.columnAt(r, k);
-        double cx = c * block.valueAt(r, k);
-        sum[size * size + j] += cx * block.valueAt(r, k);
+        double x = block.valueAt(r, k);
+        double cx = c * x;
+        sum[size * size + j] += cx * x;
         if (withPairs) {
-          addPairs(block, r, k + 1, stride * cx, sum, j * size);
+          columns[k] = j;
+          values[k] = x;
+          addPairs(columns, values, k + 1, stride * cx, sum, j * size);
         }
       }
       if (model.hasIntercepts()) {
         sum[size * size + size - 1] += c;
         if (withPairs) {
-          addPairs(block, r, stored, stride * c, sum, (size - 1) * size);
+          addPairs(columns, values, stored, stride * c, sum, (size - 1) * size);
           sum[size * size - 1] += stride * c;
         }
       }
@@ -100,9 +105,9 @@ public record Curvature(Objective objective, LinearModel model, long numRows, in
 
   /** Column j of the upper triangle; entries of a row ascend. */
   private static void addPairs(
-      ExampleBlock block, int row, int length, double scale, double[] sum, int at) {
+      int[] columns, double[] values, int length, double scale, double[] sum, int at) {
     for (int k = 0; k < length; k++) {
-      sum[at + block.columnAt(row, k)] += scale * block.valueAt(row, k);
+      sum[at + columns[k]] += scale * values[k];
     }
   }
 
