@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import json
 import os
 import subprocess
@@ -69,6 +70,7 @@ def _watching_memory(spark: Any, result: Measurements, enabled: bool) -> Iterato
 def estimator(mode: str, jar: str, folder: Path, options: Namespace) -> Iterator[Measurements]:
     """Times LogisticRegression.fit, including the Parquet scan."""
     spark = SparkSession.builder.config(map={"spark.jars": jar, **_spark_settings(options)}).getOrCreate()
+    atexit.register(spark.stop)
     rows = spark.read.parquet(str(folder))
     rows.count()
     rows = rows.repartition(options.partitions) if options.partitions else rows
