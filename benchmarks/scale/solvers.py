@@ -52,19 +52,18 @@ def _watching_memory(spark: Any, result: Measurements, enabled: bool) -> Iterato
         while enabled and not done.wait(5):
             spark._jvm.System.gc()
             heap = memory.getHeapMemoryUsage().getUsed()
-            stored = spark._jsc.sc().env().memoryManager().storageMemoryUsed()
-            sizes = {"peak heap MB": heap, "outside storage MB": heap - stored}
-            for rdd in spark._jsc.sc().getRDDStorageInfo():
+            cached = spark._jsc.sc().getRDDStorageInfo()
+            sizes = {"peak heap MB": heap, "outside the cache MB": heap - sum(rdd.memSize() for rdd in cached)}
+            for rdd in cached:
                 sizes[f"MB of {rdd.name()}"] = rdd.memSize() + rdd.diskSize()
             result.update({name: max(result.get(name, 0), size / 1e6) for name, size in sizes.items()})
 
-    thread = threading.Thread(target=watch, daemon=True)
-    thread.start()
+    watcher = ThreadPoolExecutor(1).submit(watch)
     try:
         yield
     finally:
         done.set()
-        thread.join(60)
+        watcher.result(60)
 
 
 def estimator(mode: str, jar: str, folder: Path, options: Namespace) -> Iterator[Measurements]:
