@@ -53,7 +53,7 @@ def _watching_memory(spark: Any, result: Measurements, enabled: bool) -> Iterato
             spark._jvm.System.gc()
             heap = memory.getHeapMemoryUsage().getUsed()
             cached = spark._jsc.sc().getRDDStorageInfo()
-            sizes = {"peak heap MB": heap, "outside the cache MB": heap - sum(rdd.memSize() for rdd in cached)}
+            sizes = {"peak heap MB": heap}
             for rdd in cached:
                 sizes[f"MB of {rdd.name()}"] = rdd.memSize() + rdd.diskSize()
             result.update({name: max(result.get(name, 0), size / 1e6) for name, size in sizes.items()})
