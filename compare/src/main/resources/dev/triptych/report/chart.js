@@ -158,7 +158,7 @@ function picture(key, title, option, legend) {
     ...plain,
     backgroundColor: t.card,
     title: { text: title, left: 12, top: 8, textStyle: { color: t.ink, fontSize: 16 } },
-    legend: legend ? { ...legend(t), top: 10, right: 12 } : { show: false },
+    legend: legend ? { ...legend(t), top: 10, right: 12 } : (plain.legend ?? { show: false }),
     grid: Array.isArray(plain.grid) ? plain.grid.map(down) : down(plain.grid),
     dataZoom: (plain.dataZoom || []).map((zoom) => (zoom.type === "slider" ? { ...zoom, show: false } : zoom)),
   });

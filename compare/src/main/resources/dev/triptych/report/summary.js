@@ -27,7 +27,9 @@ function raceOption(contest) {
   const levels = verdict.levels.filter((level) => left(level.objective) >= LOWEST);
   return {
     animation: false,
-    grid: { ...plainGrid, right: 122 },
+    grid: { ...plainGrid, bottom: 56 },
+    // Curves often end at the same point, where labels would overlap.
+    legend: { type: "scroll", bottom: 0, padding: [2, 0], itemWidth: 16, itemHeight: 8, itemGap: 7, selectedMode: false, itemStyle: { opacity: 0 }, textStyle: { color: t.ink }, pageTextStyle: { color: t.muted } },
     tooltip: { ...tooltipStyle(t), trigger: "axis", axisPointer: { lineStyle: { color: t.muted } }, valueFormatter: percent },
     xAxis: acrossAxis(t, { type: "value", name: "training time (s)", min: 0, max: finish, splitLine: { show: false }, axisLabel: { formatter: (x) => number(x, 3), showMaxLabel: false } }),
     yAxis: valueAxis(t, { type: "log", min: LOWEST, max: 1, name: "relative suboptimality", axisLabel: { formatter: percent, showMinLabel: false }, splitLine: { show: false } }),
@@ -39,8 +41,6 @@ function raceOption(contest) {
       data: series[entry.series].run.trace.map((point) => [point.seconds, left(point.objective)]).filter(([, y]) => y > 0).map(([x, y]) => [x, Math.max(LOWEST, y)]),
       lineStyle: { width: contest.first.includes(entry.label) ? 3.5 : 1.75, type: DASHES[contest.entries.slice(0, k).filter((other) => series[other.series].mode === series[entry.series].mode).length % DASHES.length], color: colour(entry.series) },
       itemStyle: { color: colour(entry.series) },
-      endLabel: { show: true, formatter: entry.label, color: colour(entry.series), fontWeight: 600, fontSize: 13, distance: 4 },
-      labelLayout: { moveOverlap: "shiftY" },
       markPoint: entry.seconds === undefined ? undefined : { symbol: "circle", symbolSize: 8, label: { show: false }, data: [{ coord: [entry.seconds, left(verdict.level.objective)] }] },
       markLine: k > 0 ? undefined : {
         silent: true,
