@@ -1,7 +1,6 @@
 package dev.triptych.report;
 
 import dev.triptych.report.Contest.Entry;
-import dev.triptych.report.Contest.Spent;
 import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -43,7 +42,12 @@ public record Verdict(
     List<Contest> contests = level == null ? List.of() : contests(level, all, runs);
     return new Verdict(
         level == null ? nothing(runs) : headline(level, contests, runs),
-        level == null ? "" : reason(contests, runs),
+        level == null
+            ? ""
+            : (reason(contests, runs)
+                    + atFinestLevel(levels, contests, all, runs)
+                    + throttling(runs))
+                .strip(),
         way,
         level,
         levels,
@@ -184,13 +188,14 @@ public record Verdict(
         Entry other =
             later.stream().filter(e -> 1.1 * e.orNever() >= longest).findFirst().orElseThrow();
         String where = (contest.slowed() ? "With " : "On ") + contest.workers() + ", ";
-        return where + difference(first, other, runs.get(other.series()));
+        return where + difference(first, other, runs);
       }
     }
     return "";
   }
 
-  private static String difference(Entry first, Entry other, Run run) {
+  private static String difference(Entry first, Entry other, List<Run> runs) {
+    Run run = runs.get(other.series());
     if (other.seconds() == null) {
       return run.diverged()
           ? "%s %s.".formatted(other.label(), other.result())
@@ -198,36 +203,35 @@ public record Verdict(
               .formatted(other.label(), other.result().substring("not".length()));
     }
     String ratio = Words.times(other.orNever() / first.orNever());
-    String cause = other.spent().all() > 0 ? ": " + cause(first, other, run) : "";
-    return "%s took %s as long as %s%s.".formatted(other.label(), ratio, first.label(), cause);
+    String cause = Cause.of(first, runs.get(first.series()), other, run);
+    return "%s took %s as long as %s%s."
+        .formatted(other.label(), ratio, first.label(), cause.isEmpty() ? "" : ": " + cause);
   }
 
-  private static String cause(Entry fastest, Entry slowest, Run run) {
-    Spent first = fastest.spent();
-    Spent spent = slowest.spent();
-    double computing = spent.computing() - first.computing();
-    double communicating = spent.communicating() - first.communicating();
-    double waiting = spent.waiting() - first.waiting();
-    if (waiting >= Math.max(computing, communicating)) {
-      return "its workers spent %s of the time waiting for %s"
-          .formatted(
-              Words.share(spent.waiting() / spent.all()),
-              run.algorithm().equals("asp") ? "the server" : "the slowest worker");
+  /**
+   * Names the winner at the finest level wherever a mode that was fastest at the headline's is not.
+   */
+  private static String atFinestLevel(
+      List<Level> levels, List<Contest> contests, List<Series> all, List<Run> runs) {
+    Level finest = levels.get(levels.size() - 1);
+    List<Contest> finer = contests(finest, all, runs);
+    List<String> winners = new ArrayList<>();
+    for (int k = 0; k < finer.size(); k++) {
+      Contest contest = finer.get(k);
+      if (!contest.first().isEmpty() && !contest.first().containsAll(contests.get(k).first())) {
+        winners.add(
+            Words.or(contest.first()) + (contest.slowed() ? " with " : " on ") + contest.workers());
+      }
     }
-    if (communicating >= computing) {
-      boolean jobs = "tree".equals(run.settings().get("aggregation"));
-      return "%s took %s of the time"
-          .formatted(
-              jobs ? "launching Spark tasks and transferring weights" : "communication",
-              Words.share(spent.communicating() / spent.all()));
-    }
-    return slowest.passes() == null || fastest.passes() == null
-        ? "its workers spent %s of the time computing"
-            .formatted(Words.share(spent.computing() / spent.all()))
-        : "it needed %s over the data, while %s needed %s"
-            .formatted(
-                Words.passes(slowest.passes()),
-                fastest.label(),
-                Words.significant(fastest.passes(), 2));
+    return winners.isEmpty()
+        ? ""
+        : " To reach %s, use %s."
+            .formatted(Words.percent(finest.share()), String.join(", and ", winners));
+  }
+
+  private static String throttling(List<Run> runs) {
+    List<String> paces =
+        runs.stream().map(SlowWorkers::pace).filter(pace -> !pace.isEmpty()).distinct().toList();
+    return paces.isEmpty() ? "" : " Workers were throttled to " + Words.or(paces) + ".";
   }
 }

@@ -95,8 +95,8 @@ class VerdictTest {
         .isEqualTo("Use sync on homogeneous workers, but async with one worker five times slower.");
     assertThat(verdict.reason())
         .isEqualTo(
-            "With one worker five times slower, sync took two times as long as async: its"
-                + " workers spent 78% of the time waiting for the slowest worker.");
+            "With one worker five times slower, sync took two times as long as async: a pass took 5 s"
+                + " versus 2.5 s, mainly because of waiting for the slowest worker (3.9 s versus 0 s).");
   }
 
   @Test
