@@ -30,6 +30,9 @@ class ModeParams(JavaParams):
         fits use one worker on a cluster and one per partition in local mode
     seed : random seed
     syncAlgorithm : ``lbfgs`` (the default) uses maxIter and tol, others epochs and stepSize
+    aggregation : ``tree``, ``all-reduce`` or ``reduce-scatter`` for sync mode; by default all-reduce
+        for ``lbfgs`` in local mode or with one worker, else tree
+    localPasses : maximum passes of local SGD that warm-start ``lbfgs`` (default: none)
     epochs : passes over the data, counted over all workers together (default: up to 10)
     batchSize : mini-batch size per worker, 0 for full batch; by default chosen from the data
     stepSize : initial step size; by default tuned on a sample
@@ -50,6 +53,8 @@ class ModeParams(JavaParams):
     numWorkers = _param("numWorkers", TypeConverters.toInt, "logical workers (>= 1)")
     seed = _param("seed", TypeConverters.toInt, "random seed")
     syncAlgorithm = _param("syncAlgorithm", TypeConverters.toString, "algorithm for sync mode")
+    aggregation = _param("aggregation", TypeConverters.toString, "gradient aggregation for sync mode")
+    localPasses = _param("localPasses", TypeConverters.toInt, "warm-start passes for lbfgs (>= 0)")
     epochs = _param("epochs", TypeConverters.toFloat, "passes over the data (> 0)")
     batchSize = _param("batchSize", TypeConverters.toInt, "mini-batch size, 0 for full batch")
     stepSize = _param("stepSize", TypeConverters.toFloat, "initial step size (> 0)")
@@ -68,6 +73,7 @@ class ModeParams(JavaParams):
     _NAMES = (
         "mode numWorkers seed syncAlgorithm epochs batchSize stepSize schedule optimizer consistency"
         " staleness numServers deployment topology mixing gossipAlgorithm tracePoints maxWait"
+        " aggregation localPasses"
     ).split()
 
     def __init__(self, **params: Any) -> None:
@@ -145,6 +151,22 @@ class ModeParams(JavaParams):
     def getSyncAlgorithm(self) -> str:
         """Returns the algorithm for sync mode."""
         return self.getOrDefault(self.syncAlgorithm)
+
+    def setAggregation(self: Self, value: str) -> Self:
+        """Sets how sync mode sums gradients: tree, all-reduce or reduce-scatter."""
+        return self._set(aggregation=value)
+
+    def getAggregation(self) -> str:
+        """Returns how sync mode sums gradients."""
+        return self.getOrDefault(self.aggregation)
+
+    def setLocalPasses(self: Self, value: int) -> Self:
+        """Sets the maximum passes of local SGD that warm-start L-BFGS."""
+        return self._set(localPasses=value)
+
+    def getLocalPasses(self) -> int:
+        """Returns the maximum passes of local SGD that warm-start L-BFGS."""
+        return self.getOrDefault(self.localPasses) if self.isDefined(self.localPasses) else 0
 
     def setEpochs(self: Self, value: float) -> Self:
         """Sets the passes over the data."""

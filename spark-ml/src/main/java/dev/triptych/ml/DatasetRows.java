@@ -299,6 +299,7 @@ public final class DatasetRows implements AutoCloseable {
 
   private boolean takesFullPasses() {
     return params.getMode().equals("sync")
+        && !(isForLbfgs() && params.getLocalPasses() > 0)
         && !OptionName.parse(SyncSettings.Algorithm.class, params.getSyncAlgorithm())
             .drawsMiniBatches();
   }

@@ -5,6 +5,7 @@ import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.mixing.MixingRules;
+import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import java.util.Arrays;
 import java.util.List;
@@ -110,6 +111,41 @@ public interface ModeParams<E> extends Params {
         Arrays.stream(SyncSettings.Algorithm.values())
             .map(SyncSettings.Algorithm::optionName)
             .toList());
+  }
+
+  /** How mode sync sums gradients; not set: all-reduce where it is safe, else tree. */
+  default E setAggregation(String value) {
+    return with(aggregation(), value);
+  }
+
+  default String getAggregation() {
+    return getOrDefault(aggregation());
+  }
+
+  default Param<String> aggregation() {
+    return choice(
+        "aggregation",
+        "gradient aggregation for sync mode; if not set, all-reduce for lbfgs in local mode or"
+            + " with one worker, else tree",
+        Arrays.stream(Aggregation.values()).map(Aggregation::optionName).toList());
+  }
+
+  /** Passes of local SGD that warm-start L-BFGS, in addition to maxIter; not set: none. */
+  default E setLocalPasses(int value) {
+    return with(localPasses(), value);
+  }
+
+  default int getLocalPasses() {
+    return isDefined(localPasses()) ? (int) getOrDefault(localPasses()) : 0;
+  }
+
+  default IntParam localPasses() {
+    return new IntParam(
+        this,
+        "localPasses",
+        "maximum passes of local SGD (>= 0) that warm-start lbfgs, in addition to maxIter;"
+            + " if not set, none",
+        ParamValidators.gtEq(0));
   }
 
   /**

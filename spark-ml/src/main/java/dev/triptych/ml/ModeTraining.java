@@ -97,21 +97,24 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
   }
 
   /**
-   * L-BFGS gets no local passes, so that maxIter and the objective history mean what MLlib's do.
+   * By default L-BFGS gets no local passes, so that maxIter and the objective history mean what
+   * MLlib's do.
    */
   private TrainingMethod sync() {
     SyncSettings.Algorithm algorithm =
         OptionName.parse(SyncSettings.Algorithm.class, params.getSyncAlgorithm());
     Aggregation aggregation =
-        algorithm == SyncSettings.Algorithm.LBFGS
-            ? TrainingMethod.Sync.fastestAggregation(objective.model(), data)
-            : Aggregation.TREE;
+        params.isDefined(params.aggregation())
+            ? OptionName.parse(Aggregation.class, params.getAggregation())
+            : algorithm == SyncSettings.Algorithm.LBFGS
+                ? TrainingMethod.Sync.fastestAggregation(objective.model(), data)
+                : Aggregation.TREE;
     ModelFootprint.sync(algorithm == SyncSettings.Algorithm.LBFGS, aggregation)
         .check("sync", objective.model(), data);
     return new TrainingMethod.Sync(
         new SyncTrainer(),
         algorithm,
-        0,
+        params.getLocalPasses(),
         run -> new SyncSettings(run, algorithm, stopping().lbfgs()).with(aggregation));
   }
 
