@@ -10,6 +10,12 @@ abstract class CountedWorkers implements Workers {
   /** Payload of all messages. */
   long bytes;
 
+  /** Time from submitting Spark jobs until their first task ran. */
+  long schedulingNanos;
+
+  /** Time inside sums; in the rest of a run the driver updates the weights. */
+  long sumNanos;
+
   /** By worker, slow-downs included. */
   final double[] busySeconds;
 

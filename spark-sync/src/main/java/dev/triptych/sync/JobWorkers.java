@@ -10,6 +10,7 @@ import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.spark.worker.WatchedJob;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
+import java.util.Arrays;
 import java.util.List;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
@@ -48,6 +49,7 @@ final class JobWorkers extends CountedWorkers {
   public double[] sum(double[] shared, Round round, Update update) {
     long began = HostClock.nanos();
     Broadcast<double[]> broadcast = spark.broadcast(shared);
+    long submitted = HostClock.nanos();
     try {
       SumTask task = new SumTask(round, plan.settings().run().stragglers(), broadcast);
       PartialSum total =
@@ -59,7 +61,11 @@ final class JobWorkers extends CountedWorkers {
       bytes += (long) workers.numTasks() * shared.length * Double.BYTES + resultBytes;
       WorkerTimes times = total.times();
       PartialSum.addTo(busySeconds, times.busySeconds);
-      timeline.addJob(times, began, HostClock.nanos());
+      long ended = HostClock.nanos();
+      timeline.addJob(times, began, ended);
+      long firstTask = Arrays.stream(times.arrived).min().orElse(submitted);
+      schedulingNanos += Math.max(0, Math.min(firstTask, ended) - submitted);
+      sumNanos += ended - began;
       sums++;
       batches += round.numBatches();
       double[] sum = total.toArray();

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** What a synchronous run tells about itself. */
 final class SyncReport {
@@ -39,6 +40,16 @@ final class SyncReport {
     words.put("tasks", String.valueOf(numTasks));
     return new TrainingRun.Description(
         "sync", algorithm.optionName(), words, run.seed(), Versions.here(data.blocks().context()));
+  }
+
+  /** Returns the two parts of the time that a timeline of Spark jobs shows as communication. */
+  static Map<String, Long> driverTimes(CountedWorkers workers, double seconds) {
+    return new TreeMap<>(
+        Map.of(
+            "schedulingMicros",
+            workers.schedulingNanos / 1000,
+            "driverMicros",
+            Math.max(0, Math.round(seconds * 1e6) - workers.sumNanos / 1000)));
   }
 
   /** Who does not compute waits. */

@@ -10,7 +10,6 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.HeapReservation;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Bulk-synchronous training on RDDs; {@link SynchronousTraining} is what happens. With {@link
@@ -57,6 +56,7 @@ public final class SyncTrainer implements Trainer<SyncSettings> {
         objective
             .initialWeights(plan.settings().run().seed())
             .toArray(objective.model().numParameters());
+    double preparation = timeline.seconds();
     timeline.resume(workers.now());
     Algorithm.Outcome outcome = plan.on(workers).run(start, observer);
     timeline.pause(workers.now());
@@ -70,7 +70,12 @@ public final class SyncTrainer implements Trainer<SyncSettings> {
         outcome.weights(),
         observer.trace(),
         new TrainingRun.Totals(
-            seconds, outcome.updates(), workers.bytes, workers.bytes, null, Map.of()),
+            seconds,
+            outcome.updates(),
+            workers.bytes,
+            workers.bytes,
+            null,
+            SyncReport.driverTimes(workers, seconds - preparation)),
         new TrainingRun.Participants(
             SyncReport.activities(batches, workers.busySeconds, seconds),
             Timeline.of(List.copyOf(timeline.recorders().values())),
