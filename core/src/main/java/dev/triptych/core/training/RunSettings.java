@@ -153,7 +153,7 @@ public record RunSettings(
 
   /**
    * Steps from one trace point to the next, for {@link #snapshots} points in all epochs; where the
-   * run may end sooner, 16 points in an epoch at first.
+   * run may end sooner, up to 16 points in an epoch at first.
    *
    * @param done steps before the first of them
    * @param total steps in all epochs
@@ -165,7 +165,7 @@ public record RunSettings(
     if (!budget.mayEndSooner()) {
       return Math.max(1, total / snapshots());
     }
-    long interval = (long) Math.max(1, total / epochs() / 16);
+    long interval = (long) Math.max(1, total / epochs() / Math.min(16, snapshots()));
     while (interval * snapshots() < done) {
       interval *= 2;
     }

@@ -20,6 +20,9 @@ record SnapshotPlan(long interval, int maxKept, long curveInterval, long last)
   private static final int CURVE_POINTS = 16;
   private static final long MAX_CURVE_BYTES = 64L << 20;
 
+  /** Runs with a target or a time limit are evaluated as they go, which must be quick. */
+  private static final int TIMED_CURVE_SPACING = 8;
+
   /**
    * @param total updates of the whole run
    * @param numValues N · numParameters
@@ -33,7 +36,12 @@ record SnapshotPlan(long interval, int maxKept, long curveInterval, long last)
         : new SnapshotPlan(
             interval,
             maxKept,
-            interval * Math.max(1, run.snapshots() / CURVE_POINTS),
+            interval
+                * Math.max(
+                    run.target() == null && run.budget().maxSeconds() == null
+                        ? 1
+                        : TIMED_CURVE_SPACING,
+                    run.snapshots() / CURVE_POINTS),
             end == total ? end : -1);
   }
 
