@@ -173,15 +173,24 @@ public record TrainingData(
    */
   public TrainingData inColumnOrder() {
     FeatureStatistics statistics = featureStatistics();
+    return withBlocks(transposed().replaceStorage(COLUMN_ORDER_BYTES * numStored))
+        .withStatistics(statistics);
+  }
+
+  /** Like {@link #inColumnOrder}, but keeps this cache for other algorithms; a Spark job. */
+  public TrainingData copyInColumnOrder() {
+    WorkerBlocks copy = transposed().copy(COLUMN_ORDER_BYTES * numStored);
+    copy.count();
+    return of(copy.toJavaRDD(), numFeatures, rowsPerWorker, numStored, meanSquaredNorm)
+        .with(test, featureStatistics());
+  }
+
+  private WorkerBlocks transposed() {
     long[] rows = grouped().layout.rowsPerPartition();
     double valuesPerRow = (double) numStored / numRows();
-    WorkerBlocks transposed =
-        grouped()
-            .withParts(
-                (p, members) ->
-                    new ColumnBlocks(members.get(0).iterator(), rows[p] * valuesPerRow));
-    return withBlocks(transposed.replaceStorage(COLUMN_ORDER_BYTES * numStored))
-        .withStatistics(statistics);
+    return grouped()
+        .withParts(
+            (p, members) -> new ColumnBlocks(members.get(0).iterator(), rows[p] * valuesPerRow));
   }
 
   private TrainingData withBlocks(WorkerBlocks others) {

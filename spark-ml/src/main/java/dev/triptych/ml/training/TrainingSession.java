@@ -3,6 +3,7 @@ package dev.triptych.ml.training;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
@@ -14,9 +15,11 @@ import dev.triptych.spark.data.RequestedSteps;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.Tuning;
 import dev.triptych.sync.SyncTrainer;
+import dev.triptych.sync.VirtualSyncTrainer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,8 +77,17 @@ public final class TrainingSession implements AutoCloseable {
 
   /** Runs the method and nothing else, as a comparison needs it. Ignores the settings' steps. */
   public TrainingRun train(TrainingMethod method, RunSettings settings, ProgressListener progress) {
-    Plan plan = plan(method, settings);
-    return plan.problem().restore(run(method, plan, progress), settings.target());
+    return train(method, settings, settings.budget(), progress);
+  }
+
+  /** Takes the steps that suit {@code settings}, but ends as {@code budget} says. */
+  public TrainingRun train(
+      TrainingMethod method, RunSettings settings, Budget budget, ProgressListener progress) {
+    Plan plan = inBestOrder(method, plan(method, settings), TrainingData::copyInColumnOrder);
+    return plan.problem()
+        .restore(
+            run(method, new Plan(plan.problem(), plan.settings().with(budget)), progress),
+            budget.target());
   }
 
   /**
@@ -99,14 +111,21 @@ public final class TrainingSession implements AutoCloseable {
   }
 
   private Plan withOneCopy(TrainingMethod method, Plan plan) {
-    Problem problem = plan.problem();
-    if (!problem.conditioning().isEmpty()) {
+    if (!plan.problem().conditioning().isEmpty()) {
       given.data().blocks().unpersist(false);
     }
+    return inBestOrder(method, plan, TrainingData::inColumnOrder);
+  }
+
+  private Plan inBestOrder(
+      TrainingMethod method, Plan plan, UnaryOperator<TrainingData> transpose) {
+    Problem problem = plan.problem();
     boolean drawsMiniBatches =
         plan.settings().optimizer().averages()
             && SyncTrainer.canStartLocally(problem.objective(), problem.data());
     if (!method.isLbfgs()
+        || (method instanceof TrainingMethod.Sync sync
+            && sync.trainer() instanceof VirtualSyncTrainer)
         || drawsMiniBatches
         || !prefersColumnOrder(problem.objective().model(), problem.data())) {
       return plan;
@@ -115,7 +134,7 @@ public final class TrainingSession implements AutoCloseable {
       byColumn =
           new Problem(
               problem.objective(),
-              problem.data().inColumnOrder(),
+              transpose.apply(problem.data()),
               problem.toOriginal(),
               problem.labelUnit(),
               problem.conditioning());
