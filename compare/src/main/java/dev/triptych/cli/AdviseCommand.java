@@ -3,93 +3,98 @@ package dev.triptych.cli;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.virtual.Costs;
+import dev.triptych.experiment.Experiment;
+import dev.triptych.experiment.ExperimentRunner;
+import dev.triptych.experiment.LoadedProblem;
+import dev.triptych.experiment.ResultSink;
 import dev.triptych.report.Advice;
-import java.io.IOException;
-import java.util.List;
-import org.apache.spark.sql.SparkSession;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
-/**
- * Recommends one way to train on a cluster that is not there yet, and says what would change that.
- */
+/** Recommends a way to train on a simulated cluster, and says what would change that. */
 @Command(
     name = "advise",
     description =
         "Recommend a training mode for a simulated cluster, also with a straggler and a"
             + " slower network.")
-final class AdviseCommand extends SimulateCommand {
+final class AdviseCommand extends Subcommand {
   private static final double SLOWER = 5;
   private static final int FEWER = 4;
 
+  @Mixin final TrainingOptions options = new TrainingOptions(true);
+  @Mixin final SimulationOptions simulation = new SimulationOptions();
+
+  /** A simulated experiment with its data and its result. */
+  private record Candidate(Experiment experiment, LoadedProblem loaded, Advice advice) {}
+
   @Override
-  public Integer call() throws IOException {
+  public Integer call() {
     if (options.helpAll) {
-      return super.call();
+      return printUsage();
     }
-    checkSimulation();
-    requireNoTarget("advice");
     require(simulation.sweep == null, "--sweep: not supported by advise; use simulate");
     require(options.out == null, "--out: advise writes no files");
-    options.check();
-    options.noControl = true; // one kind of workers at a time
-    try (SparkSession spark = options.openSpark()) {
-      LoadedProblem loaded = options.load(spark);
+    Experiment given = simulation.experiment(options, "advice");
+    Experiment asked = given.withOnlyStragglers(given.run().stragglers().factors());
+    int workers = asked.run().workers();
+    boolean hasStraggler = asked.run().stragglers().anySlow();
+    try (SparkOptions.Session session = options.openSpark()) {
+      ExperimentRunner runner = ConsoleProgress.unlimited(session.spark());
+      LoadedProblem loaded = ConsoleProgress.load(runner, asked);
       out().println(loaded.inWords());
       print(loaded.notes());
-      int asked = options.run.workers;
-      Advice advice = advice(loaded);
-      // A slow worker or a graph of the user's own may need all of them.
-      boolean mayBeFewer =
-          options.run.slowWorkers.isEmpty()
-              && !spec.commandLine().getParseResult().hasMatchedOption("--topology");
-      if (asked >= 2 * FEWER && mayBeFewer) {
-        options.run.workers = asked / FEWER;
-        LoadedProblem onFewer = options.load(spark);
-        Advice fewer = advice(onFewer);
-        boolean areEnough = fewer.seconds() < advice.seconds();
-        options.run.workers = areEnough ? options.run.workers : asked;
-        advice = areEnough ? fewer : advice;
-        loaded = areEnough ? onFewer : loaded;
+      Candidate best = simulate(runner, asked, loaded);
+      String enough = "";
+      // A straggler or a graph that the user chose may need all workers.
+      if (workers >= 2 * FEWER
+          && !hasStraggler
+          && !CommandText.isSet(spec.commandLine(), "--topology")) {
+        Experiment smaller = asked.withWorkers(workers / FEWER);
+        Candidate fewer = simulate(runner, smaller, ConsoleProgress.load(runner, smaller));
+        if (fewer.advice.seconds() < best.advice.seconds()) {
+          best = fewer;
+          enough = " %d workers are faster than %d.".formatted(workers / FEWER, workers);
+        }
       }
       out().println();
-      out().println(headline(advice, asked));
-      out().println(advice.reason());
-      if (advice.first().isEmpty()) {
+      out().println(best.advice.headline() + enough);
+      out().println(best.advice.reason());
+      if (best.advice.first().isEmpty()) {
         return ExitStatus.STOPPED_SHORT;
       }
       out().println();
-      if (options.run.workers > 1 && options.run.slowWorkers.isEmpty()) {
-        Sweep.Axis.SLOWNESS.set(SLOWER, options, simulation);
-        out().println("With one worker five times slower: " + advice(loaded).inShort() + ".");
-        options.run.slowWorkers = List.of();
-      }
-      Costs.Network network = simulation.costs().network();
-      simulation.bandwidth = network.bandwidth() / 10;
-      simulation.latency = network.latency() * 10;
-      out().println("With a network ten times slower: " + advice(loaded).inShort() + ".");
-      out().println();
-      out()
-          .println(
-              "To train this way, run bin/triptych train with your data and " + advice.options());
-      out().println("These times are simulated; see docs/simulation.md for their accuracy.");
+      printWhatIfs(runner, best);
+      out().println(Advice.ACCURACY);
+      best.advice.commands().forEach(out()::println);
     }
     return ExitStatus.OK;
   }
 
-  private Advice advice(LoadedProblem loaded) {
-    return Advice.of(runs(loaded));
+  private void printWhatIfs(ExperimentRunner runner, Candidate best) {
+    Experiment experiment = best.experiment;
+    if (experiment.run().workers() > 1 && !experiment.run().stragglers().anySlow()) {
+      Experiment slowed = Sweep.Axis.SLOWNESS.apply(experiment, SLOWER);
+      out()
+          .println(
+              "With one worker five times slower: "
+                  + simulate(runner, slowed, best.loaded).advice.inShort()
+                  + ".");
+    }
+    Experiment distant =
+        experiment.withNetwork(
+            network ->
+                new Costs.Network(
+                    network.latency() * 10, network.bandwidth() / 10, network.workersPerHost()));
+    out()
+        .println(
+            "With a network ten times slower: "
+                + simulate(runner, distant, best.loaded).advice.inShort()
+                + ".");
   }
 
-  private String headline(Advice advice, int asked) {
-    int workers = options.run.workers;
-    String enough =
-        workers < asked ? " %d workers are faster than %d.".formatted(workers, asked) : "";
-    return switch (advice.first().size()) {
-          case 0 -> "No mode can be recommended.";
-          case 1 -> "Use " + advice.first().get(0) + ".";
-          default ->
-              "Use " + String.join(" or ", advice.first()) + ": there is no clear difference.";
-        }
-        + enough;
+  private static Candidate simulate(
+      ExperimentRunner runner, Experiment experiment, LoadedProblem loaded) {
+    return new Candidate(
+        experiment, loaded, Advice.of(runner.run(experiment, loaded, ResultSink.NONE)));
   }
 }

@@ -15,7 +15,7 @@ import dev.triptych.async.train.Transport;
 import dev.triptych.async.worker.Traffic;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.optimizer.Optimizer;
-import dev.triptych.core.training.RunSettings;
+import dev.triptych.experiment.AsyncSpec;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.transport.Address;
 import java.time.Duration;
@@ -189,7 +189,7 @@ final class AsyncOptions {
         replicas == 1 || servers == null || addresses().size() > 1,
         "--replicas 2: needs two servers, --servers names one");
     require(
-        run.seeds == 1 || (checkpointDir == null && resume == null),
+        run.seeds == null || run.seeds == 1 || (checkpointDir == null && resume == null),
         "--seeds: cannot be combined with --checkpoint-dir or --resume, which apply to a"
             + " single run");
     Consistency asked = consistency();
@@ -222,24 +222,14 @@ final class AsyncOptions {
     return deployment == Deployment.EXECUTORS;
   }
 
-  AsyncSettings settings(RunSettings settings, Transport transport) {
-    AsyncSettings all = forTransport(settings, transport);
-    return progressInterval == null ? all : all.withProgressInterval(progressInterval);
-  }
-
-  private AsyncSettings forTransport(RunSettings settings, Transport transport) {
-    if (transport != Transport.SOCKET) {
-      return AsyncSettings.of(settings, 1, Deployment.DRIVER, consistency())
-          .withDelayRule(delayRule)
-          .withTransport(transport);
-    }
+  /** Returns the checked options as a value. */
+  AsyncSpec spec() {
     Deployment usual = servers != null ? Deployment.STANDALONE : Deployment.DRIVER;
     ShardPlacement placement =
         new ShardPlacement(
             numServers(), deployment == null ? usual : deployment, addresses(), spares());
-    return AsyncSettings.of(settings, placement, consistency())
-        .withDelayRule(delayRule)
-        .withTraffic(traffic());
+    return new AsyncSpec(
+        transports, placement, consistency(), delayRule, traffic(), durability(), progressInterval);
   }
 
   /** How gradients and weights travel between workers and servers. */

@@ -3,6 +3,11 @@ package dev.triptych.cli;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.experiment.Experiment;
+import dev.triptych.experiment.ExperimentRunner;
+import dev.triptych.experiment.LoadedProblem;
+import dev.triptych.experiment.ResultSink;
+import dev.triptych.experiment.TimeBudget;
 import dev.triptych.report.ReportFiles;
 import dev.triptych.report.ReportHtml;
 import dev.triptych.report.Runs;
@@ -14,6 +19,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Encoders;
@@ -40,7 +48,7 @@ public final class Comparison {
 
   private static final String SCHEMA =
       """
-      run STRING, mode STRING, algorithm STRING, finalObjective DOUBLE, trainSeconds DOUBLE,
+      run STRING, mode STRING, algorithm STRING, conditions STRING, finalObjective DOUBLE, trainSeconds DOUBLE,
       updates LONG, batches LONG, bytesSent LONG, consensusDistance DOUBLE,
       staleness STRUCT<histogram: ARRAY<LONG>, mean: DOUBLE, max: LONG>,
       graph STRUCT<spectralGap: DOUBLE>,
@@ -55,12 +63,24 @@ public final class Comparison {
   private final List<String> hosts;
 
   private final String inputSummary;
+  private final boolean isAdaptive;
 
-  private Comparison(SparkSession spark, RunsFile runs, List<String> hosts, String inputSummary) {
+  private Comparison(
+      SparkSession spark,
+      RunsFile runs,
+      List<String> hosts,
+      String inputSummary,
+      boolean isAdaptive) {
+    this.isAdaptive = isAdaptive;
     this.inputSummary = inputSummary;
     this.spark = spark;
     this.runs = runs;
     this.hosts = hosts;
+  }
+
+  /** Returns a builder with typed methods for the options. */
+  public static ComparisonBuilder builder() {
+    return new ComparisonBuilder(Map.of(), null);
   }
 
   /**
@@ -95,15 +115,32 @@ public final class Comparison {
           option);
     }
     CompareCommand command = (CompareCommand) parsed.commandSpec().userObject();
-    LoadedProblem loaded = command.load(spark);
-    List<String> hosts = NetworkProbe.hosts(loaded.data().blocks());
+    Experiment experiment = command.options.experiment(null, false, spark.sparkContext().getConf());
+    TimeBudget budget = new TimeBudget(experiment.budget());
+    ExperimentRunner runner = new ExperimentRunner(spark, budget, new ConsoleProgress(budget));
+    LoadedProblem loaded = ConsoleProgress.load(runner, experiment);
+    try {
+      List<String> hosts = NetworkProbe.hosts(loaded.data().blocks());
+      String summary = summary(loaded);
+      return new Comparison(
+          spark,
+          runner.run(experiment, loaded, ResultSink.NONE),
+          hosts,
+          summary,
+          experiment.isAdaptive());
+    } finally {
+      loaded.data().unpersist();
+    }
+  }
+
+  private static String summary(LoadedProblem loaded) {
     List<String> summary = new ArrayList<>(loaded.notes().lines());
     for (String warning : loaded.notes().warnings()) {
       String text = UrlPasswords.hidden(warning);
       LoggerFactory.getLogger(Comparison.class).warn(text);
       summary.add("Warning: " + text);
     }
-    return new Comparison(spark, command.runs(loaded), hosts, String.join("\n", summary));
+    return String.join("\n", summary);
   }
 
   /** Describes the label, the feature columns and any warnings; empty for generated data. */
@@ -119,7 +156,9 @@ public final class Comparison {
   /** What the command prints: a table of times, which mode to use, and why. */
   @Override
   public String toString() {
-    return String.join("\n", Results.inWords(Verdict.of(runs)));
+    Verdict verdict = Verdict.of(runs);
+    return Stream.concat(verdict.lines().stream(), verdict.commandLines().stream())
+        .collect(Collectors.joining("\n"));
   }
 
   /** Which mode to use, in a sentence. */
@@ -132,15 +171,16 @@ public final class Comparison {
    * on the training clock, {@code epochs}, {@code updates}, {@code objective}, {@code
    * suboptimality} (objective − optimum, where that is known), {@code testMetric}, {@code bytes}
    * sent so far, {@code consensusDistance} and {@code maxStaleness}; null where they mean nothing.
+   * The last column, {@code conditions}, says what was throttled or simulated.
    */
   public Dataset<Row> trace() {
     Double optimum = runs.problem().optimum();
     return select(
-        table().selectExpr("run", "mode", "explode(trace) AS point"),
+        table().selectExpr("run", "mode", "conditions", "explode(trace) AS point"),
         """
         run, mode, point.seconds, point.epochs, point.updates, point.objective,
         point.objective - CAST(%s AS DOUBLE) AS suboptimality, point.testMetric, point.bytes,
-        point.consensusDistance, point.maxStaleness
+        point.consensusDistance, point.maxStaleness, conditions
         """
             .formatted(optimum));
   }
@@ -149,7 +189,7 @@ public final class Comparison {
    * One row per run: {@code run}, {@code mode}, {@code algorithm}, the final {@code objective},
    * {@code seconds} of training, {@code updates}, {@code batches} (mini-batch gradients), {@code
    * bytesSent}; {@code meanStaleness} and {@code maxStaleness} (async); {@code spectralGap} and
-   * {@code consensusDistance} (gossip).
+   * {@code consensusDistance} (gossip); {@code conditions} as in {@link #trace}.
    */
   public Dataset<Row> runs() {
     return select(
@@ -157,7 +197,7 @@ public final class Comparison {
         """
         run, mode, algorithm, finalObjective AS objective, trainSeconds AS seconds, updates,
         batches, bytesSent, staleness.mean AS meanStaleness, staleness.max AS maxStaleness,
-        graph.spectralGap, consensusDistance
+        graph.spectralGap, consensusDistance, conditions
         """);
   }
 
@@ -196,10 +236,13 @@ public final class Comparison {
 
   /** The runs as {@code runs.json} has them, with their labels; Spark reads them. */
   private Dataset<Row> table() {
-    List<String> labels = Runs.labels(runs.runs());
+    List<String> labels =
+        isAdaptive ? Runs.labelsOfRepetitions(runs.runs()) : Runs.labels(runs.runs());
     List<String> lines = new ArrayList<>();
     for (int i = 0; i < labels.size(); i++) {
-      lines.add(RunsJson.line(runs.runs().get(i), labels.get(i)));
+      lines.add(
+          RunsJson.line(
+              runs.runs().get(i), labels.get(i), Runs.conditions(runs, runs.runs().get(i))));
     }
     return spark.read().schema(SCHEMA).json(spark.createDataset(lines, Encoders.STRING()));
   }

@@ -6,9 +6,7 @@ import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.core.Suggestion;
 import dev.triptych.core.data.LabelRule;
-import dev.triptych.spark.data.LoadedInput;
-import dev.triptych.spark.table.ClassLabels;
-import dev.triptych.spark.table.InputSchema;
+import dev.triptych.experiment.Mode;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -79,7 +77,7 @@ final class DeprecatedOptions {
     ignore("--sparsify", sparsify, "use --wire or --push-every to reduce traffic");
     ignore("--record-order", recordOrder, "use --consistency bsp for a reproducible run");
     ignore("--replay-order", replayOrder, "use --consistency bsp for a reproducible run");
-    LegacyGossipDefaults.applyTo(options, spec.commandLine());
+    ResumedDefaults.applyTo(options, spec.commandLine());
   }
 
   private void mapServerCount(AsyncOptions async) {
@@ -108,31 +106,5 @@ final class DeprecatedOptions {
 
   private void warn(String message) {
     Triptych.complain(spec.commandLine().getErr(), "warning: " + message);
-  }
-
-  /** Implements {@code --classes}: adds the numbered classes that the training data lacks. */
-  static LoadedInput withClasses(LoadedInput input, int numClasses) {
-    InputSchema schema = input.schema();
-    int found = schema.classes().size();
-    if (found == numClasses) {
-      return input;
-    }
-    require(
-        found < numClasses && schema.classes().equals(ClassLabels.numbered(found).names()),
-        "--classes %d: the data has %d classes; omit --classes",
-        numClasses,
-        found);
-    InputSchema extended =
-        new InputSchema(
-            schema.columns(),
-            schema.hasHeader(),
-            schema.label(),
-            ClassLabels.numbered(numClasses).names(),
-            schema.features(),
-            schema.numHashed(),
-            schema.decimal(),
-            schema.missingValues(),
-            schema.indexBase());
-    return new LoadedInput(input.data(), extended, input.scaling(), input.ratings());
   }
 }

@@ -14,5 +14,8 @@ final class ExitStatus {
   /** A run diverged or stopped short, or a graph cannot reach consensus. */
   static final int STOPPED_SHORT = 3;
 
+  /** A comparison was stopped with Ctrl-C, and saved its finished runs. */
+  static final int INTERRUPTED = 130;
+
   private ExitStatus() {}
 }

@@ -3,9 +3,8 @@ package dev.triptych.cli;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.protocol.ValueFormat;
-import dev.triptych.async.train.Durability;
 import dev.triptych.core.Suggestion;
-import dev.triptych.core.training.RunSettings;
+import dev.triptych.experiment.GossipSpec;
 import dev.triptych.gossip.algorithm.Compressor;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
@@ -13,9 +12,6 @@ import dev.triptych.gossip.algorithm.GossipParameters;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.gossip.algorithm.SinglePrecision;
 import dev.triptych.gossip.algorithm.TrainingConditions;
-import dev.triptych.gossip.mixing.MixingSequence;
-import dev.triptych.gossip.train.GossipGraph;
-import dev.triptych.gossip.train.GossipSettings;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -141,9 +137,8 @@ final class GossipOptions {
       if (run.optimizer != null) {
         TrainingConditions.checkOptimizer(algorithm, run.stochasticOptimizer());
       }
-      GossipGraph graph = graph(run.workers, algorithm);
-      TrainingConditions.checkGraph(algorithm, graph.topology(), graph.mixing(), allowDisconnected);
     }
+    spec().checkGraph(run.workers);
   }
 
   private void refuseUnlessChosen(String option, @Nullable Object value, String owner) {
@@ -163,21 +158,15 @@ final class GossipOptions {
         String.join(",", algorithmNames));
   }
 
-  GossipSettings settings(RunSettings settings, String algorithmName, Durability durability) {
-    GossipAlgorithm algorithm = algorithm(algorithmName);
-    GossipGraph graph = graph(settings.numWorkers(), algorithm);
-    return new GossipSettings(
-        settings,
-        graph,
-        algorithm,
-        allowDisconnected,
-        durability.checkpoints(),
-        durability.resumeFrom());
-  }
-
-  /** The weights of every round. */
-  MixingSequence mixing(int numWorkers, String algorithmName) {
-    return graph(numWorkers, algorithm(algorithmName)).mixing();
+  /** Returns the checked options as a value. */
+  GossipSpec spec() {
+    return new GossipSpec(
+        algorithmNames.stream().map(this::algorithm).toList(),
+        topology,
+        mixing,
+        localSteps,
+        globalAverageEvery,
+        allowDisconnected);
   }
 
   private GossipAlgorithm algorithm(String name) {
@@ -192,14 +181,6 @@ final class GossipOptions {
     return wire() == ValueFormat.FLOAT32 && algorithm instanceof RoundAlgorithm inRounds
         ? new SinglePrecision(inRounds)
         : algorithm;
-  }
-
-  private GossipGraph graph(int numWorkers, GossipAlgorithm algorithm) {
-    GossipGraph graph = GossipGraph.of(topology, numWorkers, mixing, algorithm);
-    MixingSequence weights = graph.mixing().withLocalSteps(localSteps);
-    return new GossipGraph(
-        graph.topology(),
-        globalAverageEvery == null ? weights : weights.withGlobalAverage(globalAverageEvery));
   }
 
   ValueFormat wire() {

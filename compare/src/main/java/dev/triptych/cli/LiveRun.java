@@ -5,6 +5,7 @@ import static dev.triptych.cli.OptionValues.text;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.experiment.Progress;
 import dev.triptych.spark.LiveStatus;
 import dev.triptych.spark.ProgressListener;
 import java.util.ArrayList;
@@ -13,12 +14,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** What is known of a run while it goes on, and when it is done, as HTML. Thread-safe. */
-final class LiveRun implements ProgressListener {
+final class LiveRun implements Progress.Step {
   private static final int WIDTH = 480;
   private static final int HEIGHT = 120;
 
   private final String title;
   private final ProgressListener next;
+  private final Runnable onClose;
   private String progress = "";
   private List<TracePoint> trace = new ArrayList<>();
   private @Nullable LiveStatus status;
@@ -29,7 +31,8 @@ final class LiveRun implements ProgressListener {
    * @param title such as {@code async, seed 2 (2 of 5)}
    * @param next hears the same
    */
-  LiveRun(String title, ProgressListener next) {
+  LiveRun(String title, ProgressListener next, Runnable onClose) {
+    this.onClose = onClose;
     this.title = title;
     this.next = next;
   }
@@ -52,8 +55,13 @@ final class LiveRun implements ProgressListener {
     trace.add(latest);
   }
 
-  /** It is over. */
-  synchronized void end(TrainingRun run) {
+  @Override
+  public void close() {
+    onClose.run();
+  }
+
+  @Override
+  public synchronized void end(TrainingRun run) {
     String reason = run.stopReason().optionName().replace('-', ' ');
     progress = text("%s after %.2f s and %,d updates", reason, run.trainSeconds(), run.updates());
     trace = run.trace();

@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaSparkContext;
-import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,8 +44,8 @@ final class MeasureCommand extends Subcommand {
     require(workers == null || workers >= 2, "--workers: expected at least 2, got %s", workers);
     Location target = Location.of("--out", out, spark.settings.conf());
     target.requireNew();
-    try (SparkSession session = spark.open(null)) {
-      JavaSparkContext context = JavaSparkContext.fromSparkContext(session.sparkContext());
+    try (SparkOptions.Session session = spark.borrow(null)) {
+      JavaSparkContext context = JavaSparkContext.fromSparkContext(session.spark().sparkContext());
       int enough = workers != null ? workers : USUAL_WORKERS;
       int slots = TaskSlots.await(context.sc(), enough, MAX_WAIT);
       int numWorkers = workers != null ? workers : Math.max(2, Math.min(enough, slots));

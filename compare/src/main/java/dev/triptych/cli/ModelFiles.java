@@ -6,6 +6,7 @@ import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.FittedModel;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
+import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.model.MllibModels;

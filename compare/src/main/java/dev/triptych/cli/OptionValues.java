@@ -14,6 +14,7 @@ import dev.triptych.core.Suggestion;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.experiment.Mode;
 import dev.triptych.spark.data.DataDistribution;
 import dev.triptych.spark.read.DecimalMark;
 import dev.triptych.spark.read.FileFormat;
@@ -33,7 +34,7 @@ import picocli.CommandLine.ParameterException;
 
 /** How the words behind options become values, and what is said of those that cannot. */
 final class OptionValues {
-  private static final Pattern DURATION = Pattern.compile("(\\d+(?:\\.\\d+)?)(us|ms|s|min)");
+  private static final Pattern DURATION = Pattern.compile("(\\d+(?:\\.\\d+)?)(us|ms|s|min|m|h)");
 
   private OptionValues() {}
 
@@ -73,7 +74,7 @@ final class OptionValues {
     return String.format(Locale.ROOT, format, values);
   }
 
-  /** Reads {@code 5ms}, {@code 2.5s} or {@code 3min}. */
+  /** Reads {@code 5ms}, {@code 2.5s}, {@code 3m}, {@code 3min} or {@code 1h}. */
   static Duration duration(String text) {
     Matcher matcher = DURATION.matcher(text);
     require(matcher.matches(), "expected a duration such as 5ms, 2s or 1min, got \"%s\"", text);
@@ -82,6 +83,7 @@ final class OptionValues {
           case "us" -> 1e3;
           case "ms" -> 1e6;
           case "s" -> 1e9;
+          case "h" -> 3600e9;
           default -> 60e9;
         };
     return Duration.ofNanos(Math.round(Double.parseDouble(matcher.group(1)) * unitNanos));

@@ -7,10 +7,10 @@ import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.StepSize;
-import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
+import dev.triptych.experiment.RunSpec;
 import dev.triptych.spark.data.RequestedSteps;
 import java.time.Duration;
 import java.util.Arrays;
@@ -26,7 +26,6 @@ import picocli.CommandLine.Option;
 /** How to train, whatever the mode. */
 final class RunOptions {
   static final int DEFAULT_WORKERS = 4;
-  private static final double USUAL_EPOCHS = 10;
 
   private static final Pattern SLOW_WORKER = Pattern.compile("(\\d{1,9}):(\\d+(?:\\.\\d+)?)x?");
 
@@ -34,15 +33,18 @@ final class RunOptions {
       names = "--workers",
       paramLabel = "N",
       description =
-          "Logical workers, at most 100000 (default: ${DEFAULT-VALUE}; one per core when train"
-              + " takes full passes over large data).")
+          "Logical workers, at most 100000 (default: one per task slot and at least"
+              + " ${DEFAULT-VALUE}; with --resume, the checkpoint's).")
   int workers = DEFAULT_WORKERS;
 
-  /** Whether the loader may choose the number of workers. */
-  boolean hasDefaultWorkers;
-
-  /** Whether the workers are not there, and time is made up. */
-  boolean isSimulated;
+  @Option(
+      names = "--budget",
+      paramLabel = "D",
+      description =
+          "compare: time limit for the whole command, such as 90s or 5m; data that is too large"
+              + " for it is sampled (default: 5m, or 85s on the default data; none with --epochs,"
+              + " --seeds or checkpoints).")
+  @Nullable Duration budget;
 
   @Option(
       names = "--epochs",
@@ -50,8 +52,8 @@ final class RunOptions {
       description =
           "Passes over the data by all workers together (default: up to 10, after which train"
               + " continues an unconverged linear model with L-BFGS; a comparison runs to"
-              + " --target or 0.1%% relative suboptimality, for at most ten times the fastest"
-              + " time to --target or 1%%).")
+              + " --target or to 1%% and 0.1%% relative suboptimality, for at most ten times the"
+              + " fastest time to --target or 1%%).")
   @Nullable Double epochs;
 
   @Option(
@@ -114,14 +116,14 @@ final class RunOptions {
       description =
           "Runs per mode, with consecutive seeds from --seed. Mini-batches, initial weights"
               + " and random delays vary; partitioning does not. The first run's model is saved"
-              + " (default: ${DEFAULT-VALUE}).")
-  int seeds = 1;
+              + " (default: compare repeats until the ranking is settled; 1 with --epochs).")
+  @Nullable Integer seeds;
 
   @Option(
       names = "--slow-worker",
       paramLabel = "W:Kx",
       description =
-          "Make worker W a straggler, K times slower, such as 3:10x; repeatable (default:"
+          "Make worker W a simulated straggler, K times slower, such as 3:10x; repeatable (default:"
               + " the last worker at 5x in a comparison without --epochs).",
       split = ",")
   List<String> slowWorkers = List.of();
@@ -131,8 +133,7 @@ final class RunOptions {
       paramLabel = "D",
       description =
           "Throttle workers to a minimum epoch time, such as 200ms, to emulate separate"
-              + " machines (default: none; automatic in a comparison without --epochs if workers"
-              + " outnumber cores).")
+              + " machines (default: none).")
   @Nullable Duration pace;
 
   @Option(
@@ -154,7 +155,7 @@ final class RunOptions {
       names = "--snapshots",
       paramLabel = "K",
       description =
-          "Approximate number of trace points (default: 60, or 10 for train on large data).")
+          "Approximate number of trace points (default: 60; 16 in repeated runs, 10 on large data).")
   @Nullable Integer snapshots;
 
   /** Null stands for auto. */
@@ -184,9 +185,13 @@ final class RunOptions {
         RunSettings.MAX_WORKERS,
         workers);
     requirePositive("--epochs", epochs);
-    require(seeds >= 1, "--seeds: expected at least 1, got %d", seeds);
+    require(
+        budget == null || budget.toMillis() > 0,
+        "--budget: expected a positive duration such as 5m, got 0");
+    require(seeds == null || seeds >= 1, "--seeds: expected at least 1, got %d", seeds);
     require(batch == null || batch >= 0, "--batch: expected 0 (all) or more, got %d", batch);
-    require(snapshots() >= 4, "--snapshots: expected at least 4, got %d", snapshots());
+    require(
+        snapshots == null || snapshots >= 4, "--snapshots: expected at least 4, got %d", snapshots);
     require(
         target == null || Double.isFinite(target),
         "--target: expected a finite number, got %s",
@@ -199,21 +204,13 @@ final class RunOptions {
     Stragglers unused = stragglers(seed);
   }
 
-  /** The steps that the user asks for. */
-  RequestedSteps requestedSteps() {
-    return new RequestedSteps(
-        optimizer == null ? null : stochasticOptimizer(), stepSize, schedule, batch);
-  }
-
-  /** A run whose steps are still to be chosen. */
-  RunSettings settings() {
-    return new RunSettings(
-        workers,
-        new Budget(epochs == null ? USUAL_EPOCHS : epochs, target, null, snapshots()),
-        new Steps(0, StepSize.constant(1), new AdaGrad()),
-        seed,
-        stragglers(seed),
-        maxWait);
+  /** Returns the checked options as a value. */
+  RunSpec spec(boolean followsSlots) {
+    RequestedSteps steps =
+        new RequestedSteps(
+            optimizer == null ? null : stochasticOptimizer(), stepSize, schedule, batch);
+    return new RunSpec(
+        workers, followsSlots, epochs, target, steps, seed, stragglers(seed), maxWait, snapshots);
   }
 
   /** What steps along mini-batch gradients are taken with. */
@@ -244,7 +241,7 @@ final class RunOptions {
               && Integer.parseInt(slow.group(1)) < workers
               && Double.parseDouble(slow.group(2)) >= 1,
           "--slow-worker: expected WORKER:FACTORx with a worker below %d and a factor of at least"
-              + " 1, such as %d:10x, got \"%s\"",
+              + " 1, such as %d:10x, got \"%s\"; --workers sets their number",
           workers,
           workers - 1,
           text);
@@ -259,9 +256,5 @@ final class RunOptions {
     return computeDelay == null
         ? Stragglers.of(0, false, factors, drawnBy)
         : Stragglers.of(computeDelay.time.toNanos(), computeDelay.exponential, factors, drawnBy);
-  }
-
-  int snapshots() {
-    return snapshots == null ? 60 : snapshots;
   }
 }

@@ -15,7 +15,7 @@ final class ShortHelp {
   /** Titles, each with its options. */
   private static final String[][] GROUPS = {
     {"Problem", "--data --label-column --ignore-columns --holdout --problem --lambda --intercept"},
-    {"Training", "--modes --workers --epochs --target --seeds --slow-worker --pace"},
+    {"Training", "--modes --workers --budget --epochs --target --seeds --slow-worker --pace"},
     {"Simulated cluster", "--costs --network --sweep"},
     {"General", "--master --conf --out --config --help " + ALL}
   };

@@ -2,10 +2,15 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.async.train.Durability;
+import dev.triptych.async.train.Transport;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.core.virtual.Scatter;
+import dev.triptych.experiment.Experiment;
+import dev.triptych.experiment.Mode;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -46,20 +51,35 @@ final class SimulationOptions {
               + " slowdowns (slowness=1,10,100), bandwidth (Mbit/s) or latency (ms).")
   @Nullable Sweep sweep;
 
-  // Of a sweep, instead of what --network and --costs say.
-  @Nullable Double bandwidth;
-  @Nullable Double latency;
-
-  /** What things take on the cluster. */
-  Costs costs() {
+  /**
+   * Checks that the options can be simulated, and returns them as a value.
+   *
+   * @param withoutTarget names the feature in use that does not support {@code --target}, or null
+   */
+  Experiment experiment(TrainingOptions options, @Nullable String withoutTarget) {
+    require(
+        !options.modes.contains(Mode.MLLIB),
+        "--modes mllib: only Triptych's modes can be simulated");
+    require(
+        options.async.transports.equals(List.of(Transport.SOCKET)),
+        "--transport: shared memory cannot be simulated; expected socket");
+    require(options.sync.backupWorkers == 0, "--backup-workers: cannot be simulated");
+    require(
+        options.run.budget == null,
+        "--budget: applies only to compare; limit a simulation with --epochs");
+    require(
+        options.async.servers == null
+            && options.async.deployment == null
+            && options.async.durability().equals(Durability.none()),
+        "--servers, --deployment, --replicas, --checkpoint-dir, --resume: a simulation has no real"
+            + " servers and is not saved");
+    require(
+        withoutTarget == null || options.run.target == null,
+        "--target: not supported by %s, which uses 1%% relative suboptimality",
+        withoutTarget);
     Costs all = costs == null ? USUAL : CostsFile.read(costs);
-    Costs.Network usual = all.network();
-    Costs.Network there = network == null ? usual : network(network, usual.workersPerHost());
-    return all.with(
-        new Costs.Network(
-            latency == null ? there.latency() : latency,
-            bandwidth == null ? there.bandwidth() : bandwidth,
-            there.workersPerHost()));
+    return options.experiment(
+        network == null ? all : all.with(network(network, all.network().workersPerHost())));
   }
 
   private static Costs.Network network(String text, int workersPerHost) {

@@ -25,6 +25,22 @@ final class SparkOptions {
 
   @Mixin SparkConfOptions settings = new SparkConfOptions();
 
+  /** A session that is stopped on closing, unless it existed before the command. */
+  record Session(SparkSession spark, boolean isOwn) implements AutoCloseable {
+    @Override
+    public void close() {
+      if (isOwn) {
+        spark.stop();
+      }
+    }
+  }
+
+  /** Like {@link #open}, but leaves an existing session running. */
+  Session borrow(@Nullable String plugin) {
+    boolean isOwn = SparkSession.getDefaultSession().isEmpty();
+    return new Session(open(plugin), isOwn);
+  }
+
   /** Refuses bad settings before Spark starts. */
   void check() {
     SparkConf unused = settings.conf();

@@ -21,6 +21,12 @@ abstract class Subcommand implements Callable<Integer> {
         spec.commandLine(), "Missing command; expected one of " + commands);
   }
 
+  /** Prints the help and returns the exit status. */
+  final int printUsage() {
+    spec.commandLine().usage(out());
+    return ExitStatus.OK;
+  }
+
   /** For results. */
   final PrintWriter out() {
     return spec.commandLine().getOut();

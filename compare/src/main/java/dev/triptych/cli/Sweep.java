@@ -6,8 +6,11 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.virtual.Costs;
+import dev.triptych.experiment.Experiment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * One thing that changes from simulation to simulation, such as {@code workers=4..4096}.
@@ -42,17 +45,30 @@ record Sweep(Axis axis, List<Double> values) {
       };
     }
 
-    /** Changes the options of the next simulation. */
-    void set(double value, TrainingOptions options, SimulationOptions simulation) {
-      options.noControl = true; // either even workers or one that is slow
-      switch (this) {
-        case WORKERS -> options.run.workers = (int) value;
+    /** Returns the experiment at a value, on one kind of workers. */
+    Experiment apply(Experiment base, double value) {
+      Experiment plain = base.withOnlyStragglers(base.run().stragglers().factors());
+      return switch (this) {
+        case WORKERS -> {
+          require(
+              plain.run().stragglers().factors().keySet().stream()
+                  .allMatch(worker -> worker < value),
+              "--slow-worker: expected a worker below %d, the fewest in --sweep",
+              (int) value);
+          yield plain.withWorkers((int) value);
+        }
         case SLOWNESS ->
-            options.run.slowWorkers =
-                value == 1 ? List.of() : List.of(text("%d:%sx", options.run.workers - 1, value));
-        case BANDWIDTH -> simulation.bandwidth = value * 1e6 / Byte.SIZE;
-        case LATENCY -> simulation.latency = value / 1e3;
-      }
+            base.withOnlyStragglers(
+                value == 1 ? Map.of() : Map.of(base.run().workers() - 1, value));
+        case BANDWIDTH ->
+            plain.withNetwork(
+                old ->
+                    new Costs.Network(
+                        old.latency(), value * 1e6 / Byte.SIZE, old.workersPerHost()));
+        case LATENCY ->
+            plain.withNetwork(
+                old -> new Costs.Network(value / 1e3, old.bandwidth(), old.workersPerHost()));
+      };
     }
   }
 

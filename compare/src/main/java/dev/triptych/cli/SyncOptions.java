@@ -2,11 +2,10 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.core.training.RunSettings;
+import dev.triptych.experiment.SyncSpec;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncSettings.Algorithm;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -62,35 +61,24 @@ final class SyncOptions {
         "--tolerance: expected a number from 0 to below 1, got %s",
         tolerance());
     int batch = run.batch == null ? 1 : run.batch;
-    SyncSettings.check(algorithm(), aggregations(false).get(0), backupWorkers, run.workers, batch);
+    SyncSettings.check(
+        algorithm(),
+        aggregation == null ? Aggregation.TREE : aggregation,
+        backupWorkers,
+        run.workers,
+        batch);
   }
 
   Algorithm algorithm() {
     return algorithm != null ? algorithm : run.optimizer == null ? Algorithm.LBFGS : Algorithm.SGD;
   }
 
-  /**
-   * The ways to sum gradients that are compared.
-   *
-   * @param both whether tasks that stay shall run beside Spark's jobs, to tell what the latter cost
-   */
-  List<Aggregation> aggregations(boolean both) {
-    if (aggregation != null) {
-      return List.of(aggregation);
-    }
-    return both && algorithm() == Algorithm.LBFGS
-        ? List.of(Aggregation.TREE, Aggregation.ALL_REDUCE)
-        : List.of(Aggregation.TREE);
+  /** Returns the checked options as a value. */
+  SyncSpec spec(int localSteps) {
+    return new SyncSpec(algorithm(), aggregation, backupWorkers, localSteps, tolerance);
   }
 
-  SyncSettings settings(RunSettings settings, int localSteps, Aggregation how) {
-    return new SyncSettings(settings, algorithm(), tolerance())
-        .with(how)
-        .withBackupWorkers(backupWorkers)
-        .withLocalSteps(localSteps);
-  }
-
-  double tolerance() {
+  private double tolerance() {
     return tolerance == null ? 1e-6 : tolerance;
   }
 }

@@ -79,12 +79,9 @@ final class TaskProgress implements ProgressListener, AutoCloseable {
   }
 
   /** Of a training, from now on. */
-  static TaskProgress ofTraining(String task) {
+  static TaskProgress ofTraining(String task, Amounts amounts) {
     PrintWriter out = new PrintWriter(System.err, true);
-    TaskProgress progress =
-        new TaskProgress(task, EPOCHS, Duration.ofSeconds(30), out, System::nanoTime);
-    progress.progressed(0, 1);
-    return progress;
+    return new TaskProgress(task, amounts, Duration.ofSeconds(30), out, System::nanoTime);
   }
 
   /** Whether somebody watches; a log gets lines. */

@@ -3,25 +3,33 @@ package dev.triptych.cli;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.plugin.TriptychPlugin;
-import dev.triptych.async.train.AsyncSettings;
-import dev.triptych.async.train.StandaloneServers;
-import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.loss.Losses;
+import dev.triptych.core.virtual.Costs;
+import dev.triptych.experiment.Arguments;
+import dev.triptych.experiment.Experiment;
+import dev.triptych.experiment.Mode;
+import dev.triptych.experiment.Repetitions;
 import dev.triptych.peer.MllibTrainer;
-import dev.triptych.spark.data.Access;
-import dev.triptych.spark.worker.TaskSlots;
-import dev.triptych.sync.Aggregation;
-import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import org.apache.spark.sql.SparkSession;
+import java.util.Objects;
+import org.apache.spark.SparkConf;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** The options that {@code train} and {@code compare} have in common. */
 final class TrainingOptions {
-  /** Linear models with more weights are saved by an executor, past the driver. */
-  static final int MAX_COLLECTED = 1 << 22;
+  /** Large enough for computing to outweigh the start of a Spark job. */
+  static final String COMPARISON_DATA = "synthetic:clicklog,rows=300000,features=20000";
+
+  private static final Duration DEFAULT_BUDGET = Duration.ofMinutes(5);
+  private static final Duration BUDGET_OF_DEFAULT_DATA = Duration.ofSeconds(85);
+
+  @Spec CommandSpec spec;
 
   /**
    * Whether time matters: then modes are warmed up, and what the user leaves open is chosen so that
@@ -40,7 +48,8 @@ final class TrainingOptions {
   @Option(
       names = "--no-control",
       fallbackValue = "true",
-      description = "With --slow-worker, skip the baseline runs on homogeneous workers.")
+      description =
+          "Compare on one kind of workers: with the stragglers of --slow-worker, or else without any.")
   boolean noControl;
 
   @Mixin final ProblemOptions problem = new ProblemOptions();
@@ -86,15 +95,13 @@ final class TrainingOptions {
     this.modes = compares ? List.of(Mode.SYNC, Mode.ASYNC, Mode.GOSSIP) : List.of(Mode.SYNC);
   }
 
-  /** Whether how long, on which workers and at what pace is left to us. */
-  boolean isOurExperiment() {
-    return compares && run.epochs == null;
-  }
-
   /** Refuses bad options before Spark starts. */
   void check() {
     deprecated.applyTo(this);
     OptionValues.requireDistinct("--modes", modes);
+    require(
+        compares || run.budget == null,
+        "--budget: applies only to compare; limit a training with --epochs or --target");
     problem.check();
     run.check();
     sync.check();
@@ -109,81 +116,73 @@ final class TrainingOptions {
         l1 ? " with an L1 penalty" : "");
   }
 
-  SparkSession openSpark() {
-    boolean plugin = modes.contains(Mode.ASYNC) && async.onExecutors();
-    return spark.open(plugin ? TriptychPlugin.class.getName() : null);
+  /**
+   * Checks the options and returns them as a value.
+   *
+   * @param simulated the cost model of a simulation, or null
+   */
+  Experiment experiment(@Nullable Costs simulated) {
+    return experiment(simulated, !noWeights && simulated == null, spark.settings.conf());
   }
 
-  /** Waits for somewhere to run, then loads the problem and checks what depends on its size. */
-  LoadedProblem load(SparkSession session) {
-    awaitExecutor(session);
-    String master = session.sparkContext().master();
-    if (modes.contains(Mode.ASYNC)) {
-      boolean local = session.sparkContext().isLocal();
-      async.transports.forEach(transport -> transport.checkMaster(local, master));
-      reachServers();
-    }
-    LoadedProblem loaded;
-    try (LoadProgress unused = LoadProgress.start(session.sparkContext())) {
-      loaded = problem.load(session, run, access());
-    }
-    if (loaded.data().isInPlace()) {
-      run.workers = loaded.data().numWorkers();
-    }
-    ModelMemory.check(this, loaded);
-    if (modes.contains(Mode.ASYNC)) {
-      AsyncSettings.check(async.numServers(), loaded.objective().model().numParameters());
-    }
-    Aggregation aggregation = sync.aggregations(false).get(0);
-    int numParameters = loaded.objective().model().numParameters();
+  /** As above; {@code conf} tells which values are secrets. */
+  Experiment experiment(@Nullable Costs simulated, boolean savesModels, SparkConf conf) {
+    check();
+    requireSingleRunOfTrain();
+    boolean repeats =
+        compares
+            && simulated == null
+            && run.epochs == null
+            && run.seeds == null
+            && async.checkpointDir == null
+            && async.resume == null;
+    boolean hasDefaultData = repeats && !CommandText.isSet(spec.commandLine(), "--data");
+    // Layer sizes and --features refer to the smaller default, and other models are slow on it too.
+    boolean isLinear = Losses.byName(problem.problem).isPresent() && problem.features == null;
+    String data = hasDefaultData && isLinear ? COMPARISON_DATA : problem.data;
+    Duration defaultBudget = hasDefaultData ? BUDGET_OF_DEFAULT_DATA : DEFAULT_BUDGET;
+    Repetitions repetitions =
+        repeats
+            ? new Repetitions(
+                null, Objects.requireNonNullElse(run.budget, defaultBudget), !noControl)
+            : new Repetitions(
+                Objects.requireNonNullElse(run.seeds, 1), run.budget, compares && !noControl);
+    boolean followsSlots =
+        simulated == null
+            && async.resume == null
+            && !CommandText.isSet(spec.commandLine(), "--workers");
+    CommandText text = new CommandText(spec, conf);
+    return new Experiment(
+        modes,
+        problem.spec(data, run.seed, conf),
+        run.spec(followsSlots),
+        sync.spec(gossip.localSteps),
+        async.spec(),
+        gossip.spec(),
+        compares,
+        repetitions,
+        savesModels,
+        simulated,
+        new Arguments(text.command(), text.options(data)));
+  }
+
+  private void requireSingleRunOfTrain() {
+    String several =
+        modes.size() > 1
+            ? "--modes"
+            : modes.contains(Mode.ASYNC) && async.transports.size() > 1
+                ? "--transport"
+                : modes.contains(Mode.GOSSIP) && gossip.algorithmNames.size() > 1
+                    ? "--gossip-algorithm"
+                    : null;
     require(
-        !modes.contains(Mode.SYNC)
-            || aggregation == Aggregation.TREE
-            || noWeights
-            || numParameters <= MAX_COLLECTED,
-        "--aggregation %s: %d weights cannot be collected on the driver, which saves at"
-            + " most %d; add --no-weights",
-        aggregation.optionName(),
-        numParameters,
-        MAX_COLLECTED);
-    return loaded;
+        compares || several == null,
+        "%s: train performs a single run; use compare for several",
+        several);
   }
 
-  /** Checks, before any data is read, that the models can be saved in this folder. */
-  void checkShared(SparkSession session, ResultFolder folder) throws IOException {
-    if (!noWeights) {
-      awaitExecutor(session);
-      SharedFolderCheck.run(session.sparkContext(), folder.target(), run.maxWait);
-    }
-  }
-
-  private Access access() {
-    if (compares
-        || !modes.equals(List.of(Mode.SYNC))
-        || sync.algorithm().drawsMiniBatches()
-        || !run.settings().stragglers().isNone()) {
-      return Access.MINI_BATCHES;
-    }
-    return run.hasDefaultWorkers ? Access.FULL_PASSES_ON_ALL_SLOTS : Access.FULL_PASSES;
-  }
-
-  private void awaitExecutor(SparkSession session) {
-    try {
-      TaskSlots.await(session.sparkContext(), 1, run.maxWait);
-    } catch (IllegalStateException e) {
-      throw new InvalidInputException(
-          "--master " + session.sparkContext().master() + ": " + e.getMessage(), e);
-    }
-  }
-
-  private void reachServers() {
-    try {
-      if (async.servers != null) {
-        StandaloneServers.reach(async.addresses());
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while looking for the servers", e);
-    }
+  SparkOptions.Session openSpark() {
+    boolean plugin = modes.contains(Mode.ASYNC) && async.onExecutors();
+    return spark.borrow(plugin ? TriptychPlugin.class.getName() : null);
   }
 }

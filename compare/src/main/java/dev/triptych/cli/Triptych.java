@@ -3,6 +3,8 @@ package dev.triptych.cli;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.training.RunStoppedException;
 import java.io.PrintWriter;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -39,7 +41,10 @@ public final class Triptych extends Subcommand {
    */
   private static final Logger NETLIB = Logger.getLogger("dev.ludovic.netlib");
 
+  private static volatile boolean isMain;
+
   public static void main(String[] args) {
+    isMain = true;
     NETLIB.setLevel(Level.OFF);
     if (TaskProgress.isTerminal()) {
       System.setProperty("triptych.clearLine", "\r\033[K"); // For triptych-log4j2.properties.
@@ -48,6 +53,11 @@ public final class Triptych extends Subcommand {
     if (status != ExitStatus.OK) { // YARN takes a driver that calls exit for a failed one.
       System.exit(status);
     }
+  }
+
+  /** Returns how long this process has run, if it was started for the command; else zero. */
+  static Duration startup() {
+    return Duration.ofMillis(isMain ? ManagementFactory.getRuntimeMXBean().getUptime() : 0);
   }
 
   /** Runs one command and returns its exit status; never throws. */

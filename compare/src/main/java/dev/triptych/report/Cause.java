@@ -1,80 +1,161 @@
 package dev.triptych.report;
 
+import dev.triptych.report.Contest.Entry;
 import dev.triptych.report.RunsFile.Run;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Explains why one mode took longer than another. Time is passes times seconds per pass, and a pass
- * consists of computing, communication and waiting. A cost that both modes share explains nothing.
+ * consists of computing, communication, waiting and scheduling. Each factor is weighted by the mean
+ * of the other in the two modes, so the contributions add up to the difference in time, and a cost
+ * that both modes share contributes nothing.
  */
-final class Cause {
-  private record Cost(String name, ToDoubleFunction<Contest.Spent> seconds) {}
+record Cause(Side fast, Side slow) {
+  /** The parts of the time, with the number of passes first. */
+  enum Factor {
+    PASSES("passes", Breakdown::total),
+    COMPUTING("computing", Breakdown::computing),
+    COMMUNICATION("communication", Breakdown::communicating),
+    WAITING("waiting", Breakdown::waiting),
+    SCHEDULING("scheduling", Breakdown::scheduling);
 
-  private Cause() {}
+    final String text;
 
-  /** Returns a clause about the slower mode, or an empty string if the runs do not show a cause. */
-  static String of(Contest.Entry fast, Run fastRun, Contest.Entry slow, Run slowRun) {
-    if (fast.passes() == null || slow.passes() == null || fast.passes() * slow.passes() <= 0) {
+    @SuppressWarnings("ImmutableEnumChecker")
+    final ToDoubleFunction<Breakdown> seconds;
+
+    Factor(String text, ToDoubleFunction<Breakdown> seconds) {
+      this.text = text;
+      this.seconds = seconds;
+    }
+  }
+
+  /** One mode up to the level or, if it missed that, up to the end of its run. */
+  record Side(Entry entry, Run run) {
+    static Side of(Entry entry, List<Run> representatives) {
+      return new Side(entry, representatives.get(entry.series()));
+    }
+
+    double passes() {
+      return entry.passes() != null
+          ? entry.passes()
+          : Objects.requireNonNullElse(entry.passesInVain(), 0.0);
+    }
+
+    /** Returns the seconds of a whole pass for {@link Factor#PASSES}, else of that part of it. */
+    double perPass(Factor factor) {
+      double seconds =
+          entry.seconds() != null
+              ? entry.seconds()
+              : hasBreakdown() ? entry.spent().total() : run.trainSeconds();
+      return (factor == Factor.PASSES ? seconds : factor.seconds.applyAsDouble(entry.spent()))
+          / passes();
+    }
+
+    boolean hasBreakdown() {
+      return entry.spent().total() > 0;
+    }
+
+    boolean usesLbfgs() {
+      return "lbfgs".equals(run.settings().get("sync-algorithm"));
+    }
+  }
+
+  /**
+   * Returns the factor that explains most of the difference, or null if the runs do not show it.
+   */
+  @Nullable Factor factor() {
+    if (fast.passes() <= 0 || slow.passes() <= 0 || slow.run.diverged()) {
+      return null;
+    }
+    if (slow.passes() * slow.perPass(Factor.PASSES)
+        <= fast.passes() * fast.perPass(Factor.PASSES)) {
+      return null; // It was stopped before it had taken longer.
+    }
+    if (!fast.hasBreakdown() || !slow.hasBreakdown()) {
+      return slow.passes() / fast.passes()
+              >= slow.perPass(Factor.PASSES) / fast.perPass(Factor.PASSES)
+          ? Factor.PASSES
+          : null;
+    }
+    return Collections.max(
+        List.of(Factor.values()), Comparator.comparingDouble(this::contribution));
+  }
+
+  private double contribution(Factor factor) {
+    return factor == Factor.PASSES
+        ? (slow.passes() - fast.passes()) * (slow.perPass(factor) + fast.perPass(factor)) / 2
+        : (slow.perPass(factor) - fast.perPass(factor)) * (slow.passes() + fast.passes()) / 2;
+  }
+
+  /**
+   * Returns true if the difference comes from L-BFGS, which needs its own number of passes and
+   * synchronizes only once in each. It cannot be blamed for waiting or scheduling more.
+   */
+  boolean isOptimizer() {
+    Factor factor = factor();
+    return factor != null
+        && fast.usesLbfgs() != slow.usesLbfgs()
+        && (factor == Factor.PASSES || fast.usesLbfgs());
+  }
+
+  /** Returns one or two sentences that start with the slower mode. */
+  String text() {
+    Entry other = slow.entry;
+    if (other.result().startsWith("diverged")) {
+      return "%s %s.".formatted(other.label(), other.result());
+    }
+    String difference =
+        other.seconds() == null
+            ? other.label() + other.result().replaceFirst("^not", " did not get there")
+            : "%s took %s as long as %s%s"
+                .formatted(
+                    other.label(),
+                    Words.times(
+                        Objects.requireNonNullElse(
+                            other.ratio(), other.orNever() / fast.entry.orNever())),
+                    fast.entry.label(),
+                    other.ratioRange().isEmpty()
+                        ? ""
+                        : " (" + other.ratioRange() + ", seed by seed)");
+    Factor factor = factor();
+    if (factor == null) {
+      return difference + ".";
+    }
+    if (factor == Factor.PASSES) {
+      return "%s, mainly because it needed more passes (%s%s versus %s).%s"
+          .formatted(
+              difference,
+              other.seconds() == null ? "over " : "",
+              Words.significant(slow.passes(), 2),
+              Words.significant(fast.passes(), 2),
+              optimizer(""));
+    }
+    return "%s, mainly because of %s (%s versus %s per pass).%s"
+        .formatted(
+            difference,
+            switch (factor) {
+              case WAITING -> "waiting for other workers";
+              case SCHEDULING -> "scheduling Spark tasks";
+              default -> factor.text;
+            },
+            Words.seconds(slow.perPass(factor)),
+            Words.seconds(fast.perPass(factor)),
+            optimizer(", which updates the weights only once per pass,"));
+  }
+
+  private String optimizer(String property) {
+    if (!isOptimizer()) {
       return "";
     }
-    double fastPasses = fast.passes();
-    double slowPasses = slow.passes();
-    double fastPass = fast.orNever() / fastPasses;
-    double slowPass = slow.orNever() / slowPasses;
-    if (slowPasses / fastPasses >= slowPass / fastPass) {
-      return "it needed %s of %s versus %s of %s%s"
-          .formatted(
-              Words.passes(slowPasses),
-              Words.seconds(slowPass),
-              Words.significant(fastPasses, 2),
-              Words.seconds(fastPass),
-              optimizers(fastRun, slowRun));
-    }
-    String pass =
-        "a pass took %s versus %s".formatted(Words.seconds(slowPass), Words.seconds(fastPass));
-    if (fast.spent().all() <= 0 || slow.spent().all() <= 0) {
-      return pass;
-    }
-    ToDoubleFunction<Cost> ofFast = cost -> cost.seconds.applyAsDouble(fast.spent()) / fastPasses;
-    ToDoubleFunction<Cost> ofSlow = cost -> cost.seconds.applyAsDouble(slow.spent()) / slowPasses;
-    Cost largest =
-        Collections.max(
-            costs(slowRun),
-            Comparator.comparingDouble(
-                cost -> ofSlow.applyAsDouble(cost) - ofFast.applyAsDouble(cost)));
-    return "%s, mainly because of %s (%s versus %s)"
-        .formatted(
-            pass,
-            largest.name,
-            Words.seconds(ofSlow.applyAsDouble(largest)),
-            Words.seconds(ofFast.applyAsDouble(largest)));
-  }
-
-  private static List<Cost> costs(Run run) {
-    // The timeline of a Spark job does not separate scheduling from transfers.
-    boolean usesJobs = "tree".equals(run.settings().get("aggregation"));
-    return List.of(
-        new Cost("computing", Contest.Spent::computing),
-        new Cost(
-            usesJobs ? "task scheduling and communication" : "communication",
-            Contest.Spent::communicating),
-        new Cost(
-            run.algorithm().equals("asp")
-                ? "waiting for the server"
-                : "waiting for the slowest worker",
-            Contest.Spent::waiting));
-  }
-
-  private static String optimizers(Run one, Run other) {
-    return isLbfgs(one) == isLbfgs(other)
-        ? ""
-        : ". Only sync used L-BFGS; to compare architectures alone, add --sync-algorithm sgd --optimizer adagrad";
-  }
-
-  private static boolean isLbfgs(Run run) {
-    return "lbfgs".equals(run.settings().get("sync-algorithm"));
+    Run other = fast.usesLbfgs() ? slow.run : fast.run;
+    String name = other.settings().getOrDefault("optimizer", other.algorithm());
+    return " The optimizer decided this rather than the architecture: L-BFGS%s versus %s."
+        .formatted(property, name.contains("adagrad") ? "AdaGrad" : name);
   }
 }

@@ -4,132 +4,162 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who reached a level first on workers of one kind. Seeds are pairs: the ratio of two modes is the
- * median of their ratios seed by seed. Who is not clearly behind the first is first too.
+ * The ranking of the modes at one level, on one kind of workers. A mode that is not clearly behind
+ * the fastest ties with it.
  *
- * @param workers such as {@code even workers} or {@code one worker five times slower}
- * @param slowed whether some worker was
+ * @param workers such as {@code homogeneous workers}, with everything that is throttled or
+ *     simulated
+ * @param slowed whether there was a straggler
  * @param entries one for each mode or variant of it
- * @param first labels of those that were first; empty if nobody reached the level
+ * @param first labels of the fastest mode and those that tie with it, fastest first; empty if none
+ *     reached the level
  */
 public record Contest(String workers, boolean slowed, List<Entry> entries, List<String> first) {
-  /** Ratios below this are no difference. */
-  private static final double TIE = 1.1;
-
-  /** Of one run each. */
-  private static final double TIE_OF_ONE_RUN = 1.5;
-
   /**
-   * How one mode did; the median over its seeds.
+   * The medians of one mode over its seeds.
    *
    * @param series position among the series of the file
-   * @param contends false for a yardstick such as MLlib's own estimator, which is not ranked
+   * @param runs positions of its runs in the file
+   * @param contends false for a baseline such as MLlib's estimator, which is not ranked
    * @param seconds until the level; absent if it was not reached
    * @param passes over the data until then
-   * @param spent until the level, or in all
-   * @param result the seconds in words, or that it did not get there
-   * @param waited share of the time that its workers waited, in words
+   * @param passesInVain of a run that missed the level, if the median did
+   * @param ratio median of its times over the fastest mode's, seed by seed
+   * @param ratioRange of those ratios as text; empty for a single pair
+   * @param settled whether its rank needs no more runs
+   * @param spent until the level, or in a whole run
+   * @param result the seconds as text, or that it did not reach the level
+   * @param spread range and number of the runs as text; empty for a single run
+   * @param waited share of the time that its workers waited, as text
    */
   public record Entry(
       int series,
+      List<Integer> runs,
       String label,
       boolean contends,
       @Nullable Double seconds,
       @Nullable Double passes,
-      Spent spent,
+      @Nullable Double passesInVain,
+      @Nullable Double ratio,
+      String ratioRange,
+      boolean settled,
+      Breakdown spent,
       String result,
+      String spread,
       String waited) {
-    /** Seconds until the level; what was not reached took for ever. */
+    /** Returns the seconds until the level, or infinity. */
     double orNever() {
       return seconds == null ? Double.POSITIVE_INFINITY : seconds;
     }
   }
 
-  /** Seconds of a worker's time, on average over the workers. */
-  public record Spent(double computing, double communicating, double waiting) {
-    double all() {
-      return computing + communicating + waiting;
-    }
-
-    static Spent of(Run run, double seconds) {
-      double computing = 0;
-      double communicating = 0;
-      double waiting = 0;
-      if (run.timeline() != null) {
-        for (RunsFile.TimelineWorker worker : run.timeline().workers()) {
-          computing += worker.totals().computing();
-          communicating += worker.totals().communicating();
-          waiting += worker.totals().waiting();
-        }
-      } else {
-        for (RunsFile.Worker worker : run.workers()) {
-          computing += worker.computeSeconds();
-          waiting += worker.waitSeconds();
-        }
-      }
-      double all = computing + communicating + waiting;
-      double scale = all > 0 ? seconds / all : 0;
-      return new Spent(scale * computing, scale * communicating, scale * waiting);
-    }
-  }
-
-  /** For a heading, such as {@code Even workers}. */
+  /** Returns a heading, such as {@code Homogeneous workers}. */
   @JsonProperty
   public String title() {
-    return Character.toUpperCase(workers.charAt(0)) + workers.substring(1);
+    return slowed ? "With " + workers : Words.capitalized(workers);
   }
 
-  /**
-   * @param positions of the series among those of the file
-   */
+  /** Returns the conditions as a phrase, such as {@code on homogeneous workers}. */
+  String where() {
+    return (slowed ? "with " : "on ") + workers;
+  }
+
+  /** Ranks the series at the given positions. {@code cores} is null if unknown or simulated. */
   static Contest of(
-      String workers, boolean slowed, Level level, List<Series> all, List<Integer> positions) {
+      String workers,
+      boolean slowed,
+      Level level,
+      List<Series> all,
+      List<Integer> positions,
+      List<String> labels,
+      @Nullable Integer cores) {
     List<Series> here = positions.stream().map(all::get).toList();
-    List<String> labels = Series.labels(here);
-    // A yardstick contends only where there is nobody else.
-    boolean onlyYardsticks = here.stream().allMatch(s -> s.representative().isYardstick());
+    boolean onlyBaselines = here.stream().allMatch(s -> s.representative().isYardstick());
+    Predicate<Series> contends = series -> onlyBaselines || !series.representative().isYardstick();
     ToDoubleFunction<Run> seconds = run -> level.reachedAt(run, Point::seconds);
     Series fastest =
         here.stream()
-            .filter(series -> onlyYardsticks || !series.representative().isYardstick())
-            .min(Comparator.comparingDouble(series -> median(series, seconds)))
+            .filter(contends)
+            .min(Comparator.comparingDouble(s -> Pairing.median(s.attempts(level), seconds)))
             .orElseThrow();
+    boolean hasWinner = Double.isFinite(Pairing.median(fastest.attempts(level), seconds));
+    Function<Series, Pairing> pairing =
+        s -> Pairing.of(s.attempts(level), fastest.attempts(level), seconds);
+    boolean isLeadSettled =
+        fastest.attempts(level).size() >= Pairing.MIN_RUNS
+            && here.stream()
+                .filter(contends)
+                .allMatch(s -> s.equals(fastest) || pairing.apply(s).isSettled());
     List<Entry> entries = new ArrayList<>();
-    List<String> first = new ArrayList<>();
-    for (int i = 0; i < positions.size(); i++) {
+    List<Entry> first = new ArrayList<>();
+    for (int i = 0; i < here.size(); i++) {
       Series series = here.get(i);
-      Run run = series.representative();
-      boolean contends = onlyYardsticks || !run.isYardstick();
-      double median = median(series, seconds);
+      List<Run> runs = series.attempts(level);
+      boolean isRanked = hasWinner && contends.test(series);
+      Pairing pairs = pairing.apply(series);
+      double median = Pairing.median(runs, seconds);
       boolean reached = Double.isFinite(median);
-      Spent spent = Spent.of(run, reached ? median : run.trainSeconds());
-      entries.add(
+      Run typical = reached ? series.representative() : series.miss(level);
+      Breakdown spent = Breakdown.of(runs, cores, reached ? median : typical.trainSeconds());
+      Entry entry =
           new Entry(
               positions.get(i),
+              series.indices(),
               labels.get(i),
-              contends,
+              contends.test(series),
               reached ? (Double) median : null,
-              reached ? (Double) median(series, r -> level.reachedAt(r, Point::epochs)) : null,
+              reached
+                  ? (Double) Pairing.median(runs, run -> level.reachedAt(run, Point::epochs))
+                  : null,
+              reached || typical.trace().isEmpty()
+                  ? null
+                  : (Double) typical.trace().get(typical.trace().size() - 1).epochs(),
+              reached && Double.isFinite(pairs.median()) ? (Double) pairs.median() : null,
+              pairs.range(),
+              !isRanked || (series.equals(fastest) ? isLeadSettled : pairs.isSettled()),
               spent,
-              reached ? Words.seconds(median) : failure(run),
-              Words.share(spent.waiting() / Math.max(1e-12, spent.all()))));
-      if (contends
-          && Double.isFinite(median(fastest, seconds))
-          && (series == fastest || isTie(ratios(series, fastest, seconds)))) {
-        first.add(labels.get(i));
+              reached ? Words.seconds(median) : failure(typical),
+              spread(runs.stream().mapToDouble(seconds).sorted().toArray()),
+              Words.share(spent.waiting() / Math.max(1e-12, spent.total())));
+      entries.add(entry);
+      if (isRanked && reached && (series.equals(fastest) || pairs.isTie())) {
+        first.add(entry);
       }
     }
-    return new Contest(workers, slowed, entries, first);
+    first.sort(Comparator.comparingDouble(Entry::orNever));
+    return new Contest(workers, slowed, entries, first.stream().map(Entry::label).toList());
+  }
+
+  /**
+   * Returns how many times slower a mode is than the fastest; a lower bound if it missed the level.
+   */
+  public double leastRatio(Entry entry) {
+    Entry fastest = fastest();
+    if (fastest == null || entry.result.startsWith("diverged")) {
+      return Double.POSITIVE_INFINITY;
+    }
+    return entry.ratio != null ? entry.ratio : entry.spent.total() / fastest.orNever();
   }
 
   int numContenders() {
     return (int) entries.stream().filter(Entry::contends).count();
+  }
+
+  /** Returns the mode with the lowest median, or null if none reached the level. */
+  @Nullable Entry fastest() {
+    return entries.stream()
+        .filter(entry -> entry.contends && entry.seconds != null)
+        .min(Comparator.comparingDouble(Entry::orNever))
+        .orElse(null);
   }
 
   private static String failure(Run run) {
@@ -138,44 +168,15 @@ public record Contest(String workers, boolean slowed, List<Entry> entries, List<
         : "not within " + Words.seconds(run.trainSeconds());
   }
 
-  /** The fastest of those that contend; null if nobody reached the level. */
-  @Nullable Entry fastest() {
-    return entries.stream()
-        .filter(entry -> entry.contends && entry.seconds != null)
-        .min(Comparator.comparingDouble(Entry::orNever))
-        .orElse(null);
-  }
-
-  private static boolean isTie(double[] ratios) {
-    return ratios.length == 1
-        ? ratios[0] < TIE_OF_ONE_RUN
-        : middle(ratios) < TIE || (ratios[0] <= 1 && Double.isFinite(middle(ratios)));
-  }
-
-  /** Seed by seed, ascending; of the medians where there is no common seed. */
-  private static double[] ratios(Series series, Series fastest, ToDoubleFunction<Run> seconds) {
-    double[] pairs =
-        fastest.runs().stream()
-            .flatMapToDouble(
-                first ->
-                    series.runs().stream()
-                        .filter(run -> run.seed() == first.seed())
-                        .mapToDouble(
-                            run -> seconds.applyAsDouble(run) / seconds.applyAsDouble(first)))
-            .filter(ratio -> !Double.isNaN(ratio))
-            .sorted()
-            .toArray();
-    return pairs.length > 0
-        ? pairs
-        : new double[] {median(series, seconds) / median(fastest, seconds)};
-  }
-
-  private static double median(Series series, ToDoubleFunction<Run> of) {
-    return middle(series.runs().stream().mapToDouble(of).sorted().toArray());
-  }
-
-  private static double middle(double[] sorted) {
-    int half = sorted.length / 2;
-    return sorted.length % 2 == 1 ? sorted[half] : (sorted[half - 1] + sorted[half]) / 2;
+  private static String spread(double[] sorted) {
+    int count = sorted.length;
+    long reached = Arrays.stream(sorted).filter(Double::isFinite).count();
+    if (count == 1) {
+      return "";
+    }
+    return reached == count
+        ? "%s to %s in %d runs"
+            .formatted(Words.seconds(sorted[0]), Words.seconds(sorted[count - 1]), count)
+        : "reached in %d of %d runs".formatted(reached, count);
   }
 }

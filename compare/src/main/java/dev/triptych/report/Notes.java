@@ -4,6 +4,7 @@ import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** What limits an answer, or happened on the way to it, as far as the runs themselves show it. */
 final class Notes {
@@ -13,20 +14,34 @@ final class Notes {
 
   private Notes() {}
 
-  static List<String> of(RunsFile file, List<Series> all) {
+  /** Returns the notes; {@code main} is the contest behind the recommendation, if there is one. */
+  static List<String> of(RunsFile file, List<Series> all, @Nullable Contest main) {
     List<String> notes = new ArrayList<>();
     List<Run> runs = all.stream().map(Series::representative).toList();
-    int seeds = all.stream().mapToInt(series -> series.runs().size()).min().orElse(1);
-    notes.add(
-        seeds == 1
-            ? "One run per mode: only differences of 1.5 times or more count. Use --seeds 5 to"
-                + " resolve smaller ones."
-            : "Medians of " + seeds + " runs with different seeds.");
+    if (file.protocol() != null) {
+      addProtocol(notes, file.protocol(), main);
+    }
     RunsFile.Environment environment = file.environment();
     if (environment != null && environment.isSimulated()) {
       notes.add("Times are not measured: " + environment.master() + ".");
     }
-    addPace(notes, file, runs);
+    int mostRuns = all.stream().mapToInt(series -> series.runs().size()).max().orElse(1);
+    notes.add(
+        mostRuns == 1
+            ? "One run per mode: only differences of 1.5 times or more count. Use --seeds 5 to"
+                + " resolve smaller ones."
+            : "Times are medians of up to " + mostRuns + " runs with different seeds.");
+    if (main != null) {
+      main.entries().stream()
+          .filter(entry -> entry.contends() && entry.seconds() == null && entry.spent().total() > 0)
+          .filter(entry -> main.leastRatio(entry) < 1)
+          .forEach(
+              entry ->
+                  notes.add(
+                      entry.label()
+                          + " was stopped before the winner's time, so it could still be faster."));
+    }
+    addSharedCores(notes, file, runs);
     addBound(notes, runs);
     for (Run run : runs) {
       addIncidents(notes, run);
@@ -39,17 +54,62 @@ final class Notes {
     return notes.stream().distinct().toList();
   }
 
-  private static void addPace(List<String> notes, RunsFile file, List<Run> runs) {
-    List<String> paces =
-        runs.stream().filter(run -> !run.isYardstick()).map(SlowWorkers::pace).distinct().toList();
-    Integer cores = file.environment() == null ? null : file.environment().cores();
-    if (paces.size() == 1 && !paces.get(0).isEmpty()) {
+  /** Returns a sentence about everything that is not real time, or an empty string. */
+  static String conditions(RunsFile file, List<Run> runs) {
+    List<String> parts = new ArrayList<>();
+    if (file.isSimulated()) {
+      parts.add("Times are simulated.");
+    } else if (runs.stream().anyMatch(run -> run.slowed().hasStragglers())) {
+      parts.add("Slow workers are simulated.");
+    }
+    runs.stream()
+        .map(run -> run.slowed().throttle())
+        .filter(throttle -> !throttle.isEmpty())
+        .distinct()
+        .forEach(throttle -> parts.add("Workers were " + throttle + "."));
+    return String.join(" ", parts);
+  }
+
+  private static void addProtocol(List<String> notes, Protocol protocol, @Nullable Contest main) {
+    if (protocol.sample() != null) {
       notes.add(
-          "Workers were throttled to at least %s, so that %d workers%s emulate separate machines."
+          "To fit the budget, the runs and their saved models used a sample: %s. The ranking may differ on all rows; a larger --budget uses more."
+              .formatted(protocol.sample()));
+    }
+    if (protocol.ending().equals(Protocol.INTERRUPTED)) {
+      notes.add("The comparison did not finish; these are its completed runs.");
+    } else if (protocol.ending().equals(Protocol.OUT_OF_TIME) && protocol.budgetSeconds() != null) {
+      boolean isSettled = main != null && main.entries().stream().allMatch(Contest.Entry::settled);
+      notes.add(
+          (isSettled
+                  ? "The recommendation is settled, but the time limit of %s cut other runs short."
+                  : "The time limit of %s ended the comparison before the ranking was settled; a larger --budget allows more runs.")
+              .formatted(Words.seconds(protocol.budgetSeconds())));
+    }
+    if (protocol.approximateOptimum()) {
+      notes.add("The search for the optimum ran out of time, so the levels are approximate.");
+    }
+    if (!protocol.unfinished().isEmpty()) {
+      notes.add("Not ranked, because no run finished: " + Words.and(protocol.unfinished()) + ".");
+    }
+  }
+
+  private static void addSharedCores(List<String> notes, RunsFile file, List<Run> runs) {
+    Integer cores = file.environment() == null ? null : file.environment().cores();
+    int workers = runs.stream().mapToInt(run -> run.workers().size()).max().orElse(0);
+    if (cores != null && workers > cores) {
+      boolean hasStraggler =
+          runs.stream()
+              .anyMatch(run -> run.slowed().hasStragglers() && run.slowed().seconds() == null);
+      notes.add(
+          "%d workers shared %d %s%s."
               .formatted(
-                  paces.get(0),
-                  runs.stream().mapToInt(run -> run.workers().size()).max().orElse(0),
-                  cores == null ? "" : " on " + cores + (cores == 1 ? " core" : " cores")));
+                  workers,
+                  cores,
+                  cores == 1 ? "core" : "cores",
+                  hasStraggler
+                      ? ", so the others gained CPU time while a simulated straggler slept"
+                      : ""));
     }
   }
 

@@ -83,6 +83,7 @@ public final class ReportFiles {
     RunsFile.Environment environment = first.environment();
     RunsFile.Problem problem = first.problem();
     RunsFile.Data data = first.data();
+    String sample = null;
     for (Map.Entry<String, Path> labelled : files.entrySet()) {
       Path file = fileOf(labelled.getValue());
       RunsFile other = read(file);
@@ -91,11 +92,19 @@ public final class ReportFiles {
         String within = run.source();
         runs.add(run.from(within == null ? labelled.getKey() : labelled.getKey() + "/" + within));
       }
+      if (other.protocol() != null && other.protocol().sample() != null) {
+        sample = other.protocol().sample();
+      }
       if (other.command() != null) {
         commands.add(other.command());
       }
       if (!Objects.equals(environment, other.environment())) {
-        environment = null;
+        boolean isSimulated =
+            other.isSimulated() || (environment != null && environment.isSimulated());
+        environment =
+            isSimulated
+                ? new RunsFile.Environment("simulated, in at least one merged file", null)
+                : null;
       }
       if (problem.optimum() == null) {
         problem = other.problem();
@@ -105,7 +114,15 @@ public final class ReportFiles {
       }
     }
     return new RunsFile(
-        commands.isEmpty() ? null : String.join("\n", commands), environment, problem, data, runs);
+        RunsFile.SCHEMA,
+        commands.isEmpty() ? null : String.join("\n", commands),
+        environment,
+        problem,
+        data,
+        sample == null
+            ? null
+            : new Protocol(Protocol.COMPLETE, null, sample, false, List.of(), null),
+        runs);
   }
 
   private static void requireSame(RunsFile first, RunsFile other, Path firstFile, Path file) {

@@ -17,8 +17,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Converts what a trainer returns, and gives runs the names they have in reports. */
@@ -38,6 +40,17 @@ public final class Runs {
       @Nullable Double target,
       Map<String, Double> testMetrics,
       @Nullable Graph graph) {
+    return of(run, target, testMetrics, graph, null, null);
+  }
+
+  /** Also records the run's artificial delays and how to train like it. */
+  public static Run of(
+      TrainingRun run,
+      @Nullable Double target,
+      Map<String, Double> testMetrics,
+      @Nullable Graph graph,
+      @Nullable Slowdown slowdown,
+      @Nullable Recipe recipe) {
     boolean countsBytes = run.bytesSent() > 0 || run.totals().bytesReceived() > 0;
     Map<String, Double> finiteMetrics = new LinkedHashMap<>(testMetrics);
     finiteMetrics.values().removeIf(value -> !Double.isFinite(value));
@@ -66,6 +79,8 @@ public final class Runs {
         graph,
         timeline(run.participants().timeline()),
         null,
+        slowdown,
+        recipe,
         run.trace().stream()
             .filter(point -> Double.isFinite(point.objective()))
             .map(point -> point(point, countsBytes))
@@ -97,20 +112,47 @@ public final class Runs {
    * first of algorithm, settings and seed that tells its runs apart, or a number if nothing does.
    */
   public static List<String> labels(List<Run> runs) {
-    boolean someEven = runs.stream().anyMatch(run -> SlowWorkers.of(run) == null);
+    boolean someEven =
+        runs.stream().anyMatch(run -> !run.isYardstick() && !run.slowed().hasStragglers());
     List<String> labels = new ArrayList<>();
     for (Run run : runs) {
-      boolean slowed = SlowWorkers.of(run) != null;
+      boolean slowed = run.slowed().hasStragglers();
       List<Run> alike =
           runs.stream()
               .filter(other -> other.mode().equals(run.mode()))
-              .filter(other -> (SlowWorkers.of(other) != null) == slowed)
+              .filter(other -> other.slowed().hasStragglers() == slowed)
               .toList();
       String label =
           alike.size() == 1 ? run.mode() : (run.mode() + " " + distinction(run, alike)).strip();
       labels.add(slowed && someEven ? label + ", slow worker" : label);
     }
     return labels;
+  }
+
+  /**
+   * Names the first run of each mode as if it were the only one, and adds the seed to the others.
+   */
+  public static List<String> labelsOfRepetitions(List<Run> runs) {
+    List<Series> all = Series.of(runs);
+    List<String> names = Series.labels(all);
+    String[] labels = new String[runs.size()];
+    for (int s = 0; s < all.size(); s++) {
+      List<Integer> indices = all.get(s).indices();
+      for (int i : indices) {
+        labels[i] = names.get(s) + (i == indices.get(0) ? "" : ", seed " + runs.get(i).seed());
+      }
+    }
+    return List.of(labels);
+  }
+
+  /** Returns what was simulated or throttled in a run, or an empty string for a real one. */
+  public static String conditions(RunsFile file, Run run) {
+    return Stream.of(
+            file.isSimulated() ? "simulated" : "",
+            run.slowed().throttle(),
+            run.slowed().stragglers())
+        .filter(text -> !text.isEmpty())
+        .collect(Collectors.joining("; "));
   }
 
   private static String distinction(Run run, List<Run> ofMode) {

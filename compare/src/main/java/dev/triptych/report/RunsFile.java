@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param environment where the runs took place, if known
  * @param problem what was minimized
  * @param data what it was minimized on
+ * @param protocol how the comparison was conducted, if known
  * @param runs at least one
  */
 public record RunsFile(
@@ -33,6 +34,7 @@ public record RunsFile(
     @Nullable Environment environment,
     Problem problem,
     Data data,
+    @Nullable Protocol protocol,
     List<Run> runs) {
 
   /** The schema that this version writes; it reads older ones too. */
@@ -40,6 +42,21 @@ public record RunsFile(
 
   public RunsFile {
     require(!runs.isEmpty(), "runs: expected at least one run");
+  }
+
+  /** Creates a file without a protocol. */
+  public RunsFile(
+      int schema,
+      @Nullable String command,
+      @Nullable Environment environment,
+      Problem problem,
+      Data data,
+      List<Run> runs) {
+    this(schema, command, environment, problem, data, null, runs);
+  }
+
+  boolean isSimulated() {
+    return environment != null && environment.isSimulated();
   }
 
   /** The runs under the current schema. */
@@ -148,6 +165,8 @@ public record RunsFile(
    * @param graph over which nodes gossiped, if they did and it can be drawn
    * @param timeline what each worker did when, if that was recorded
    * @param source which of several merged files the run came from, if it did
+   * @param slowdown artificial delays, if there were any
+   * @param recipe how to train like this run, if known
    * @param trace finite objectives only, ascending in updates
    */
   public record Run(
@@ -174,9 +193,78 @@ public record RunsFile(
       @Nullable Graph graph,
       @Nullable Timeline timeline,
       @Nullable String source,
+      @Nullable Slowdown slowdown,
+      @Nullable Recipe recipe,
       List<Point> trace) {
     /** {@link #stopReason} of a run whose weights or objective left the finite numbers. */
     public static final String DIVERGED = "diverged";
+
+    public Run {
+      String legacy = settings.get("stragglers");
+      if (slowdown == null && legacy != null) {
+        Slowdown parsed = Slowdown.ofLegacySetting(legacy);
+        slowdown = parsed.equals(Slowdown.NONE) ? null : parsed;
+      }
+    }
+
+    /** Creates a run without a recipe, whose delays are those in its settings. */
+    public Run(
+        String mode,
+        String algorithm,
+        Map<String, String> settings,
+        long seed,
+        Map<String, String> versions,
+        String stopReason,
+        @Nullable Long divergedAtUpdate,
+        @Nullable Double finalObjective,
+        Map<String, Double> finalTestMetrics,
+        @Nullable Double secondsToTarget,
+        double trainSeconds,
+        @Nullable Long updates,
+        @Nullable Long batches,
+        @Nullable Long bytesSent,
+        @Nullable Long bytesReceived,
+        @Nullable Staleness staleness,
+        @Nullable Double consensusDistance,
+        List<Worker> workers,
+        List<ShardLoad> shards,
+        Map<String, Long> counters,
+        @Nullable Graph graph,
+        @Nullable Timeline timeline,
+        @Nullable String source,
+        List<Point> trace) {
+      this(
+          mode,
+          algorithm,
+          settings,
+          seed,
+          versions,
+          stopReason,
+          divergedAtUpdate,
+          finalObjective,
+          finalTestMetrics,
+          secondsToTarget,
+          trainSeconds,
+          updates,
+          batches,
+          bytesSent,
+          bytesReceived,
+          staleness,
+          consensusDistance,
+          workers,
+          shards,
+          counters,
+          graph,
+          timeline,
+          source,
+          null,
+          null,
+          trace);
+    }
+
+    Slowdown slowed() {
+      return slowdown == null ? Slowdown.NONE : slowdown;
+    }
 
     /** The same run, with the name of where it came from. */
     public Run from(String label) {

@@ -97,9 +97,13 @@ public final class RunsJson {
     return root.toPrettyString() + "\n";
   }
 
-  /** A run on a line of its own, with its label as the field {@code run}. */
-  public static String line(RunsFile.Run run, String label) {
-    return MAPPER.<ObjectNode>valueToTree(run).put("run", label).toString();
+  /** A run on a line of its own, with the fields {@code run}, its label, and {@code conditions}. */
+  public static String line(RunsFile.Run run, String label, String conditions) {
+    return MAPPER
+        .<ObjectNode>valueToTree(run)
+        .put("run", label)
+        .put("conditions", conditions)
+        .toString();
   }
 
   /**

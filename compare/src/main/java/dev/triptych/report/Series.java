@@ -9,6 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
+import org.apache.commons.lang3.math.NumberUtils;
 
 /**
  * Runs that differ in nothing but the seed; a single run is a series of one.
@@ -22,7 +25,7 @@ record Series(List<Integer> indices, List<Run> runs, int median) {
   static final Set<String> OUTCOMES =
       Set.of(
           ("seed bytes tasks servers-lost longest-pause shards-moved missed-nodes rejoined-nodes"
-                  + " checkpoints resumed")
+                  + " checkpoints resumed target")
               .split(" "));
 
   /** The series of a file, in the order of their first runs. A seed that comes twice is no seed. */
@@ -53,10 +56,43 @@ record Series(List<Integer> indices, List<Run> runs, int median) {
   }
 
   private static int middle(List<Integer> part, List<Run> runs) {
-    return part.stream()
-        .sorted(Comparator.comparingDouble(i -> runs.get(i).trainSeconds()))
-        .toList()
-        .get((part.size() - 1) / 2);
+    List<Run> deepest = deepest(part.stream().map(runs::get).toList());
+    List<Integer> sorted =
+        part.stream()
+            .filter(i -> deepest.contains(runs.get(i)))
+            .sorted(Comparator.comparingDouble(i -> runs.get(i).trainSeconds()))
+            .toList();
+    return sorted.get((sorted.size() - 1) / 2);
+  }
+
+  /** Returns the runs with the lowest target; the others show only part of the curve. */
+  private static List<Run> deepest(List<Run> runs) {
+    ToDoubleFunction<Run> target =
+        run -> NumberUtils.toDouble(run.settings().get("target"), Double.NEGATIVE_INFINITY);
+    double lowest = runs.stream().mapToDouble(target).min().orElseThrow();
+    return runs.stream().filter(run -> target.applyAsDouble(run) == lowest).toList();
+  }
+
+  /** Returns the runs that count at a level. */
+  List<Run> attempts(Level level) {
+    return level.share() == Level.FINEST ? deepest(runs) : runs;
+  }
+
+  /** Returns a run that missed a level, preferably the representative. */
+  Run miss(Level level) {
+    return Stream.concat(Stream.of(representative()), attempts(level).stream())
+        .filter(run -> Double.isInfinite(level.reachedAt(run, RunsFile.Point::seconds)))
+        .findFirst()
+        .orElse(representative());
+  }
+
+  /** Returns true if the runs were told to stop before a level, and so say nothing about it. */
+  boolean stoppedBefore(Level level) {
+    return attempts(level).stream()
+        .allMatch(
+            run ->
+                run.stopReason().equals("target-reached")
+                    && run.lowestObjective() > level.objective());
   }
 
   /** A short name for each. */

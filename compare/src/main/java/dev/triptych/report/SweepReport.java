@@ -46,7 +46,7 @@ public final class SweepReport {
   public String inWords() {
     int width = seconds.keySet().stream().mapToInt(String::length).max().orElse(0) + 2;
     StringBuilder text =
-        new StringBuilder("Seconds to 1% relative suboptimality, by " + axis + "\n");
+        new StringBuilder("Simulated seconds to 1% relative suboptimality, by " + axis + "\n");
     text.append(" ".repeat(width));
     values.forEach(value -> text.append("%10s".formatted(number(value))));
     seconds.forEach(

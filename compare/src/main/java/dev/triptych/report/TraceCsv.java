@@ -13,7 +13,7 @@ final class TraceCsv {
   /** The columns, named as in {@code runs.json}; a cell that has no meaning for a run is empty. */
   static final String COLUMNS =
       "mode,algorithm,seed,seconds,epochs,updates,objective,testMetric,bytes,consensusDistance,"
-          + "maxStaleness,bestNodeObjective,worstNodeObjective";
+          + "maxStaleness,bestNodeObjective,worstNodeObjective,conditions";
 
   private TraceCsv() {}
 
@@ -21,9 +21,11 @@ final class TraceCsv {
   static String write(RunsFile file) {
     StringBuilder csv = new StringBuilder(COLUMNS).append('\n');
     for (Run run : file.runs()) {
+      String conditions = Runs.conditions(file, run);
       for (Point point : run.trace()) {
         ObjectNode fields = RunsJson.MAPPER.valueToTree(point);
         fields.put("mode", run.mode()).put("algorithm", run.algorithm()).put("seed", run.seed());
+        fields.put("conditions", conditions);
         List<Double> nodes = point.nodeObjectives();
         if (!nodes.isEmpty()) {
           fields.put("bestNodeObjective", Collections.min(nodes));

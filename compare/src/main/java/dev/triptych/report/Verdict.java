@@ -3,235 +3,243 @@ package dev.triptych.report;
 import dev.triptych.report.Contest.Entry;
 import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How to train, and why, in plain English. A pure function of the runs; terminal, {@code runs.json}
- * and report all show it.
+ * Which mode to use, and why. A pure function of the runs; the terminal, {@code runs.json} and the
+ * report all show it.
  *
- * @param headline which mode to use, or who was first
- * @param reason the largest difference between the first and the others; perhaps empty
+ * @param headline the recommendation
+ * @param reason the largest difference between the fastest mode and a slower one; may be empty
+ * @param precision other winners at other levels; may be empty
  * @param way from the start to the optimum, or null if no run improved
- * @param level that headline and reason speak of, or null if no run improved
- * @param levels all that were looked at
+ * @param level that headline and reason refer to, or null if no run improved
+ * @param levels all that were examined
  * @param contests one for each kind of workers
+ * @param breakdown where the time went, on the workers of the recommendation
+ * @param conditions what was throttled or simulated, for every chart; may be empty
  * @param notes what limits the answer
+ * @param commands what to run next; the last ones reproduce the winner
  */
 public record Verdict(
     String headline,
     String reason,
+    String precision,
     Level.@Nullable Way way,
     @Nullable Level level,
     List<Level> levels,
     List<Contest> contests,
-    List<String> notes) {
-  private static final String EVEN = "homogeneous workers";
+    @Nullable TextTable breakdown,
+    String conditions,
+    List<String> notes,
+    List<Snippet> commands) {
+  static final String HOMOGENEOUS = "homogeneous workers";
 
-  /** The verdict on some runs. */
+  /** Text to copy, with its purpose. */
+  public record Snippet(String title, String text) {}
+
+  /** Returns the verdict on some runs. */
   public static Verdict of(RunsFile file) {
     List<Series> all = Series.of(file.runs());
     List<Run> runs = all.stream().map(Series::representative).toList();
     Level.Way way = Level.Way.of(file);
     List<Level> levels = way == null ? List.of() : Level.of(way, file.problem().target());
-    Level level = Level.headline(levels);
-    List<Contest> contests = level == null ? List.of() : contests(level, all, runs);
+    Level level = headlineLevel(file, way, levels, all);
+    List<Contest> contests = level == null ? List.of() : contests(file, level, all);
+    Contest main = decisive(contests);
+    List<String> reasons = new ArrayList<>();
+    List<Snippet> commands = new ArrayList<>();
+    String precision = "";
+    if (main != null) {
+      for (Contest contest : contests) {
+        Cause cause = cause(main, contest, runs);
+        if (cause != null) {
+          boolean isPlain = contest.workers().equals(HOMOGENEOUS);
+          reasons.add((isPlain ? "" : Words.capitalized(contest.where()) + ", ") + cause.text());
+          String command = file.protocol() == null ? null : file.protocol().likeForLike();
+          if (cause.isOptimizer() && command != null && commands.isEmpty()) {
+            commands.add(new Snippet("Compare the architectures with one optimizer", command));
+          }
+        }
+      }
+      commands.addAll(recipe(Objects.requireNonNull(main.fastest()), runs));
+      int position = contests.indexOf(main);
+      precision =
+          Precision.of(
+              file,
+              all,
+              levels,
+              levels.indexOf(level),
+              levels.stream().map(each -> contests(file, each, all).get(position)).toList());
+    }
     return new Verdict(
-        level == null ? nothing(runs) : headline(level, contests, runs),
-        level == null
-            ? ""
-            : (reason(contests, runs)
-                    + atFinestLevel(levels, contests, all, runs)
-                    + throttling(runs))
-                .strip(),
+        level == null ? Headline.withoutProgress(runs) : Headline.of(level, contests, runs),
+        String.join(" ", reasons),
+        precision,
         way,
         level,
         levels,
         contests,
-        Notes.of(file, all));
+        contests.isEmpty()
+            ? null
+            : TextTable.ofBreakdown(main == null ? contests.get(0) : main, runs),
+        Notes.conditions(file, runs),
+        Notes.of(file, all, main),
+        commands);
+  }
+
+  /** Returns the tables, the recommendation and its limits, for a terminal. */
+  public List<String> lines() {
+    List<String> lines = new ArrayList<>();
+    if (level != null) {
+      lines.addAll(TextTable.ofTimes(level, contests).lines());
+      lines.add("");
+    }
+    if (breakdown != null) {
+      lines.addAll(breakdown.lines());
+      lines.add("");
+    }
+    Stream.of(headline, reason, precision).filter(text -> !text.isEmpty()).forEach(lines::add);
+    lines.add("");
+    lines.addAll(notes);
+    return lines;
+  }
+
+  /** Returns the commands for a terminal, after an empty line. */
+  public List<String> commandLines() {
+    List<String> lines = new ArrayList<>(commands.isEmpty() ? List.of() : List.of(""));
+    commands.forEach(command -> lines.addAll(List.of(command.title + ":", "  " + command.text)));
+    return lines;
   }
 
   /**
-   * One for each kind of workers, even ones first. MLlib, whose workers are always its own, stands
-   * beside the others in each.
+   * Returns the level of the headline. Without an optimum, one lucky seed can put 1% out of reach
+   * for every mode's median; they are then ranked at 10%.
    */
-  private static List<Contest> contests(Level level, List<Series> all, List<Run> runs) {
-    List<Integer> modes = new ArrayList<>();
-    List<Integer> yardsticks = new ArrayList<>();
-    for (int i = 0; i < runs.size(); i++) {
-      (runs.get(i).isYardstick() ? yardsticks : modes).add(i);
-    }
-    modes.sort(Comparator.comparing(i -> SlowWorkers.of(runs.get(i)) != null));
-    boolean onePace =
-        modes.stream().map(i -> SlowWorkers.pace(runs.get(i))).distinct().count() == 1;
+  private static @Nullable Level headlineLevel(
+      RunsFile file, Level.@Nullable Way way, List<Level> levels, List<Series> all) {
+    Level usual = Level.headline(levels);
+    boolean isOutOfReach =
+        way != null
+            && !way.isKnown()
+            && usual != null
+            && contests(file, usual, all).get(0).first().isEmpty();
+    return isOutOfReach ? levels.get(0) : usual;
+  }
+
+  /** Returns the first contest that has a winner, or null. */
+  static @Nullable Contest decisive(List<Contest> contests) {
+    return contests.stream().filter(contest -> !contest.first().isEmpty()).findFirst().orElse(null);
+  }
+
+  /**
+   * Homogeneous workers come first. MLlib, which cannot be slowed down, appears in each contest.
+   */
+  private static List<Contest> contests(RunsFile file, Level level, List<Series> all) {
+    IntFunction<Run> run = i -> all.get(i).representative();
+    Map<Boolean, List<Integer>> isBaseline =
+        IntStream.range(0, all.size())
+            .boxed()
+            .collect(Collectors.partitioningBy(i -> run.apply(i).isYardstick()));
     Map<String, List<Integer>> byWorkers = new LinkedHashMap<>();
-    if (modes.isEmpty()) {
-      byWorkers.put(EVEN, new ArrayList<>());
+    isBaseline.getOrDefault(false, List.of()).stream()
+        .sorted(
+            Comparator.comparing((Integer i) -> run.apply(i).slowed().hasStragglers())
+                .thenComparing(i -> run.apply(i).slowed().seconds() != null))
+        .forEach(
+            i ->
+                byWorkers
+                    .computeIfAbsent(
+                        workers(file, run.apply(i).slowed()), unused -> new ArrayList<>())
+                    .add(i));
+    if (byWorkers.isEmpty()) {
+      byWorkers.put(HOMOGENEOUS, new ArrayList<>());
     }
-    for (int i : modes) {
-      String slow = SlowWorkers.of(runs.get(i));
-      String pace = SlowWorkers.pace(runs.get(i));
-      String workers =
-          (slow == null ? EVEN : slow) + (onePace || pace.isEmpty() ? "" : ", " + pace);
-      byWorkers.computeIfAbsent(workers, unused -> new ArrayList<>()).add(i);
-    }
+    Integer cores = file.environment() == null ? null : file.environment().cores();
     List<Contest> contests = new ArrayList<>();
     byWorkers.forEach(
         (workers, series) -> {
-          series.addAll(yardsticks);
-          boolean slowed = SlowWorkers.of(runs.get(series.get(0))) != null;
-          contests.add(Contest.of(workers, slowed, level, all, series));
+          series.addAll(isBaseline.getOrDefault(true, List.of()));
+          boolean slowed = run.apply(series.get(0)).slowed().hasStragglers();
+          contests.add(
+              Contest.of(workers, slowed, level, all, series, labels(file, all, series), cores));
         });
     return contests;
   }
 
-  private static String nothing(List<Run> runs) {
-    if (!runs.stream().allMatch(Run::diverged)) {
-      return "No run improved on the initial objective. Try more --epochs or another --step-size.";
+  /** Plain "sync" means tree aggregation, even in a contest that a tree run is missing from. */
+  private static List<String> labels(RunsFile file, List<Series> all, List<Integer> positions) {
+    List<String> labels = new ArrayList<>(Series.labels(positions.stream().map(all::get).toList()));
+    boolean hasTree =
+        file.runs().stream().anyMatch(run -> "tree".equals(run.settings().get("aggregation")))
+            || (file.protocol() != null && file.protocol().unfinished().contains("sync"));
+    int sync = labels.indexOf("sync");
+    if (hasTree && sync >= 0) {
+      String aggregation =
+          all.get(positions.get(sync))
+              .representative()
+              .settings()
+              .getOrDefault("aggregation", "tree");
+      labels.set(sync, aggregation.equals("tree") ? "sync" : "sync " + aggregation);
     }
-    List<String> when =
-        runs.stream()
-            .map(run -> run.mode() + " diverged at update " + run.divergedAtUpdate())
-            .toList();
-    return Words.and(when) + ". Try a smaller --step-size.";
+    return labels;
   }
 
-  private static String headline(Level level, List<Contest> contests, List<Run> runs) {
-    List<Contest> decided = contests.stream().filter(c -> !c.first().isEmpty()).toList();
-    if (decided.isEmpty()) {
-      Run closest = Collections.min(runs, Comparator.comparingDouble(Run::lowestObjective));
-      return "No run %s; %s was closest with F = %s."
-          .formatted(level.words(), closest.mode(), Words.objective(closest.lowestObjective()));
-    }
-    Contest even = decided.get(0);
-    if (decided.size() == 1 || even.numContenders() == 1) {
-      StringBuilder words = new StringBuilder(alone(level, even));
-      for (Contest contest : contests) {
-        if (contest.first().isEmpty()) {
-          words.append(" With ").append(contest.workers()).append(" no mode reached it.");
-        } else if (contest != even) {
-          words.append(" With ").append(contest.workers()).append(" it took ");
-          words.append(contest.entries().get(0).result()).append('.');
-        }
-      }
-      return words.toString();
-    }
-    Contest slowed = decided.get(decided.size() - 1);
-    List<String> both = even.first().stream().filter(slowed.first()::contains).toList();
-    if (both.isEmpty()) {
-      return "Use %s on %s, but %s with %s."
-          .formatted(
-              Words.or(even.first()), even.workers(), Words.or(slowed.first()), slowed.workers());
-    }
-    boolean firstOnEven = even.first().size() == 1;
-    boolean firstOnSlowed = slowed.first().size() == 1;
-    String sentence;
-    if (firstOnEven) {
-      sentence =
-          firstOnSlowed
-              ? "Use %s: it was fastest on %s and with %s."
-              : "Use %s: it was fastest on %s and tied for fastest with %s.";
-    } else {
-      sentence =
-          firstOnSlowed
-              ? "Use %1$s: it was fastest with %3$s and tied for fastest on %2$s."
-              : "Use %s: no mode was clearly faster on %s or with %s.";
-    }
-    return sentence.formatted(Words.or(both), even.workers(), slowed.workers());
+  private static String workers(RunsFile file, Slowdown slowdown) {
+    String homogeneous = file.isSimulated() ? "simulated " + HOMOGENEOUS : HOMOGENEOUS;
+    return (slowdown.hasStragglers() ? slowdown.stragglers() : homogeneous)
+        + (slowdown.seconds() == null
+            ? ""
+            : (slowdown.hasStragglers() ? " and workers " : " ") + slowdown.throttle());
   }
 
-  private static String alone(Level level, Contest contest) {
+  /**
+   * In the main contest, compares the winner with the nearest clearly slower entry, preferably of
+   * another mode. In any other, explains why the recommended mode lost, if it did.
+   */
+  private static @Nullable Cause cause(Contest main, Contest contest, List<Run> runs) {
     Entry fastest = contest.fastest();
-    String time = fastest == null ? "" : fastest.result();
-    String where = contest.slowed() ? " with " + contest.workers() : "";
-    return contest.first().size() > 1
-        ? "%s were about equally fast%s: they %s in about %s."
-            .formatted(Words.and(contest.first()), where, level.words(), time)
-        : "%s %s%s in %s%s."
-            .formatted(
-                contest.first().get(0),
-                level.words(),
-                contest.numContenders() > 1 ? " first," : "",
-                time,
-                where);
-  }
-
-  /**
-   * Why the others took longer: where their workers spent the additional time. Of the last contest
-   * that has a reason: a slow worker tells the modes apart.
-   */
-  private static String reason(List<Contest> contests, List<Run> runs) {
-    List<String> everywhere =
-        contests.stream()
-            .map(Contest::first)
-            .filter(first -> !first.isEmpty())
-            .reduce((a, b) -> a.stream().filter(b::contains).toList())
-            .orElse(List.of());
-    for (int i = contests.size() - 1; i >= 0; i--) {
-      Contest contest = contests.get(i);
-      Entry first =
-          contest.entries().stream()
-              .filter(e -> everywhere.contains(e.label()))
-              .findFirst()
-              .orElse(contest.fastest());
-      List<Entry> later =
-          contest.entries().stream()
-              .filter(e -> e.contends() && !contest.first().contains(e.label()))
-              .toList();
-      if (first != null && !later.isEmpty()) {
-        double longest = later.stream().mapToDouble(Entry::orNever).max().orElseThrow();
-        // Of several that took about as long the first one is enough.
-        Entry other =
-            later.stream().filter(e -> 1.1 * e.orNever() >= longest).findFirst().orElseThrow();
-        String where = (contest.slowed() ? "With " : "On ") + contest.workers() + ", ";
-        return where + difference(first, other, runs);
-      }
+    if (fastest == null) {
+      return null;
     }
-    return "";
+    Cause.Side fast = Cause.Side.of(fastest, runs);
+    boolean isAllTied = main.first().size() == main.numContenders();
+    return contest.entries().stream()
+        .filter(entry -> entry.contends() && !contest.first().contains(entry.label()))
+        .filter(
+            entry -> contest.equals(main) || isAllTied || entry.label().equals(main.first().get(0)))
+        .map(entry -> Cause.Side.of(entry, runs))
+        .min(
+            Comparator.comparing(
+                    (Cause.Side side) -> !side.entry().label().equals(main.first().get(0)))
+                .thenComparing(side -> side.run().mode().equals(fast.run().mode()))
+                .thenComparingDouble(side -> side.entry().orNever()))
+        .map(slow -> new Cause(fast, slow))
+        .orElse(null);
   }
 
-  private static String difference(Entry first, Entry other, List<Run> runs) {
-    Run run = runs.get(other.series());
-    if (other.seconds() == null) {
-      return run.diverged()
-          ? "%s %s.".formatted(other.label(), other.result())
-          : "%s did not reach the target%s."
-              .formatted(other.label(), other.result().substring("not".length()));
+  private static List<Snippet> recipe(Entry winner, List<Run> runs) {
+    Recipe recipe = runs.get(winner.series()).recipe();
+    List<Snippet> snippets = new ArrayList<>();
+    if (recipe != null && recipe.command() != null) {
+      snippets.add(new Snippet("Train with " + winner.label(), recipe.command()));
     }
-    String ratio = Words.times(other.orNever() / first.orNever());
-    String cause = Cause.of(first, runs.get(first.series()), other, run);
-    return "%s took %s as long as %s%s."
-        .formatted(other.label(), ratio, first.label(), cause.isEmpty() ? "" : ": " + cause);
-  }
-
-  /**
-   * Names the winner at the finest level wherever a mode that was fastest at the headline's is not.
-   */
-  private static String atFinestLevel(
-      List<Level> levels, List<Contest> contests, List<Series> all, List<Run> runs) {
-    Level finest = levels.get(levels.size() - 1);
-    List<Contest> finer = contests(finest, all, runs);
-    List<String> winners = new ArrayList<>();
-    for (int k = 0; k < finer.size(); k++) {
-      Contest contest = finer.get(k);
-      if (!contest.first().isEmpty() && !contest.first().containsAll(contests.get(k).first())) {
-        winners.add(
-            Words.or(contest.first()) + (contest.slowed() ? " with " : " on ") + contest.workers());
-      }
+    if (recipe != null && recipe.estimator() != null) {
+      String missing =
+          recipe.commandLineOnly().isEmpty()
+              ? ""
+              : ", which has no param for " + Words.or(recipe.commandLineOnly());
+      snippets.add(new Snippet("As an estimator from triptych.ml" + missing, recipe.estimator()));
     }
-    return winners.isEmpty()
-        ? ""
-        : " To reach %s, use %s."
-            .formatted(Words.percent(finest.share()), String.join(", and ", winners));
-  }
-
-  private static String throttling(List<Run> runs) {
-    List<String> paces =
-        runs.stream().map(SlowWorkers::pace).filter(pace -> !pace.isEmpty()).distinct().toList();
-    return paces.isEmpty() ? "" : " Workers were throttled to " + Words.or(paces) + ".";
+    return snippets;
   }
 }

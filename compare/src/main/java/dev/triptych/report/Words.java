@@ -46,12 +46,6 @@ final class Words {
     return significant(fraction * 100, 2) + "%";
   }
 
-  /** Such as {@code 2.5 passes}. */
-  static String passes(double passes) {
-    String number = significant(passes, 2);
-    return number + (number.equals("1") ? " pass" : " passes");
-  }
-
   /** To so many significant digits, without trailing zeros; very small and large ones with e. */
   static String significant(double value, int digits) {
     double size = Math.abs(value);
@@ -66,6 +60,10 @@ final class Words {
         .round(new MathContext(digits))
         .stripTrailingZeros()
         .toPlainString();
+  }
+
+  static String capitalized(String text) {
+    return Character.toUpperCase(text.charAt(0)) + text.substring(1);
   }
 
   /** {@code a}, {@code a and b}, {@code a, b and c}. */

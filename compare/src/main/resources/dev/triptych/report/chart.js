@@ -8,12 +8,13 @@ const shown = series.map(() => true);
  * A figure with a chart in it. `option` is called whenever the chart must be drawn anew; `table`
  * gives its numbers as {columns, rows}; `legend` names what the colours mean in a downloaded picture.
  */
-function chart(key, parent, { title, note, option, table, plotClass = "", height, legend }) {
+function chart(key, parent, { title, note: description, conditions = verdict.conditions, option, table, plotClass = "", height, legend }) {
+  const note = (description + " " + conditions).trim();
   const plot = element("div", { class: "plot " + plotClass, role: "img", "aria-label": title + ". " + note });
   if (height) plot.style.height = height() + "px";
   const noteLine = element("p", { class: "note" }, ...prose(note));
   const figure = element("figure", { class: "chart", id: "chart-" + key },
-    element("figcaption", {}, element("div", { class: "caption" }, element("h3", {}, ...prose(title)), downloads(key, title, option, table, legend)), noteLine), plot);
+    element("figcaption", {}, element("div", { class: "caption" }, element("h3", {}, ...prose(title)), downloads(key, conditions ? title + ". " + conditions : title, option, table, legend)), noteLine), plot);
   parent.append(figure);
   charts[key] = echarts.init(plot, { textStyle: { fontFamily: getComputedStyle(document.body).fontFamily } }, { renderer: "svg" });
   const redraw = () => charts[key].setOption(option(plot.clientWidth), { replaceMerge: ["series"] });

@@ -3,6 +3,8 @@
 drawVerdict();
 drawRaces();
 drawScores();
+drawBreakdown();
+drawNextSteps();
 drawConvergence();
 drawTimelines();
 drawBehaviour();

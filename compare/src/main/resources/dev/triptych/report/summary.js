@@ -7,6 +7,8 @@ function drawVerdict() {
   byId("facts").textContent = [data, count(file.data.rows) + " rows", count(file.data.features) + " features", problem.name, "λ = " + number(problem.lambda)].join("  ·  ");
   byId("headline").append(...prose(verdict.headline));
   byId("reason").append(...prose(verdict.reason));
+  byId("precision").append(...prose(verdict.precision));
+  byId("precision").hidden = verdict.precision === "";
   byId("notes").append(...verdict.notes.map((text) => element("li", {}, ...prose(text))));
   if (page.pointsPerRun !== undefined) {
     byId("thinned").textContent = "To keep this page small it holds at most " + count(page.pointsPerRun) + " points of each trace and spans of each worker; runs.json has them all.";
@@ -63,7 +65,8 @@ const raceTable = (contest) => ({
 function drawRaces() {
   verdict.contests.forEach((contest, k) => chart("race" + k, byId("race"), {
     title: contest.title,
-    note: "(F − F*)/(F₀ − F*), where F* is " + (way.isKnown ? "the optimum." : "the lowest objective of any run."),
+    conditions: "",
+    note: "(F − F*)/(F₀ − F*), where F* is " + (way.isKnown ? "the optimum." : "the lowest objective of any run.") + (severalSeeds ? " Each curve is one run, and its dot marks the median." : ""),
     option: () => raceOption(contest),
     table: () => raceTable(contest),
   }));
@@ -75,17 +78,15 @@ function drawScores() {
     byId("scores").hidden = true;
     return;
   }
-  const last = verdict.contests[verdict.contests.length - 1];
   const metric = runs.flatMap((run) => Object.keys(run.finalTestMetrics || {}))[0];
   const rows = new Map();
   for (const contest of verdict.contests) {
     for (const entry of contest.entries) rows.set(entry.label, { ...rows.get(entry.label), [contest.title]: entry });
   }
   const columns = [
-    ...verdict.contests.map((contest) => ({ title: contest.title, of: (row) => row[contest.title]?.result, best: (label) => contest.first.includes(label) })),
-    { title: verdict.contests.length > 1 ? "Waiting, with straggler" : "Waiting", of: (row) => row[last.title]?.waited },
+    ...verdict.contests.map((contest) => ({ title: contest.title, of: (row) => row[contest.title]?.result, detail: (row) => row[contest.title]?.spread, best: (label) => contest.first.includes(label) })),
     ...(metric ? [{ title: "Test " + metric, of: (row) => {
-      const x = series[Object.values(row)[0].series].run.finalTestMetrics?.[metric];
+      const x = series[Object.values(row)[0].series].runs.map((run) => run.finalTestMetrics?.[metric]).find((value) => value !== undefined);
       return x === undefined ? undefined : number(x, 3);
     } }] : []),
   ];
@@ -93,6 +94,24 @@ function drawScores() {
     element("caption", {}, "Time until a mode " + verdict.level.words),
     element("thead", {}, element("tr", {}, element("th", { scope: "col" }, "Mode"), ...columns.map((column) => element("th", { scope: "col" }, column.title)))),
     element("tbody", {}, ...[...rows].map(([label, row]) => element("tr", {}, element("th", { scope: "row" }, name(Object.values(row)[0].series)),
-      ...columns.map((column) => element("td", { "data-label": column.title, class: column.best?.(label) ? "best" : "" }, column.of(row) ?? "–"))))));
+      ...columns.map((column) => element("td", { "data-label": column.title, class: column.best?.(label) ? "best" : "" }, column.of(row) ?? "–",
+        ...(column.detail?.(row) ? [element("small", {}, column.detail(row))] : [])))))));
   byId("scores").append(table);
+}
+
+function drawBreakdown() {
+  if (!verdict.breakdown) return;
+  const { caption, columns, rows } = verdict.breakdown;
+  byId("breakdown").hidden = false;
+  byId("breakdown").append(element("table", {},
+    element("caption", {}, caption),
+    element("thead", {}, element("tr", {}, ...columns.map((title) => element("th", { scope: "col" }, title || "Mode")))),
+    element("tbody", {}, ...rows.map(([label, ...cells]) => element("tr", {},
+      element("th", { scope: "row" }, ...prose(label)), ...cells.map((cell) => element("td", {}, cell)))))));
+}
+
+function drawNextSteps() {
+  for (const { title, text } of verdict.commands) {
+    byId("next").append(element("h2", {}, title), element("pre", { class: "card", tabindex: "0" }, text));
+  }
 }

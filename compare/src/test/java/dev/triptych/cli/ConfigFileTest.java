@@ -2,6 +2,7 @@ package dev.triptych.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.experiment.Mode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ class ConfigFileTest {
     CommandSpec compare =
         Triptych.commandLine(arguments).parseArgs(arguments).subcommand().commandSpec();
 
-    assertThat(Results.command(compare, new SparkConf()))
+    assertThat(new CommandText(compare, new SparkConf()).command())
         .isEqualTo("bin/triptych compare --config " + file + " --out results-2-again");
   }
 }

@@ -43,7 +43,7 @@ class DeprecatedOptionsTest {
             : check(("compare " + flags).split(" "));
     options.check();
 
-    var async = options.async.settings(options.run.settings(), options.async.transports.get(0));
+    var async = options.async.spec();
     assertThat(async.placement().shards()).isEqualTo(3);
     assertThat(async.progressInterval()).hasSeconds(2);
     assertThat(options.problem.classes).isEqualTo(5);
@@ -107,6 +107,14 @@ class DeprecatedOptionsTest {
   }
 
   @Test
+  void resumeTakesTheWorkersOfTheCheckpointUnlessTheyAreSet() {
+    String resume = "--resume=" + RELEASE.resolve("async-bsp");
+
+    assertThat(check("train", "--mode=async", resume).run.workers).isEqualTo(2);
+    assertThat(check("train", "--mode=async", resume, "--workers=3").run.workers).isEqualTo(3);
+  }
+
+  @Test
   @Tag("drill")
   void trainingCommandsOfTheFirstReadmeAreAccepted() throws IOException {
     assertThat(Files.readAllLines(RELEASE.resolve("commands.txt")))
@@ -118,9 +126,10 @@ class DeprecatedOptionsTest {
 
   private TrainingOptions check(String... args) {
     CommandLine root = Triptych.commandLine(args).setErr(new PrintWriter(err, true));
-    CompareCommand command =
-        (CompareCommand) root.parseArgs(args).subcommand().commandSpec().userObject();
-    command.options.check();
-    return command.options;
+    TrainingOptions options =
+        (TrainingOptions)
+            root.parseArgs(args).subcommand().commandSpec().mixins().get("options").userObject();
+    options.check();
+    return options;
   }
 }

@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
+import org.apache.spark.SparkConf;
 import org.junit.jupiter.api.Test;
 
 class ProblemOptionsTest {
@@ -10,8 +11,8 @@ class ProblemOptionsTest {
   void runsOnDifferentLabelColumnsHaveDifferentDetails() {
     ProblemOptions options = new ProblemOptions();
     options.labelColumn = "clicked";
-    Map<String, String> clicked = options.details(Map.of());
+    Map<String, String> clicked = options.spec("a.csv", 1, new SparkConf()).details();
     options.labelColumn = "bought";
-    assertThat(options.details(Map.of())).isNotEqualTo(clicked);
+    assertThat(options.spec("a.csv", 1, new SparkConf()).details()).isNotEqualTo(clicked);
   }
 }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.triptych.experiment.Experiment;
+import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.testing.LoggedWarnings;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
@@ -172,14 +174,14 @@ class RawFeaturesIT {
 
   @Tag("drill")
   @ParameterizedTest
-  @ValueSource(ints = {TrainingOptions.MAX_COLLECTED - 1, TrainingOptions.MAX_COLLECTED})
+  @ValueSource(ints = {Experiment.MAX_COLLECTED - 1, Experiment.MAX_COLLECTED})
   void modelsSavedByTheDriverAndByAnExecutorTakeRawFeatures(int width) throws IOException {
     Path data = wideTable(width);
     JsonNode run;
-    try (LoggedWarnings warnings = new LoggedWarnings(VariantTrainer.class)) {
+    try (LoggedWarnings warnings = new LoggedWarnings(ExperimentRunner.class)) {
       run = train(data, "async", "--epochs=2");
       assertThat(warnings.lines().toString().contains("not standardized automatically"))
-          .isEqualTo(width == TrainingOptions.MAX_COLLECTED);
+          .isEqualTo(width == Experiment.MAX_COLLECTED);
     }
 
     assertThat(savedObjective(data, "async", 1e-4))
@@ -188,7 +190,7 @@ class RawFeaturesIT {
 
   @Test
   void trainWarnsOfAShortRunAndCompareDoesNot() throws IOException {
-    try (LoggedWarnings warnings = new LoggedWarnings(VariantTrainer.class)) {
+    try (LoggedWarnings warnings = new LoggedWarnings(ExperimentRunner.class)) {
       CommandLineRun comparison =
           CommandLineRun.of(
               "compare",

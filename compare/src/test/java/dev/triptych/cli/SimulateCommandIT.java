@@ -60,7 +60,7 @@ class SimulateCommandIT {
             on("simulate"), "--sweep", "slowness=1,10", "--workers", "4", "--out", out + "");
     assertThat(run.status()).as(run.err()).isZero();
     assertThat(run.out())
-        .contains("Seconds to 1% relative suboptimality, by straggler slowdown factor");
+        .contains("Simulated seconds to 1% relative suboptimality, by straggler slowdown factor");
     List<String> lines = Files.readAllLines(out.resolve("sweep.csv"));
     assertThat(lines).hasSize(1 + 2 * 4).startsWith("value,mode,seconds");
     assertThat(seconds(lines, "10.0,sync,")).isGreaterThan(seconds(lines, "1.0,sync,"));
@@ -88,7 +88,7 @@ class SimulateCommandIT {
         .containsPattern("(?m)^Use (sync|async|gossip)")
         .contains("With one worker five times slower: ")
         .contains("With a network ten times slower: ")
-        .containsPattern("train with your data and --modes (sync|async|gossip) ");
+        .containsPattern("bin/triptych train --data \\S+ --mode (sync|async|gossip) ");
   }
 
   @Test
@@ -156,6 +156,7 @@ class SimulateCommandIT {
         "--sweep | workers | --sweep: expected NAME=FROM..TO",
         "--sweep | hosts=1..8 | --sweep: ",
         "--sweep | workers=0.5 | --sweep: expected positive integers",
+        "--budget | 5m | --budget: applies only to compare",
         "--replicas | 2 | a simulation has no real servers",
         "--modes | mllib | --modes mllib: only Triptych's modes can be simulated",
         "--transport | memory | --transport: shared memory cannot be simulated",

@@ -1,55 +1,83 @@
 package dev.triptych.report;
 
+import static dev.triptych.report.HandMade.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class CauseTest {
-  private static String reason(HandMade... runs) {
-    return Verdict.of(HandMade.file(null, 0.0, runs)).reason();
+  private static Verdict verdict(HandMade... runs) {
+    return Verdict.of(HandMade.file(null, 0.0, runs));
   }
 
   @Test
   void waitingThatBothModesShareIsNotTheCause() {
     HandMade sync =
-        HandMade.run("sync", 1, .5, .1, .01)
+        run("sync", 1, .5, .1, .01)
             .settings(Map.of("sync-algorithm", "lbfgs"))
-            .timeline(1.2, 0, 1.8);
-    assertThat(reason(sync, HandMade.run("gossip", 1, .01).timeline(.4, 0, .6)))
-        .contains("3 passes of 1 s versus 1 of 1 s", "Only sync used L-BFGS")
+            .timeline(1.8, 0, 1.2);
+    HandMade gossip =
+        run("gossip", 1, .01).settings(Map.of("optimizer", "adagrad")).timeline(.6, 0, .4);
+
+    assertThat(verdict(sync, gossip).reason())
+        .contains("more passes (3 versus 1)", "The optimizer decided", "L-BFGS versus AdaGrad")
         .doesNotContain("waiting");
   }
 
   @Test
   void theLargestDifferenceIsNamedRatherThanTheLargestCost() {
-    HandMade gossip = HandMade.run("gossip", 5, .01).timeline(4.9, .1, 0);
-    assertThat(reason(HandMade.run("async", 9, .01).timeline(5, 4, 0), gossip))
-        .endsWith("because of communication (4 s versus 100 ms).");
     assertThat(
-            reason(
-                HandMade.run("sync", 9, .01)
-                    .settings(Map.of("aggregation", "tree"))
-                    .timeline(5, 4, 0),
-                gossip))
-        .contains("task scheduling");
+            verdict(
+                    run("async", 9, .01).timeline(5, 4, 0),
+                    run("gossip", 5, .01).timeline(4.9, .1, 0))
+                .reason())
+        .endsWith("because of communication (4 s versus 100 ms per pass).");
   }
 
   @Test
-  void anotherWinnerAtHigherPrecisionIsNamed() {
-    HandMade sync = HandMade.run("sync", 2, .01, .001);
-    assertThat(reason(sync, HandMade.run("gossip", 1, .01, .005)))
-        .endsWith("To reach 0.1%, use sync on homogeneous workers.");
-    assertThat(reason(sync, HandMade.run("gossip", 1, .01, .001))).doesNotContain("0.1%");
+  void schedulingAndTheDriversUpdatesAreNotCommunication() {
+    HandMade jobs =
+        run("sync", 10, .01)
+            .settings(Map.of("sync-algorithm", "lbfgs"))
+            .timeline(2, 8, 0)
+            .counters(Map.of("schedulingMicros", 5_000_000L, "driverMicros", 1_000_000L));
+    Verdict verdict = verdict(jobs, run("async", 3, .01).timeline(2, 1, 0));
+
+    assertThat(verdict.reason()).endsWith("scheduling Spark tasks (5 s versus 0 s per pass).");
+    assertThat(verdict.breakdown().rows().get(0))
+        .containsExactly("sync", "1", "10 s", "3 s", "2 s", "–", "5 s", "scheduling");
   }
 
   @Test
-  void throttlingIsStatedEvenInATie() {
+  void waitingForASharedCoreCountsAsComputing() {
+    RunsFile file =
+        HandMade.file(
+            new RunsFile.Environment("local[2]", 2),
+            null,
+            0.0,
+            run("sync", 5, .01).workers(4, 2, 3));
+
+    assertThat(Verdict.of(file).contests().get(0).entries().get(0).spent())
+        .isEqualTo(new Breakdown(4, 0, 1, 0));
+  }
+
+  @Test
+  void throttlingIsStatedBesideEveryTime() {
     Map<String, String> paced = Map.of("stragglers", "every pass >= 190.0 ms");
+    Verdict verdict =
+        verdict(
+            run("sync", 1, .01).settings(paced).timeline(1, 0, 0),
+            run("async", 2, .01).settings(paced));
+
     assertThat(
-            reason(
-                HandMade.run("sync", 1, .01).settings(paced),
-                HandMade.run("async", 1, .01).settings(paced)))
-        .isEqualTo("Workers were throttled to 190 ms per pass.");
+            List.of(
+                verdict.headline(),
+                verdict.reason(),
+                verdict.contests().get(0).title(),
+                verdict.breakdown().caption(),
+                verdict.conditions()))
+        .allMatch(text -> text.contains("throttled to 190 ms per pass"));
   }
 }

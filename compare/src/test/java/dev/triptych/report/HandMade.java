@@ -24,6 +24,7 @@ final class HandMade {
   private String stopReason = "completed";
   private @Nullable Long divergedAtUpdate;
   private Map<String, Double> metrics = Map.of();
+  private Map<String, Long> counters = Map.of();
   private @Nullable Staleness staleness;
   private @Nullable Double consensusDistance;
   private List<Worker> workers = List.of();
@@ -73,6 +74,37 @@ final class HandMade {
   HandMade divergedAt(long update) {
     stopReason = Run.DIVERGED;
     divergedAtUpdate = update;
+    return this;
+  }
+
+  /** The run ended because it reached this objective. */
+  HandMade stoppedAt(double target) {
+    stopReason = "target-reached";
+    return settings(Map.of("target", String.valueOf(target)));
+  }
+
+  /** The test metric of each point after the start. */
+  HandMade tested(double... values) {
+    for (int i = 1; i < trace.size(); i++) {
+      Point p = trace.get(i);
+      trace.set(
+          i,
+          new Point(
+              p.seconds(),
+              p.epochs(),
+              p.updates(),
+              p.objective(),
+              values[i - 1],
+              p.bytes(),
+              null,
+              null,
+              List.of()));
+    }
+    return this;
+  }
+
+  HandMade counters(Map<String, Long> byName) {
+    counters = byName;
     return this;
   }
 
@@ -148,7 +180,7 @@ final class HandMade {
         consensusDistance,
         workers,
         List.of(),
-        Map.of(),
+        counters,
         null,
         timeline,
         null,

@@ -22,6 +22,19 @@ class ReportFilesTest {
   @TempDir Path folder;
 
   @Test
+  void simulatedTimesStayLabeledInAMergedReport() throws IOException {
+    Map<String, Path> files =
+        Map.of("real", folder.resolve("real"), "simulated", folder.resolve("simulated"));
+    HandMade run = HandMade.run("sync", 1, .01);
+    ReportFiles.write(files.get("real"), HandMade.file(null, 0.0, run));
+    ReportFiles.write(
+        files.get("simulated"),
+        HandMade.file(RunsFile.Environment.simulated(4, 1e9, 0), null, 0.0, run));
+
+    assertThat(Verdict.of(ReportFiles.merge(files)).conditions()).isEqualTo("Times are simulated.");
+  }
+
+  @Test
   void whatWasWrittenIsReadBackEqual() throws IOException {
     ReportFiles.write(folder.resolve("new/out"), TRAINED);
 
@@ -146,7 +159,7 @@ class ReportFilesTest {
     RunsFile.Point second = TRAINED.runs().get(0).trace().get(1);
     assertThat(lines.get(2))
         .isEqualTo(
-            "sync,sgd,7,%s,%s,1,%s,,%d,,,,"
+            "sync,sgd,7,%s,%s,1,%s,,%d,,,,,a simulated straggler (three times slower)"
                 .formatted(second.seconds(), second.epochs(), second.objective(), second.bytes()));
     assertThat(lines)
         .anyMatch(line -> line.startsWith("mllib,LogisticRegression,7,") && line.endsWith(",,,,"));

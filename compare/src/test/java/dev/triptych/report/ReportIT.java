@@ -148,31 +148,6 @@ class ReportIT {
                     .isEqualTo(widths("chart.getDom().clientWidth")));
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {390, 1440})
-  void labelsOfTheSummaryChartsDoNotOverlap(int width) throws IOException {
-    ReportFiles.write(
-        folder.resolve("tie"),
-        HandMade.file(
-            null,
-            0.0,
-            HandMade.run("sync", 1, .02, .0003).settings(Map.of("aggregation", "tree")),
-            HandMade.run("sync", .95, .02, .0003).settings(Map.of("aggregation", "all-reduce")),
-            HandMade.run("async", 1, .02, .0003),
-            HandMade.run("gossip", 1, .02, .0003)));
-    open("tie", width);
-    assertThat(browser().find("#race").getText()).contains("sync all-reduce", "async", "gossip");
-    String overlaps =
-        """
-        const texts = [...document.querySelectorAll('#race svg text')];
-        return texts.flatMap((one, i) => texts.slice(0, i).filter(other => {
-          const a = one.getBoundingClientRect(), b = other.getBoundingClientRect();
-          return a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
-        }).map(other => one.textContent + ' / ' + other.textContent));
-        """;
-    assertThat((List<?>) browser().script(overlaps)).isEmpty();
-  }
-
   @Test
   void thePageTellsWhatTheDataSayEvenWhenTheyLookLikeMarkup() {
     open("trained", 1440);

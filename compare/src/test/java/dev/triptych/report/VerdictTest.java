@@ -20,7 +20,7 @@ class VerdictTest {
                 null, 0.0, run("sync", 4, .5, .01), run("async", 1, .5, .01), run("mllib", .1, 0)));
 
     assertThat(verdict.headline())
-        .isEqualTo("async reached 1% relative suboptimality first, in 2 s.");
+        .isEqualTo("Use async: it reached 1% relative suboptimality first, in 2 s.");
     assertThat(verdict.contests().get(0).entries())
         .extracting(Contest.Entry::result)
         .containsExactly("8 s", "2 s", "99 ms");
@@ -60,17 +60,20 @@ class VerdictTest {
     };
 
     assertThat(first(clear)).containsExactly("sync");
-    assertThat(first(tie)).containsExactly("sync", "async");
+    assertThat(first(tie)).containsExactly("async", "sync");
+    assertThat(Verdict.of(file(null, 0.0, clear)).contests().get(0).entries().get(0).spread())
+        .isEqualTo("1 s to 3 s in 3 runs");
+    assertThat(Verdict.of(file(null, 0.0, clear)).reason())
+        .startsWith("async took 1.2 times as long as sync (1.1 to 1.3, seed by seed)");
   }
 
   @Test
   void notReachedIsAResult() {
     Verdict verdict = Verdict.of(file(null, 0.0, run("sync", 1, .01), run("gossip", 2, .5, .3)));
 
-    assertThat(verdict.headline()).startsWith("sync reached 1%");
+    assertThat(verdict.headline()).startsWith("Use sync: it reached 1%");
     assertThat(verdict.contests().get(0).entries().get(1).result()).isEqualTo("not within 4 s");
-    assertThat(verdict.reason())
-        .startsWith("On homogeneous workers, gossip did not reach the target within 4 s");
+    assertThat(verdict.reason()).startsWith("gossip did not get there within 4 s");
   }
 
   @Test
@@ -92,11 +95,12 @@ class VerdictTest {
                 run("async", 2.5, .01).settings(SLOW).timeline(2.4, .1, 0)));
 
     assertThat(verdict.headline())
-        .isEqualTo("Use sync on homogeneous workers, but async with one worker five times slower.");
-    assertThat(verdict.reason())
         .isEqualTo(
-            "With one worker five times slower, sync took two times as long as async: a pass took 5 s"
-                + " versus 2.5 s, mainly because of waiting for the slowest worker (3.9 s versus 0 s).");
+            "Use sync: it reached 1% relative suboptimality first, in 1 s. With a simulated straggler (five times slower), use async.");
+    assertThat(verdict.reason())
+        .endsWith(
+            "With a simulated straggler (five times slower), sync took two times as long as async,"
+                + " mainly because of waiting for other workers (3.9 s versus 0 s per pass).");
   }
 
   @Test
@@ -113,7 +117,7 @@ class VerdictTest {
 
     assertThat(verdict.headline())
         .isEqualTo(
-            "Use async: it was fastest on homogeneous workers and with one worker five times slower.");
+            "Use async: it reached 1% relative suboptimality first, in 1 s. With a simulated straggler (five times slower), it was also fastest.");
   }
 
   @Test
@@ -121,7 +125,8 @@ class VerdictTest {
     Verdict verdict = Verdict.of(file(0.5, 0.0, run("sync", 1, .5), run("async", 3, .4)));
 
     assertThat(verdict.levels()).extracting(Level::objective).containsExactly(0.5);
-    assertThat(verdict.headline()).isEqualTo("sync reached the target F ≤ 0.5 first, in 1 s.");
+    assertThat(verdict.headline())
+        .isEqualTo("Use sync: it reached the target F ≤ 0.5 first, in 1 s.");
   }
 
   @Test
@@ -129,7 +134,7 @@ class VerdictTest {
     Verdict verdict = Verdict.of(file(null, null, run("sync", 1, .5, .3), run("async", 1, .6, .4)));
 
     assertThat(verdict.headline())
-        .startsWith("sync reached 1% suboptimality relative to the best run first");
+        .startsWith("Use sync: it reached 1% suboptimality relative to the best run first");
   }
 
   @Test
@@ -140,6 +145,109 @@ class VerdictTest {
         .startsWith("sync diverged at update 7.");
     assertThat(Verdict.of(file(null, 0.0, run("sync", 1, .5), run("async", 1, .6))).headline())
         .isEqualTo("No run reached 1% relative suboptimality; sync was closest with F = 0.5.");
+  }
+
+  @Test
+  void aStragglerDoesNotBreakATieOnTheRealWorkers() {
+    Verdict verdict =
+        Verdict.of(
+            file(
+                null,
+                0.0,
+                run("async", 1.4, .01),
+                run("sync", 1, .01),
+                run("async", 1.5, .01).settings(SLOW),
+                run("sync", 5, .01).settings(SLOW)));
+
+    assertThat(verdict.headline())
+        .startsWith("Use sync:")
+        .contains("async was not clearly slower")
+        .endsWith("use async.");
+  }
+
+  @Test
+  void aClearDifferenceSettlesAfterThreeRunsASmallOneAfterFiveAndATieAfterNine() {
+    assertThat(List.of(isSettled(2, 2), isSettled(1.2, 4), isSettled(1.05, 8))).containsOnly(false);
+    assertThat(List.of(isSettled(2, 3), isSettled(1.2, 5), isSettled(1.05, 9))).containsOnly(true);
+  }
+
+  private static boolean isSettled(double ratio, int seeds) {
+    HandMade[] runs = new HandMade[2 * seeds];
+    for (int seed = 0; seed < seeds; seed++) {
+      runs[2 * seed] = run("sync", 1, .01).seed(seed);
+      runs[2 * seed + 1] = run("async", ratio, .01).seed(seed);
+    }
+    return Verdict.of(file(null, 0.0, runs)).contests().get(0).entries().get(0).settled();
+  }
+
+  @Test
+  void theTerminalStatesSamplingTheTimeLimitAndMissingModes() {
+    RunsFile runs = file(null, 0.0, run("sync", 1, .01), run("async", 2, .01));
+    Protocol protocol =
+        new Protocol(
+            Protocol.OUT_OF_TIME, 300.0, "about 10 of 99 rows", false, List.of("gossip"), null);
+    RunsFile limited =
+        new RunsFile(2, null, null, runs.problem(), runs.data(), protocol, runs.runs());
+
+    assertThat(String.join("\n", Verdict.of(RunsJson.read("f", RunsJson.write(limited))).lines()))
+        .contains(
+            "a sample: about 10 of 99 rows",
+            "limit of 5 min ended the comparison before",
+            "no run finished: gossip");
+  }
+
+  @Test
+  void withoutAnOptimumOneLuckySeedDoesNotLeaveTheRankingEmpty() {
+    Verdict verdict =
+        Verdict.of(
+            file(
+                null,
+                null,
+                run("sync", 1, .1),
+                run("sync", 1, .15).seed(2),
+                run("async", 3, .15),
+                run("async", 3, .15).seed(2)));
+
+    assertThat(verdict.headline())
+        .startsWith("Use sync: it reached 10% suboptimality relative to the best run first");
+  }
+
+  @Test
+  void aModeKeepsItsLabelBesideMllibAndWithoutItsSibling() {
+    Map<String, String> slowRing =
+        Map.of("aggregation", "all-reduce", "stragglers", "worker 3: 5.0x");
+    Verdict verdict =
+        Verdict.of(
+            file(
+                null,
+                0.0,
+                run("sync", 4, .01).settings(Map.of("aggregation", "tree")),
+                run("sync", 1, .01).settings(Map.of("aggregation", "all-reduce")),
+                run("mllib", 9, .01),
+                run("sync", 5, .01).settings(slowRing)));
+
+    assertThat(verdict.contests().get(1).first()).containsExactly("sync all-reduce");
+  }
+
+  @Test
+  void aMissIsDescribedByARunThatMissed() {
+    Verdict verdict =
+        Verdict.of(
+            file(
+                null, 0.0, run("sync", 1, .01), run("async", 2, .01), run("async", 9, .5).seed(2)));
+
+    assertThat(verdict.reason()).startsWith("async did not get there within 9 s");
+  }
+
+  @Test
+  void aModeThatWasStoppedTooSoonIsNotPresentedAsBeaten() {
+    HandMade sync = run("sync", 3, .01);
+    String note = "async was stopped before the winner's time, so it could still be faster.";
+
+    assertThat(Verdict.of(file(null, 0.0, sync, run("async", 2, .5).timeline(2, 0, 0))).notes())
+        .contains(note);
+    assertThat(Verdict.of(file(null, 0.0, sync, run("async", 4, .5).timeline(4, 0, 0))).notes())
+        .doesNotContain(note);
   }
 
   private static List<String> first(HandMade... runs) {

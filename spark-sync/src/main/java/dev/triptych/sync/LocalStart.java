@@ -2,6 +2,7 @@ package dev.triptych.sync;
 
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.spark.data.Access;
 import dev.triptych.spark.data.TrainingData;
 import java.io.Serializable;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  * @param stepsPerPass mini-batches of every worker in a pass
  */
 record LocalStart(MiniBatches batches, int numPasses, int stepsPerPass) implements Serializable {
-  /** Optimizer steps on whole vectors cost more than they bring where vectors are longer. */
-  private static final int MOST_PARAMETERS = 1 << 17;
-
   /** Null where the settings ask for none, or the problem does not gain from it. */
   static @Nullable LocalStart of(
       Objective objective, TrainingData data, SyncSettings settings, boolean knowsCurvature) {
@@ -43,6 +41,6 @@ record LocalStart(MiniBatches batches, int numPasses, int stepsPerPass) implemen
   static boolean suits(Objective objective, TrainingData data) {
     return !data.isInPlace()
         && objective.regularizer().l1() == 0
-        && objective.model().numParameters() <= MOST_PARAMETERS;
+        && objective.model().numParameters() <= Access.MAX_WARM_STARTED_PARAMETERS;
   }
 }

@@ -83,7 +83,7 @@ public final class DataLoader {
       JavaRDD<ExampleBlock> blocks, @Nullable JavaRDD<ExampleBlock> test, LoadOptions options) {
     return ReadFailure.unwrapped(
         () -> {
-          Loaded training = deal(Input.of(blocks), options, Access.MINI_BATCHES);
+          Loaded training = deal(Input.of(blocks), options, LoadPlan.COMPLETE);
           return test == null ? training.data : training.withTest(Input.of(test));
         });
   }
@@ -196,10 +196,12 @@ public final class DataLoader {
     }
   }
 
-  static Loaded deal(Input input, LoadOptions options, Access access) {
-    boolean isIid = options.distribution().kind() == DataDistribution.Kind.IID;
+  static Loaded deal(Input input, LoadOptions requested, LoadPlan plan) {
+    Access access = plan.access();
+    boolean isIid = requested.distribution().kind() == DataDistribution.Kind.IID;
     PackedRows rows = PackedRows.read(input, !isIid);
     try {
+      LoadOptions options = plan.adapt(requested, rows.index.numRows());
       int numFeatures = checkedWidth(input.name(), rows.index, options);
       Scaling scaling = scaling(rows, numFeatures, options.scale());
       boolean dense = rows.isDense(numFeatures, scaling.added);
@@ -213,7 +215,7 @@ public final class DataLoader {
           access == Access.FULL_PASSES_ON_ALL_SLOTS ? rows.parallelism() : options.numWorkers();
       // Small data is always shuffled, so that results do not depend on how its files are split.
       boolean staysInPlace =
-          access != Access.MINI_BATCHES
+          !access.drawsMiniBatches(numFeatures)
               && isIid
               && rows.isLarge(options.numWorkers())
               && rows.canOccupy(numWorkers)

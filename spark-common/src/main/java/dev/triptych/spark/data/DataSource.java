@@ -13,7 +13,7 @@ import java.util.List;
  *     catalog.
  */
 public record DataSource(List<String> paths) {
-  static final String TABLE = "table:";
+  public static final String TABLE = "table:";
 
   public DataSource {
     paths = List.copyOf(paths);

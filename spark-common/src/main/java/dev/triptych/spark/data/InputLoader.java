@@ -14,6 +14,7 @@ import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.ColumnOptions;
 import dev.triptych.spark.table.InputSchema;
@@ -47,7 +48,7 @@ public record InputLoader(
     ColumnOptions columns,
     @Nullable Holdout holdout,
     InputNotes notes,
-    Access access) {
+    LoadPlan plan) {
   private static final Logger LOG = LoggerFactory.getLogger(InputLoader.class);
 
   /** Creates a loader whose data suits every algorithm. */
@@ -58,7 +59,7 @@ public record InputLoader(
       ColumnOptions columns,
       @Nullable Holdout holdout,
       InputNotes notes) {
-    this(spark, options, reading, columns, holdout, notes, Access.MINI_BATCHES);
+    this(spark, options, reading, columns, holdout, notes, LoadPlan.COMPLETE);
   }
 
   /** Loads with everything detected, and logs what was understood. */
@@ -80,7 +81,7 @@ public record InputLoader(
   }
 
   public InputLoader withOptions(LoadOptions newOptions) {
-    return new InputLoader(spark, newOptions, reading, columns, holdout, notes, access);
+    return new InputLoader(spark, newOptions, reading, columns, holdout, notes, plan);
   }
 
   /** Loads a training set, and a test set that is encoded and scaled in the same way. */
@@ -92,7 +93,11 @@ public record InputLoader(
           OpenSource testing = test == null ? null : OpenSource.of(spark, test, reading);
           DataFiles libsvm = training.libsvm();
           Fitted fitted =
-              libsvm == null ? fit(training.table(columns.expectedNames(), notes)) : fit(libsvm);
+              libsvm == null
+                  ? fit(
+                      plan.limit()
+                          .apply(training.table(columns.expectedNames(), notes), notes::sampled))
+                  : fit(libsvm);
           return fitted.withTest(testing == null ? fitted.heldOut : testInput(testing, fitted));
         });
   }
@@ -106,17 +111,19 @@ public record InputLoader(
   }
 
   /** Generates training rows, and then test rows. */
-  public LoadedInput generate(ExampleGenerator generator, long numRows, long numTestRows) {
+  public LoadedInput generate(ExampleGenerator generator, long allRows, long allTestRows) {
     requireNoColumnOptions("generated data");
     require(
         columns.positiveClass() == null && holdout == null,
         "--holdout, --positive-class: not for generated data; test=ROWS in the spec sets its test set");
     JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
+    long numRows = plan.limit().apply(generator, allRows, notes::sampled);
+    long numTestRows = testLimit().apply(generator, allTestRows, this::sampledTestSet);
     return ReadFailure.unwrapped(
         () -> {
           DataLoader.Loaded loaded =
               DataLoader.deal(
-                  Input.of(DataLoader.generated(context, generator, 0, numRows)), options, access);
+                  Input.of(DataLoader.generated(context, generator, 0, numRows)), options, plan);
           return new Fitted(
                   loaded,
                   InputSchema.ofVectors(loaded.data().numFeatures(), usualClasses(loaded), 1),
@@ -127,7 +134,7 @@ public record InputLoader(
                       ? null
                       : Input.of(
                           DataLoader.generated(
-                              context, generator, numRows, numRows + numTestRows)));
+                              context, generator, allRows, allRows + numTestRows)));
         });
   }
 
@@ -140,7 +147,8 @@ public record InputLoader(
           if (libsvm != null) {
             Input input =
                 LibsvmInput.of(
-                    libsvm,
+                    libsvm.name(),
+                    plan.limit().apply(libsvm.lines(), notes::sampled),
                     options.labels(),
                     null,
                     false,
@@ -148,7 +156,8 @@ public record InputLoader(
             return LoadedInput.of(
                 RatingsLoader.load(input, null, options, testShare), InputSchema.ofRatings());
           }
-          RawTable raw = opened.table(columns.expectedNames(), notes);
+          RawTable raw =
+              plan.limit().apply(opened.table(columns.expectedNames(), notes), notes::sampled);
           TableEncoder.Encoded encoded = encoder().fitRatings(raw);
           Input input = TableRows.input(raw.name(), encoded.training(), options.labels());
           return LoadedInput.of(
@@ -189,7 +198,7 @@ public record InputLoader(
     LabelRule rule = options.labels();
     Dataset<Row> test = encoded.test();
     return new Fitted(
-        DataLoader.deal(TableRows.input(raw.name(), encoded.training(), rule), options, access),
+        DataLoader.deal(TableRows.input(raw.name(), encoded.training(), rule), options, plan),
         schema,
         schema.classes().isEmpty() ? rule : new ClassLabels(schema.classes()).rule(rule.kind()),
         test == null ? null : TableRows.input(raw.name(), test, rule));
@@ -198,17 +207,19 @@ public record InputLoader(
   /** Assumes the usual labels and indices from 1, and surveys the files only if that fails. */
   private Fitted fit(DataFiles libsvm) {
     requireNoColumnOptions("LIBSVM data");
+    String name = libsvm.name();
+    Dataset<Row> lines = plan.limit().apply(libsvm.lines(), notes::sampled);
     LabelRule rule = options.labels();
     int indexBase = Objects.requireNonNullElse(reading.indexBase(), 1);
     InvalidInputException failure = null;
     if (columns.positiveClass() == null) {
       try {
-        return fit(libsvm, rule, null, indexBase);
+        return fit(name, lines, rule, null, indexBase);
       } catch (InvalidInputException e) {
         failure = e;
       }
     }
-    LibsvmInput.Survey survey = LibsvmInput.survey(libsvm);
+    LibsvmInput.Survey survey = LibsvmInput.survey(name, lines);
     indexBase = reading.indexBase() == null && survey.hasIndexZero() ? 0 : indexBase;
     boolean mapsLabels =
         failure == null
@@ -217,21 +228,25 @@ public record InputLoader(
                     || (rule.kind() == LabelKind.BINARY && survey.labels().size() == 2)));
     ClassLabels classes =
         mapsLabels
-            ? ClassLabels.of(libsvm.name(), survey.labels(), rule.kind(), columns.positiveClass())
+            ? ClassLabels.of(name, survey.labels(), rule.kind(), columns.positiveClass())
             : null;
     LabelRule found = classes == null ? rule : classes.rule(rule.kind());
     if (failure != null && found.equals(rule) && indexBase == 1) {
       throw failure;
     }
-    return fit(libsvm, found, classes, indexBase);
+    return fit(name, lines, found, classes, indexBase);
   }
 
   private Fitted fit(
-      DataFiles libsvm, LabelRule rule, @Nullable ClassLabels classes, int indexBase) {
-    Input all = LibsvmInput.of(libsvm, rule, options.numFeatures(), false, indexBase);
+      String name,
+      Dataset<Row> lines,
+      LabelRule rule,
+      @Nullable ClassLabels classes,
+      int indexBase) {
+    Input all = LibsvmInput.of(name, lines, rule, options.numFeatures(), false, indexBase);
     Holdout.Parts<Input> parts = holdout == null ? null : all.split(holdout);
     DataLoader.Loaded loaded =
-        DataLoader.deal(parts == null ? all : parts.training(), options, access);
+        DataLoader.deal(parts == null ? all : parts.training(), options, plan);
     List<String> names = classes == null ? usualClasses(loaded) : classes.names();
     notes.add("Format", "LIBSVM, indices from " + indexBase);
     notes.add(
@@ -283,7 +298,7 @@ public record InputLoader(
     InputSchema schema = training.schema();
     DataFiles libsvm = test.libsvm();
     if (libsvm == null) {
-      RawTable raw = test.table(schema.columns(), notes);
+      RawTable raw = testLimit().apply(test.table(schema.columns(), notes), this::sampledTestSet);
       return TableRows.input(
           raw.name(),
           encoder().encodeTest(raw, schema),
@@ -294,7 +309,20 @@ public record InputLoader(
         "%s: expected a table with the columns of the training data, got LIBSVM",
         libsvm.name());
     return LibsvmInput.of(
-        libsvm, training.rule(), training.loaded().data().numFeatures(), true, schema.indexBase());
+        libsvm.name(),
+        testLimit().apply(libsvm.lines(), this::sampledTestSet),
+        training.rule(),
+        training.loaded().data().numFeatures(),
+        true,
+        schema.indexBase());
+  }
+
+  private RowLimit testLimit() {
+    return plan.limit().times(0.25);
+  }
+
+  private void sampledTestSet(String description) {
+    notes.add("Test sample", description);
   }
 
   private TableEncoder encoder() {

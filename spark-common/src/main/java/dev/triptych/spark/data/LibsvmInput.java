@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.linalg.SQLDataTypes;
 import org.apache.spark.ml.linalg.Vectors;
+import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.RowFactory;
 import org.apache.spark.sql.SparkSession;
@@ -35,23 +36,24 @@ final class LibsvmInput {
 
   /** Takes the arguments of {@link LibsvmParser}. */
   static Input of(
-      DataFiles files,
+      String name,
+      Dataset<Row> lines,
       LabelRule labels,
       @Nullable Integer numFeatures,
       boolean ignoreAbove,
       int indexBase) {
     return new Input(
-        files.name(),
+        name,
         Input.read(
-            files.lines(),
+            lines,
             () -> new LineParser(new LibsvmParser(labels, numFeatures, ignoreAbove, indexBase))),
         "field 1",
         true);
   }
 
-  static Survey survey(DataFiles files) {
+  static Survey survey(String name, Dataset<Row> lines) {
     // With only the feature at index 0 kept, the blocks hold little more than the labels.
-    Input input = of(files, ANY_LABEL, 1, true, 0);
+    Input input = of(name, lines, ANY_LABEL, 1, true, 0);
     JavaRDD<InputBlock> blocks = input.blocks().persist(StorageLevel.MEMORY_AND_DISK());
     try {
       boolean hasIndexZero = InputIndex.of(input, blocks, false).numFeatures() > 0;
@@ -73,7 +75,7 @@ final class LibsvmInput {
 
   /** Reads labels and vectors of a given size; larger indices are ignored. */
   static RawTable table(SparkSession spark, DataFiles files, int numFeatures, int indexBase) {
-    Input input = of(files, ANY_LABEL, numFeatures, true, indexBase);
+    Input input = of(files.name(), files.lines(), ANY_LABEL, numFeatures, true, indexBase);
     InputIndex unused = InputIndex.of(input, input.blocks(), false);
     JavaRDD<Row> rows =
         input

@@ -19,13 +19,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param batchSize examples per worker and mini-batch
  * @param stepSize α
- * @param secondsPerExample that a worker with a core of its own takes to train on one
  * @param scale what to multiply the features with first, see {@link Objective#ofScaledFeatures};
  *     null where they are of like size
  */
 @SuppressWarnings("ArrayRecordComponent")
-public record Tuning(
-    int batchSize, double stepSize, double secondsPerExample, double @Nullable [] scale) {
+public record Tuning(int batchSize, double stepSize, double @Nullable [] scale) {
   /** Features are of unlike size when some are so many times as large as others. */
   private static final double UNLIKE = 10;
 
@@ -35,7 +33,6 @@ public record Tuning(
   /** Stored entries of the sample, which comes to the driver. */
   private static final double MOST_ENTRIES = 1 << 22;
 
-  private static final int TIMED_TRAININGS = 3;
   private static final int BATCHES_PER_PASS = 256;
   private static final int SMALLEST_BATCH = 4;
   private static final int LARGEST_BATCH = 128;
@@ -76,8 +73,7 @@ public record Tuning(
         isLegacy
             ? StepSizeProbe.find(toTrain, sample, first, seed)
             : StepSizeProbe.findWithoutSaturation(toTrain, sample, first, seed);
-    return new Tuning(
-        batchSize(data), stepSize, secondsPerExample(toTrain, sample, stepSize, seed), scale);
+    return new Tuning(batchSize(data), stepSize, scale);
   }
 
   /**
@@ -123,18 +119,6 @@ public record Tuning(
       scale[j] = counts[j] > 0 ? scale[j] : smallest;
     }
     return scale;
-  }
-
-  /** The fastest of a few trainings: the first ones are compiled, others are disturbed. */
-  private static double secondsPerExample(
-      Objective objective, ExampleBlock sample, double stepSize, long seed) {
-    long fastest = Long.MAX_VALUE;
-    for (int k = 0; k < TIMED_TRAININGS; k++) {
-      long begin = System.nanoTime();
-      double unused = StepSizeProbe.train(objective, sample, stepSize, seed);
-      fastest = Math.min(fastest, System.nanoTime() - begin);
-    }
-    return fastest / 1e9 / (StepSizeProbe.PASSES * sample.numRows());
   }
 
   /** These steps for a run whose workers do them together. */

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import org.apache.commons.lang3.StringUtils;
+import org.jspecify.annotations.Nullable;
 
 /** Collects what to tell the user about how the input was interpreted. Not thread-safe. */
 public final class InputNotes {
@@ -13,6 +14,18 @@ public final class InputNotes {
 
   private final List<String> lines = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
+  private @Nullable String sample;
+
+  /** Records that only some of the training rows were loaded, and which. */
+  public void sampled(String description) {
+    sample = description;
+    add("Sample", description);
+  }
+
+  /** Describes the loaded training rows, or returns null if they are all. */
+  public @Nullable String sample() {
+    return sample;
+  }
 
   /** Adds a line to the summary. */
   public void add(String topic, String text) {

@@ -1,10 +1,14 @@
 package dev.triptych.cli;
 
+import static dev.triptych.cli.CommandText.isSet;
+
+import dev.triptych.experiment.Mode;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.train.GossipSettings;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import java.util.List;
 import java.util.Map;
+import org.apache.commons.lang3.math.NumberUtils;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.deploy.SparkHadoopUtil;
 import org.apache.spark.sql.SparkSession;
@@ -12,22 +16,18 @@ import picocli.CommandLine;
 import scala.Option;
 
 /**
- * Lets an unchanged command resume a gossip run that began under the former defaults, D-PSGD on a
- * ring. Explicit options always win.
+ * Takes defaults from a checkpoint, so that an unchanged command resumes it: the number of workers,
+ * and the former gossip defaults, D-PSGD on a ring. Explicit options always win.
  */
-final class LegacyGossipDefaults {
+final class ResumedDefaults {
   private static final String ALGORITHM = "dpsgd";
   private static final String TOPOLOGY = "ring";
 
-  private LegacyGossipDefaults() {}
+  private ResumedDefaults() {}
 
   static void applyTo(TrainingOptions options, CommandLine command) {
     String directory = options.async.resume;
-    GossipOptions gossip = options.gossip;
-    if (directory == null
-        || !options.modes.contains(Mode.GOSSIP)
-        || gossip.algorithmNames.isEmpty()
-        || !GossipAlgorithms.names().containsAll(gossip.algorithmNames)) {
+    if (directory == null) {
       return;
     }
     Option<SparkSession> active = SparkSession.getActiveSession();
@@ -35,6 +35,24 @@ final class LegacyGossipDefaults {
         active.isDefined()
             ? active.get().sparkContext().hadoopConfiguration()
             : SparkHadoopUtil.get().newConfiguration(options.spark.settings.conf());
+    Map<String, String> saved = restoreGossip(options, command, directory, conf);
+    if (saved.isEmpty() && options.modes.contains(Mode.ASYNC)) {
+      saved = CheckpointDirectory.newestFingerprint("--resume", directory, conf);
+    }
+    if (!isSet(command, "--workers")) {
+      options.run.workers = NumberUtils.toInt(saved.get("workers"), options.run.workers);
+    }
+  }
+
+  /** Returns the fingerprint of the gossip checkpoint, or an empty map. */
+  private static Map<String, String> restoreGossip(
+      TrainingOptions options, CommandLine command, String directory, Configuration conf) {
+    GossipOptions gossip = options.gossip;
+    if (!options.modes.contains(Mode.GOSSIP)
+        || gossip.algorithmNames.isEmpty()
+        || !GossipAlgorithms.names().containsAll(gossip.algorithmNames)) {
+      return Map.of();
+    }
     Map<String, String> saved = fingerprint(directory, gossip.algorithmNames.get(0), conf);
     if (saved.isEmpty() && !isSet(command, "--gossip-algorithm")) {
       saved = fingerprint(directory, ALGORITHM, conf);
@@ -45,17 +63,12 @@ final class LegacyGossipDefaults {
     if (TOPOLOGY.equals(saved.get("topology")) && !isSet(command, "--topology")) {
       gossip.topology = TOPOLOGY;
     }
+    return saved;
   }
 
   private static Map<String, String> fingerprint(
       String directory, String algorithm, Configuration conf) {
     String folder = GossipSettings.checkpointFolder(directory, GossipAlgorithms.byName(algorithm));
     return CheckpointDirectory.newestFingerprint("--resume", folder, conf);
-  }
-
-  private static boolean isSet(CommandLine command, String flag) {
-    return command.getParseResult().hasMatchedOption(flag)
-        || (command.getDefaultValueProvider() instanceof ConfigFile file
-            && file.values().containsKey(flag));
   }
 }

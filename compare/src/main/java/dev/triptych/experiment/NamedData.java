@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.experiment;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -19,7 +19,6 @@ import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.RatingsLoader;
 import dev.triptych.spark.table.InputSchema;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -32,8 +31,13 @@ import org.jspecify.annotations.Nullable;
  * @param data as the user wrote it
  * @param generated what is generated, or null
  * @param catalogued which set it is, or null
+ * @param progress fetches catalog files
  */
-record NamedData(String data, @Nullable SyntheticSpec generated, @Nullable Dataset catalogued) {
+record NamedData(
+    String data,
+    @Nullable SyntheticSpec generated,
+    @Nullable Dataset catalogued,
+    Progress progress) {
   private static final double MAX_MULTIPLICATIONS = 1e9;
 
   /**
@@ -41,9 +45,9 @@ record NamedData(String data, @Nullable SyntheticSpec generated, @Nullable Datas
    *
    * @throws InvalidInputException if nothing is called so
    */
-  static NamedData of(String data) {
+  static NamedData of(String data, Progress progress) {
     if (data.startsWith(SyntheticSpec.PREFIX)) {
-      return new NamedData(data, SyntheticSpec.parse(data), null);
+      return new NamedData(data, SyntheticSpec.parse(data), null, progress);
     }
     Catalogue catalogue = Catalogue.load();
     // A user's own data of that name comes first.
@@ -54,7 +58,7 @@ record NamedData(String data, @Nullable SyntheticSpec generated, @Nullable Datas
         "--data: no file or dataset is named \"%s\"%s",
         data,
         Suggestion.of(data, catalogue.datasets().stream().map(Dataset::name).toList()));
-    return new NamedData(data, null, catalogued);
+    return new NamedData(data, null, catalogued, progress);
   }
 
   /** Whether a user's own data is there. An empty folder, such as a new --out, hides no set. */
@@ -104,11 +108,11 @@ record NamedData(String data, @Nullable SyntheticSpec generated, @Nullable Datas
       DataSource testSource = test == null ? null : testSource(test);
       return loader.load(DataSource.of(data), testSource);
     }
-    Fetch.Fetched train = fetch(catalogued, "train");
+    Fetch.Fetched train = progress.fetch(catalogued, "train");
     DataSource testSource =
         test != null
             ? testSource(test)
-            : loader.holdout() == null ? ownTestSource(catalogued) : null;
+            : loader.holdout() == null ? ownTestSource(catalogued, loader) : null;
     LoadOptions options = loader.options();
     LoadOptions ofSet =
         options.withLabels(new LabelRule(options.labels().kind(), train.labelMap()));
@@ -138,12 +142,18 @@ record NamedData(String data, @Nullable SyntheticSpec generated, @Nullable Datas
           RatingsLoader.generate(
               JavaSparkContext.fromSparkContext(loader.spark().sparkContext()),
               generated.generator(),
-              generated.rows(),
-              generated.testRows(),
+              loader
+                  .plan()
+                  .limit()
+                  .apply(generated.generator(), generated.rows(), loader.notes()::sampled),
+              loader
+                  .plan()
+                  .limit()
+                  .apply(generated.generator(), generated.testRows(), unused -> {}),
               loader.options());
       return LoadedInput.of(ratings, InputSchema.ofRatings());
     }
-    String path = catalogued == null ? data : fetch(catalogued, "all").path().toString();
+    String path = catalogued == null ? data : progress.fetch(catalogued, "all").path().toString();
     return loader.loadRatings(DataSource.of(path), testShare);
   }
 
@@ -178,34 +188,24 @@ record NamedData(String data, @Nullable SyntheticSpec generated, @Nullable Datas
   }
 
   /** A test set that nobody asked for may be missing; whoever names one hears why it is. */
-  private static @Nullable DataSource ownTestSource(Dataset dataset) {
+  private @Nullable DataSource ownTestSource(Dataset dataset, InputLoader loader) {
     try {
       return dataset.file("test").isPresent()
-          ? DataSource.of(fetch(dataset, "test").path().toString())
+          ? DataSource.of(progress.fetch(dataset, "test").path().toString())
           : null;
     } catch (InvalidInputException e) {
-      Triptych.complain(
-          new PrintWriter(System.err, true), "training without a test set: " + e.getMessage());
+      loader.notes().warn("training without a test set: " + e.getMessage());
       return null;
     }
   }
 
   /** The test set's files: a path, or a split of a catalogue set such as {@code a9a:test}. */
-  private static DataSource testSource(String test) {
+  private DataSource testSource(String test) {
     int colon = Math.max(0, test.lastIndexOf(':'));
     return DataSource.of(
         Catalogue.load()
             .find(test.substring(0, colon))
-            .map(dataset -> fetch(dataset, test.substring(colon + 1)).path().toString())
+            .map(dataset -> progress.fetch(dataset, test.substring(colon + 1)).path().toString())
             .orElse(test));
-  }
-
-  /** From the local folder, else downloaded, telling standard error how far it is. */
-  private static Fetch.Fetched fetch(Dataset dataset, String split) {
-    return FetchCommand.fetch(
-        Fetch.fromEnvironment(System.getenv(), null),
-        dataset,
-        split,
-        new PrintWriter(System.err, true));
   }
 }

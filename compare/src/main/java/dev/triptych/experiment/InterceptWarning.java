@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.experiment;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.InterceptGain;
@@ -7,6 +7,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Softmax;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.read.InputNotes;
+import java.util.Locale;
 
 /** Warns when a model without an intercept fits the user's data clearly worse than one with. */
 final class InterceptWarning {
@@ -39,9 +40,12 @@ final class InterceptWarning {
             model, share < 1 ? Math.max(lambda, 1.0 / sample.numRows()) : lambda, sample);
     if (gain.isClear()) {
       notes.warn(
-          OptionValues.text(
+          String.format(
+              Locale.ROOT,
               "the model has no intercept; --intercept would lower the objective from about %.4g to %.4g%s",
-              gain.without(), gain.with(), share < 1 ? " on a sample" : ""));
+              gain.without(),
+              gain.with(),
+              share < 1 ? " on a sample" : ""));
     }
   }
 }

@@ -1,6 +1,4 @@
-package dev.triptych.cli;
-
-import static dev.triptych.cli.OptionValues.text;
+package dev.triptych.experiment;
 
 import dev.triptych.core.model.Objective;
 import dev.triptych.report.RunsFile;
@@ -8,6 +6,7 @@ import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.read.InputNotes;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param problem its facts for {@code runs.json}
  * @param facts the data's facts for {@code runs.json}
  */
-record LoadedProblem(
+public record LoadedProblem(
     Objective objective,
     TrainingData data,
     LoadedInput input,
@@ -29,7 +28,7 @@ record LoadedProblem(
     RunsFile.Data facts) {
 
   /** Returns the users and items of a matrix factorization, else null. */
-  @Nullable Ratings ratings() {
+  public @Nullable Ratings ratings() {
     return input.ratings();
   }
 
@@ -55,9 +54,14 @@ record LoadedProblem(
   }
 
   /** One line for the terminal. */
-  String inWords() {
-    return text(
+  public String inWords() {
+    return String.format(
+        Locale.ROOT,
         "%s: %,d examples, %,d features; %s, lambda %s",
-        facts.name(), facts.rows(), facts.features(), problem.name(), problem.lambda());
+        facts.name(),
+        facts.rows(),
+        facts.features(),
+        problem.name(),
+        problem.lambda());
   }
 }

@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.experiment;
 
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.AsyncTrainer;
@@ -15,12 +15,11 @@ import dev.triptych.sync.VirtualSyncTrainer;
 /** Who trains in each mode. */
 record Trainers(
     Trainer<SyncSettings> sync, Trainer<AsyncSettings> async, Trainer<GossipSettings> gossip) {
-  static Trainers onSpark() {
-    return new Trainers(new SyncTrainer(), new AsyncTrainer(), new GossipTrainer());
-  }
-
-  /** On a cluster that is not there. */
-  static Trainers simulated(Costs costs) {
+  static Trainers of(Experiment experiment) {
+    Costs costs = experiment.simulated();
+    if (costs == null) {
+      return new Trainers(new SyncTrainer(), new AsyncTrainer(), new GossipTrainer());
+    }
     return new Trainers(
         new VirtualSyncTrainer(costs),
         new VirtualAsyncTrainer(costs),

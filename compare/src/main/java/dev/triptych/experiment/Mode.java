@@ -1,9 +1,9 @@
-package dev.triptych.cli;
+package dev.triptych.experiment;
 
 import dev.triptych.core.OptionName;
 
 /** The ways of training that can be compared. */
-enum Mode implements OptionName {
+public enum Mode implements OptionName {
   /** Bulk-synchronous MapReduce. */
   SYNC,
   /** Parameter server. */

@@ -1,0 +1,133 @@
+package dev.triptych.cli;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.experiment.Mode;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.SparkSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The options of a {@link Comparison} as typed methods. Each one has the meaning and the default of
+ * the {@code compare} option of the same name. Immutable: every method returns a new builder.
+ *
+ * <pre>{@code
+ * Comparison done = Comparison.builder().data(table).workers(8).budget(Duration.ofMinutes(2)).run(spark);
+ * }</pre>
+ */
+public final class ComparisonBuilder {
+  private final Map<String, String> options;
+  private final @Nullable Dataset<?> table;
+
+  ComparisonBuilder(Map<String, String> options, @Nullable Dataset<?> table) {
+    this.options = options;
+    this.table = table;
+  }
+
+  /** Trains on a catalog dataset, a path, {@code table:NAME} or generated data. */
+  public ComparisonBuilder data(String data) {
+    return new ComparisonBuilder(options, null).option("data", data);
+  }
+
+  /** Trains on a DataFrame of raw columns, or with a {@code features} vector. */
+  public ComparisonBuilder data(Dataset<?> rows) {
+    return new ComparisonBuilder(options, rows);
+  }
+
+  public ComparisonBuilder labelColumn(String name) {
+    return option("label-column", name);
+  }
+
+  /** Holds out this share of the rows as the test set. */
+  public ComparisonBuilder holdout(double share) {
+    return option("holdout", String.valueOf(share));
+  }
+
+  /** Sets the loss or model, such as {@code logistic}, {@code linear} or {@code softmax}. */
+  public ComparisonBuilder problem(String name) {
+    return option("problem", name);
+  }
+
+  /** Sets the regularization strength. */
+  public ComparisonBuilder lambda(double strength) {
+    return option("lambda", String.valueOf(strength));
+  }
+
+  public ComparisonBuilder intercept(boolean fitIntercept) {
+    return option("intercept", String.valueOf(fitIntercept));
+  }
+
+  public ComparisonBuilder modes(Mode... modes) {
+    return option(
+        "modes", Arrays.stream(modes).map(Mode::optionName).collect(Collectors.joining(",")));
+  }
+
+  public ComparisonBuilder workers(int count) {
+    return option("workers", String.valueOf(count));
+  }
+
+  /** Limits the wall-clock time of the whole comparison. */
+  public ComparisonBuilder budget(Duration limit) {
+    return option("budget", limit.toMillis() + "ms");
+  }
+
+  /** Trains for a fixed number of epochs instead of to a level of suboptimality. */
+  public ComparisonBuilder epochs(double epochs) {
+    return option("epochs", String.valueOf(epochs));
+  }
+
+  /** Ranks the modes by their time to this objective. */
+  public ComparisonBuilder target(double objective) {
+    return option("target", String.valueOf(objective));
+  }
+
+  public ComparisonBuilder seed(long seed) {
+    return option("seed", String.valueOf(seed));
+  }
+
+  /** Runs each mode this many times instead of until the ranking is settled. */
+  public ComparisonBuilder seeds(int count) {
+    return option("seeds", String.valueOf(count));
+  }
+
+  /** Adds a simulated straggler. */
+  public ComparisonBuilder slowWorker(int worker, double factor) {
+    String others = options.containsKey("slow-worker") ? options.get("slow-worker") + "," : "";
+    return option("slow-worker", others + worker + ":" + factor + "x");
+  }
+
+  /** Sets any option of {@code compare} by its name without dashes; a flag takes {@code true}. */
+  public ComparisonBuilder option(String name, String value) {
+    Map<String, String> changed = new LinkedHashMap<>(options);
+    changed.put(name, value);
+    return new ComparisonBuilder(changed, table);
+  }
+
+  /**
+   * Runs the comparison.
+   *
+   * @throws InvalidInputException as {@link Comparison#run(SparkSession, String)} does
+   */
+  public Comparison run(SparkSession spark) {
+    if (table == null) {
+      return Comparison.run(
+          spark,
+          options.entrySet().stream()
+              .map(each -> "--" + each.getKey() + "=" + each.getValue())
+              .toList());
+    }
+    String view = "triptych_" + UUID.randomUUID().toString().substring(0, 8);
+    table.createOrReplaceTempView(view);
+    try {
+      return data("table:" + view).run(table.sparkSession());
+    } finally {
+      // The catalog's dropTempView would also uncache the user's DataFrame.
+      boolean unused = table.sparkSession().sessionState().catalog().dropTempView(view);
+    }
+  }
+}

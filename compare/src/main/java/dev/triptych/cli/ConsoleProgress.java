@@ -1,0 +1,87 @@
+package dev.triptych.cli;
+
+import dev.triptych.datasets.Fetch;
+import dev.triptych.experiment.Experiment;
+import dev.triptych.experiment.ExperimentRunner;
+import dev.triptych.experiment.LoadedProblem;
+import dev.triptych.experiment.Progress;
+import dev.triptych.experiment.TimeBudget;
+import dev.triptych.spark.ProgressListener;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.spark.sql.SparkSession;
+
+/** Shows an experiment's progress on standard error, and collects its runs for Spark's web UI. */
+final class ConsoleProgress implements Progress {
+  private final TimeBudget budget;
+  private final List<LiveRun> live = new CopyOnWriteArrayList<>();
+
+  ConsoleProgress(TimeBudget budget) {
+    this.budget = budget;
+  }
+
+  /** Returns a runner without a time limit. */
+  static ExperimentRunner unlimited(SparkSession spark) {
+    TimeBudget budget = new TimeBudget(null);
+    return new ExperimentRunner(spark, budget, new ConsoleProgress(budget));
+  }
+
+  /** Loads an experiment's problem and reports the stages of a long load. */
+  static LoadedProblem load(ExperimentRunner runner, Experiment experiment) {
+    try (LoadProgress unused = LoadProgress.start(runner.spark().sparkContext())) {
+      return runner.load(experiment);
+    }
+  }
+
+  List<LiveRun> liveRuns() {
+    return live;
+  }
+
+  @Override
+  public void announce(String line) {
+    if (!TaskProgress.isTerminal()) {
+      System.err.println(isLimited() ? line + "; " + timeLeft(budget.secondsLeft()) : line);
+    }
+  }
+
+  @Override
+  public Fetch.Fetched fetch(dev.triptych.datasets.Dataset dataset, String split) {
+    return FetchCommand.fetch(
+        Fetch.fromEnvironment(System.getenv(), null),
+        dataset,
+        split,
+        new PrintWriter(System.err, true));
+  }
+
+  @Override
+  public Progress.Step begin(String title, boolean isTimed) {
+    // A race has no planned number of epochs, so its bar shows the budget.
+    TaskProgress bar =
+        TaskProgress.ofTraining(
+            title,
+            isLimited() ? (used, all) -> timeLeft(budget.secondsLeft()) : TaskProgress.EPOCHS);
+    ProgressListener listener =
+        isLimited()
+            ? (epochs, all) ->
+                bar.progressed(budget.totalSeconds() - budget.secondsLeft(), budget.totalSeconds())
+            : bar;
+    listener.progressed(0, 1);
+    LiveRun run = new LiveRun(title, listener, bar::close);
+    if (isTimed) {
+      live.add(run);
+    }
+    return run;
+  }
+
+  private boolean isLimited() {
+    return Double.isFinite(budget.totalSeconds());
+  }
+
+  static String timeLeft(double seconds) {
+    long whole = (long) Math.ceil(seconds);
+    return whole < 120
+        ? "at most " + whole + " s left"
+        : "at most " + (whole + 59) / 60 + " min left";
+  }
+}

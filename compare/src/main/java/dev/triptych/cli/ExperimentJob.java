@@ -1,0 +1,104 @@
+package dev.triptych.cli;
+
+import dev.triptych.experiment.Experiment;
+import dev.triptych.experiment.ExperimentRunner;
+import dev.triptych.experiment.LoadedProblem;
+import dev.triptych.experiment.TimeBudget;
+import dev.triptych.report.RunsFile;
+import java.io.IOException;
+import java.time.Duration;
+import org.apache.spark.SparkContext;
+import org.apache.spark.sql.SparkSession;
+
+/**
+ * Runs one experiment for a command: opens Spark, fills the output folder and prints the result.
+ */
+record ExperimentJob(Subcommand command, TrainingOptions options, Experiment experiment) {
+  // The end of a budget is kept for saving the models and calibrating the simulator.
+  private static final double RESERVE_SHARE = 0.16;
+  private static final double MIN_RESERVE_SECONDS = 6;
+  private static final double MAX_RESERVE_SECONDS = 25;
+  private static final double MAX_RESERVE_SHARE = 0.3;
+
+  /** Returns the exit status. */
+  int run() throws IOException {
+    TimeBudget budget = new TimeBudget(experiment.budget(), reserveSeconds(), Triptych.startup());
+    try (CtrlC unused = experiment.compares() ? new CtrlC(() -> stop(budget)) : null;
+        ResultFolder folder = ResultFolder.claim(options.out, options.spark.settings.conf());
+        SparkOptions.Session session = options.openSpark()) {
+      SparkSession spark = session.spark();
+      ConsoleProgress progress = new ConsoleProgress(budget);
+      ExperimentRunner runner = new ExperimentRunner(spark, budget, progress);
+      checkFolder(runner, folder);
+      LoadedProblem loaded = ConsoleProgress.load(runner, experiment);
+      try {
+        command.out().println(loaded.inWords());
+        command.print(loaded.notes());
+        if (spark.sparkContext().ui().isDefined()) {
+          command
+              .out()
+              .println(
+                  "Live: "
+                      + TrainingTab.attach(spark.sparkContext().ui().get(), progress.liveRuns()));
+        }
+        return train(runner, loaded, new Results(folder, command.err(), experiment, loaded));
+      } finally {
+        if (!session.isOwn()) {
+          loaded.data().unpersist();
+        }
+      }
+    }
+  }
+
+  private void stop(TimeBudget budget) {
+    Triptych.complain(
+        command.err(), "stopping and saving the finished runs; press Ctrl-C again to quit at once");
+    budget.stop();
+  }
+
+  private int train(ExperimentRunner runner, LoadedProblem loaded, Results results) {
+    RunsFile file;
+    try {
+      file = runner.run(experiment, loaded, results);
+    } catch (Throwable e) {
+      results.saveUnfinished();
+      throw e;
+    }
+    results.write(file);
+    results.print(file, command.out());
+    if (experiment.compares()
+        && experiment.simulated() == null
+        && loaded.data().numWorkers() > 1
+        && !runner.budget().isStopped()) {
+      results.addCosts(runner.budget());
+    }
+    return runner.budget().isStopped() ? ExitStatus.INTERRUPTED : results.status(file);
+  }
+
+  /** Checks, before any data is read, that the models can be saved. */
+  private void checkFolder(ExperimentRunner runner, ResultFolder folder) {
+    SparkContext spark = runner.spark().sparkContext();
+    if (experiment.savesModels()) {
+      runner.prepare(
+          "while waiting for executors",
+          () -> {
+            runner.awaitSlots(experiment, 1);
+            SharedFolderCheck.run(spark, folder.target(), experiment.run().maxWait());
+            return true;
+          });
+    }
+    if (spark.deployMode().equals("cluster") && !folder.local().isAbsolute()) {
+      Triptych.complain(
+          command.err(),
+          "warning: --out: in cluster mode the driver's working folder is deleted with the application; use a URL such as hdfs:///...");
+    }
+  }
+
+  private double reserveSeconds() {
+    Duration budget = experiment.budget();
+    double total = budget == null ? 0 : (double) budget.toMillis() / 1e3;
+    double wanted =
+        Math.min(MAX_RESERVE_SECONDS, Math.max(MIN_RESERVE_SECONDS, RESERVE_SHARE * total));
+    return Math.min(wanted, MAX_RESERVE_SHARE * total);
+  }
+}

@@ -1,0 +1,46 @@
+package dev.triptych.experiment;
+
+import dev.triptych.async.consistency.Consistency;
+import dev.triptych.async.consistency.DelayRule;
+import dev.triptych.async.train.AsyncSettings;
+import dev.triptych.async.train.Deployment;
+import dev.triptych.async.train.Durability;
+import dev.triptych.async.train.ShardPlacement;
+import dev.triptych.async.train.Transport;
+import dev.triptych.async.worker.Traffic;
+import dev.triptych.core.training.RunSettings;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of async mode.
+ *
+ * @param transports each one is a variant of the mode
+ * @param durability also applies to gossip
+ * @param progressInterval null for the default
+ */
+public record AsyncSpec(
+    List<Transport> transports,
+    ShardPlacement placement,
+    Consistency consistency,
+    DelayRule delayRule,
+    Traffic traffic,
+    Durability durability,
+    @Nullable Duration progressInterval) {
+  public AsyncSpec {
+    transports = List.copyOf(transports);
+  }
+
+  AsyncSettings settings(RunSettings run, Transport transport) {
+    AsyncSettings settings =
+        transport == Transport.SOCKET
+            ? AsyncSettings.of(run, placement, consistency)
+                .withDelayRule(delayRule)
+                .withTraffic(traffic)
+            : AsyncSettings.of(run, 1, Deployment.DRIVER, consistency)
+                .withDelayRule(delayRule)
+                .withTransport(transport);
+    return progressInterval == null ? settings : settings.withProgressInterval(progressInterval);
+  }
+}

@@ -1,0 +1,136 @@
+package dev.triptych.experiment;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import dev.triptych.async.consistency.Consistency;
+import dev.triptych.async.train.Deployment;
+import dev.triptych.async.train.Transport;
+import dev.triptych.core.training.TracePoint;
+import dev.triptych.spark.data.RequestedSteps;
+import dev.triptych.sync.SyncSettings;
+import dev.triptych.sync.SyncTrainer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Translates a variant into the constructor call of a Python estimator. */
+record EstimatorCall(Experiment experiment, LoadedProblem problem, Variant variant) {
+  private static final List<String> WITHOUT_PARAM =
+      List.of(
+          "--partition",
+          "--scale",
+          "--class-weights",
+          "--ftrl",
+          "--backup-workers",
+          "--local-steps",
+          "--delay-rule",
+          "--wire",
+          "--kkt-filter",
+          "--push-every",
+          "--replicas",
+          "--servers",
+          "--gossip-compression",
+          "--consensus-step-size",
+          "--gossip-momentum",
+          "--global-average-every",
+          "--allow-disconnected");
+
+  /** Returns those of the options that an estimator cannot express. */
+  List<String> missingParams(Set<String> options) {
+    return WITHOUT_PARAM.stream().filter(options::contains).toList();
+  }
+
+  /**
+   * Returns the call, or null if no estimator trains this way.
+   *
+   * @param end how far to train; null leaves it to the estimator's convergence test
+   */
+  @Nullable String text(@Nullable TracePoint end) {
+    ModelSpec model = experiment.problem().model();
+    String start = objective(model);
+    if (start == null
+        || variant.mode() == Mode.MLLIB
+        || (variant.mode() == Mode.ASYNC && variant.transport() != Transport.SOCKET)) {
+      return null;
+    }
+    Map<String, @Nullable Object> params = new LinkedHashMap<>();
+    params.put("weightCol", experiment.problem().columns().weight());
+    params.put("mode", variant.mode().optionName());
+    params.put("numWorkers", experiment.run().workers());
+    addModeParams(params);
+    if (variant.mode() == Mode.SYNC
+        && experiment.sync().algorithm() == SyncSettings.Algorithm.LBFGS) {
+      boolean startsLocally =
+          experiment.run().steps().optimizer() == null
+              && SyncTrainer.canStartLocally(problem.objective(), problem.data());
+      params.put("localPasses", startsLocally ? VariantTrainer.LOCAL_PASSES : null);
+      params.put("maxIter", end == null ? null : end.updates() + 1);
+    } else {
+      RequestedSteps steps = experiment.run().steps();
+      params.put("optimizer", steps.optimizer() == null ? null : steps.optimizer().name());
+      params.put("stepSize", steps.stepSize());
+      params.put("schedule", steps.schedule() == null ? null : steps.schedule().optionName());
+      params.put("batchSize", steps.batchSize());
+      params.put("epochs", end == null ? null : (long) Math.ceil(1.1 * end.epochs() + 1e-9));
+    }
+    params.values().removeIf(Objects::isNull);
+    return params.entrySet().stream()
+        .map(param -> param.getKey() + "=" + literal(param.getValue()))
+        .collect(Collectors.joining(", ", start + ", ", ")"));
+  }
+
+  private void addModeParams(Map<String, @Nullable Object> params) {
+    Set<String> given = experiment.arguments().options().keySet();
+    AsyncSpec async = experiment.async();
+    if (variant.mode() == Mode.SYNC) {
+      SyncSettings.Algorithm algorithm = experiment.sync().algorithm();
+      params.put(
+          "syncAlgorithm",
+          algorithm == SyncSettings.Algorithm.LBFGS ? null : algorithm.optionName());
+      params.put("aggregation", variant.way());
+    } else if (variant.mode() == Mode.ASYNC) {
+      Consistency.Kind kind = async.consistency().kind();
+      params.put("consistency", kind == Consistency.Kind.ASP ? null : kind.optionName());
+      params.put("staleness", kind == Consistency.Kind.SSP ? async.consistency().bound() : null);
+      params.put("numServers", async.placement().shards() == 1 ? null : async.placement().shards());
+      params.put(
+          "deployment",
+          async.placement().deployment() == Deployment.EXECUTORS ? "executors" : null);
+    } else {
+      params.put("gossipAlgorithm", variant.way());
+      params.put("topology", given.contains("--topology") ? experiment.gossip().topology() : null);
+      params.put("mixing", experiment.gossip().mixing());
+    }
+  }
+
+  /** An ellipsis stands for the penalty where MLlib defines it differently. */
+  private static @Nullable String objective(ModelSpec model) {
+    String linear =
+        "regParam=%s, %sfitIntercept=%s, standardization=False"
+            .formatted(
+                Recipes.plain(model.lambda()),
+                model.elasticNet() == 0
+                    ? ""
+                    : "elasticNetParam=" + Recipes.plain(model.elasticNet()) + ", ",
+                model.intercept() ? "True" : "False");
+    return switch (model.name()) {
+      case "logistic" -> "LogisticRegression(" + linear;
+      case ModelSpec.SOFTMAX -> "LogisticRegression(family=\"multinomial\", " + linear;
+      case "hinge" -> model.elasticNet() == 0 ? "LinearSVC(" + linear : null;
+      case "linear" -> "LinearRegression(..., solver=\"l-bfgs\"";
+      case "poisson" -> "GeneralizedLinearRegression(..., family=\"poisson\"";
+      case ModelSpec.MACHINE -> "FMClassifier(..., factorSize=" + model.factors();
+      case ModelSpec.MACHINE_REGRESSION -> "FMRegressor(..., factorSize=" + model.factors();
+      case ModelSpec.RATINGS -> "ALS(..., rank=" + model.factors();
+      case ModelSpec.NETWORK -> "MultilayerPerceptronClassifier(..., layers=" + model.layers();
+      default -> null;
+    };
+  }
+
+  private static String literal(@Nullable Object value) {
+    return value instanceof String text ? new TextNode(text).toString() : String.valueOf(value);
+  }
+}

@@ -1,0 +1,86 @@
+package dev.triptych.experiment;
+
+import dev.triptych.core.virtual.Costs;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An immutable, validated description of a training or a comparison.
+ *
+ * @param compares false for a training, which is run for its model rather than its time
+ * @param savesModels whether the weights have to be collected
+ * @param simulated the cost model of a simulation; null for real runs
+ * @param arguments the options that it came from, for the commands in its report
+ */
+public record Experiment(
+    List<Mode> modes,
+    ProblemSpec problem,
+    RunSpec run,
+    SyncSpec sync,
+    AsyncSpec async,
+    GossipSpec gossip,
+    boolean compares,
+    Repetitions repetitions,
+    boolean savesModels,
+    @Nullable Costs simulated,
+    Arguments arguments) {
+  /** Linear models with more weights are saved by an executor, without passing the driver. */
+  public static final int MAX_COLLECTED = 1 << 22;
+
+  public Experiment {
+    modes = List.copyOf(modes);
+  }
+
+  /** Returns true if runs end at a level of suboptimality instead of after some epochs. */
+  boolean isRace() {
+    return compares() && run.epochs() == null;
+  }
+
+  /** Returns true if runs are repeated until the ranking is settled. */
+  public boolean isAdaptive() {
+    return repetitions.seeds() == null;
+  }
+
+  /** Returns the time limit of the whole experiment, or null. */
+  public @Nullable Duration budget() {
+    return repetitions.budget();
+  }
+
+  /** Returns the same experiment on a fixed number of workers. */
+  public Experiment withWorkers(int workers) {
+    return with(run.withWorkers(workers), repetitions, simulated);
+  }
+
+  /** Returns the same experiment with only these stragglers, and no runs without them. */
+  public Experiment withOnlyStragglers(Map<Integer, Double> factors) {
+    return with(
+        run.withStragglers(run.stragglers().withSlowWorkers(factors)),
+        new Repetitions(repetitions.seeds(), repetitions.budget(), false),
+        simulated);
+  }
+
+  /** Returns the same simulation on another network. */
+  public Experiment withNetwork(UnaryOperator<Costs.Network> change) {
+    Costs costs = Objects.requireNonNull(simulated, "not a simulation");
+    return with(run, repetitions, costs.with(change.apply(costs.network())));
+  }
+
+  private Experiment with(RunSpec newRun, Repetitions newRepetitions, @Nullable Costs costs) {
+    return new Experiment(
+        modes,
+        problem,
+        newRun,
+        sync,
+        async,
+        gossip,
+        compares,
+        newRepetitions,
+        savesModels,
+        costs,
+        arguments);
+  }
+}

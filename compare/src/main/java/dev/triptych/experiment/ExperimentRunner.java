@@ -1,0 +1,136 @@
+package dev.triptych.experiment;
+
+import dev.triptych.async.train.StandaloneServers;
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.training.RunStoppedException;
+import dev.triptych.ml.training.TrainingSession;
+import dev.triptych.report.RunsFile;
+import dev.triptych.spark.read.RowLimit;
+import dev.triptych.spark.worker.TaskSlots;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import org.apache.spark.SparkContext;
+import org.apache.spark.sql.SparkSession;
+
+/** Loads and runs experiments on a Spark session, within one time budget. */
+public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress progress) {
+  /** Stored values that one core can load and compare per second of budget. */
+  private static final double VALUES_PER_CORE_SECOND = 300_000;
+
+  /** Share of the budget for one scan of the raw input. */
+  private static final double SCAN_SHARE = 0.08;
+
+  /**
+   * Waits for an executor, loads the problem and checks what depends on its size.
+   *
+   * @throws InvalidInputException if the data or the cluster does not suit the experiment
+   * @throws RunStoppedException if the budget ends first
+   */
+  public LoadedProblem load(Experiment experiment) {
+    return prepare("while loading the data", () -> loadNow(experiment));
+  }
+
+  /**
+   * Runs a step that the experiment cannot do without.
+   *
+   * @throws RunStoppedException if the budget ends first; {@code when} completes its message
+   */
+  public <T> T prepare(String when, Callable<T> step) {
+    try {
+      return budget.within(budget.trainingSecondsLeft(), spark.sparkContext(), step);
+    } catch (TimeBudget.Expired e) {
+      throw Trials.nothingFinished(budget, when);
+    }
+  }
+
+  /**
+   * Runs the experiment on its loaded problem, which stays cached.
+   *
+   * @throws RunStoppedException if the budget ends before any run has finished
+   */
+  public RunsFile run(Experiment experiment, LoadedProblem loaded, ResultSink sink) {
+    boolean isSimulated = experiment.simulated() != null;
+    LoadedProblem problem = isSimulated ? loaded.gathered(experiment.run().workers()) : loaded;
+    Experiment resolved = experiment.withWorkers(problem.data().numWorkers());
+    try (TrainingSession session =
+        new TrainingSession(
+            problem.objective(), problem.data(), resolved.run().steps(), resolved.run().seed())) {
+      return new Trials(this, resolved, problem, session, sink).run();
+    } finally {
+      if (isSimulated) {
+        problem.data().unpersist();
+      }
+    }
+  }
+
+  /** Returns the task slots once there are {@code enough}, or once their number is steady. */
+  public int awaitSlots(Experiment experiment, int enough) {
+    try {
+      return TaskSlots.await(spark.sparkContext(), enough, experiment.run().maxWait());
+    } catch (IllegalStateException e) {
+      throw new InvalidInputException(
+          "--master " + spark.sparkContext().master() + ": " + e.getMessage(), e);
+    }
+  }
+
+  private LoadedProblem loadNow(Experiment experiment) {
+    boolean needsAllSlots = experiment.run().followsSlots() || experiment.budget() != null;
+    int slots = awaitSlots(experiment, needsAllSlots ? Integer.MAX_VALUE : 1);
+    if (experiment.modes().contains(Mode.ASYNC)) {
+      checkServers(experiment.async());
+    }
+    LoadedProblem loaded =
+        ProblemLoader.load(
+            spark, experiment, workers(experiment, slots), rowLimit(experiment, slots), progress);
+    ModelMemory.check(experiment, loaded);
+    return loaded;
+  }
+
+  /**
+   * Returns one worker per slot, unless the user chose their number or a graph needs the default.
+   */
+  static int workers(Experiment experiment, int slots) {
+    int minimum = experiment.run().workers();
+    if (!experiment.run().followsSlots() || slots <= minimum) {
+      return minimum;
+    }
+    try {
+      if (experiment.modes().contains(Mode.GOSSIP)) {
+        experiment.gossip().checkGraph(slots);
+      }
+      return slots;
+    } catch (InvalidInputException e) {
+      return minimum;
+    }
+  }
+
+  /** Counts work instead of timing it, so that the same budget gives the same sample. */
+  private static RowLimit rowLimit(Experiment experiment, int slots) {
+    Duration limit = experiment.budget();
+    if (limit == null) {
+      return RowLimit.NONE;
+    }
+    double seconds = (double) limit.toMillis() / 1e3;
+    // Starting and warming up take much of a short budget.
+    double usable = Math.max(seconds / 4, seconds - 20);
+    return new RowLimit(
+        VALUES_PER_CORE_SECOND * slots * usable / experiment.problem().model().costPerValue(),
+        Duration.ofMillis((long) (1e3 * Math.max(2, SCAN_SHARE * seconds))),
+        experiment.run().seed());
+  }
+
+  private void checkServers(AsyncSpec async) {
+    SparkContext context = spark.sparkContext();
+    async
+        .transports()
+        .forEach(transport -> transport.checkMaster(context.isLocal(), context.master()));
+    try {
+      if (!async.placement().addresses().isEmpty()) {
+        StandaloneServers.reach(async.placement().addresses());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted while looking for the servers", e);
+    }
+  }
+}

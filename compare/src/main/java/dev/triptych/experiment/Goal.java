@@ -1,0 +1,115 @@
+package dev.triptych.experiment;
+
+import dev.triptych.core.loss.HingeLoss;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Softmax;
+import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.Stragglers;
+import dev.triptych.core.training.TracePoint;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.training.Stopping;
+import dev.triptych.ml.training.TrainingMethod;
+import dev.triptych.ml.training.TrainingSession;
+import dev.triptych.report.Level;
+import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.evaluate.SnapshotEvaluator;
+import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.SyncSettings;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The two ends of a comparison's scale of suboptimality.
+ *
+ * @param start F₀, the objective at the start
+ * @param optimum F*
+ * @param isApproximate whether time ran out before F* was precise enough for the finest level
+ */
+record Goal(double start, double optimum, boolean isApproximate) {
+  private static final int MAX_PASSES = 500;
+  private static final double MAX_SECONDS = 120;
+  private static final double TOLERANCE = 1e-9;
+  private static final double TOLERANCE_OF_LARGE_DATA = 1e-7;
+
+  /** The last quarter of an unfinished search may gain this share of a level. */
+  private static final double NEGLIGIBLE = 0.2;
+
+  /** Returns the objective at a relative suboptimality. */
+  double objective(double share) {
+    return Level.objective(optimum, start, share);
+  }
+
+  /**
+   * Looks up the optimum or computes it with L-BFGS. Returns null if the problem is not smooth and
+   * convex, or if the search is still far from its end after {@code maxSeconds}.
+   */
+  static @Nullable Goal of(
+      Experiment experiment,
+      LoadedProblem loaded,
+      TrainingSession session,
+      double maxSeconds,
+      ProgressListener progress) {
+    Objective objective = session.objective();
+    RunSettings settings = experiment.run().settings();
+    Double known = loaded.problem().optimum();
+    if (known != null) {
+      int length = objective.model().numParameters();
+      double[] start = objective.initialWeights(settings.seed()).toArray(length);
+      return new Goal(
+          SnapshotEvaluator.objectives(objective, loaded.data(), List.of(start))[0], known, false);
+    }
+    if (!isSmoothAndConvex(objective.model())) {
+      return null;
+    }
+    RunSettings run =
+        settings
+            .with(new Budget(MAX_PASSES, null, Math.min(MAX_SECONDS, maxSeconds), 4))
+            .with(Stragglers.none());
+    // A cluster may forbid connections between executors, so use them only if the runs do.
+    boolean usesAllReduce =
+        experiment.simulated() == null
+            && experiment.modes().contains(Mode.SYNC)
+            && experiment.sync().aggregations(experiment.isRace()).contains(Aggregation.ALL_REDUCE);
+    Aggregation aggregation =
+        loaded.isLocal() || usesAllReduce ? Aggregation.ALL_REDUCE : Aggregation.TREE;
+    boolean isLarge = Stopping.isLarge(loaded.data());
+    double tolerance = isLarge ? TOLERANCE_OF_LARGE_DATA : TOLERANCE;
+    SyncSettings.Algorithm lbfgs = SyncSettings.Algorithm.LBFGS;
+    TrainingMethod method =
+        new TrainingMethod.Sync(
+            Trainers.of(experiment).sync(),
+            lbfgs,
+            // The warm start and its preconditioner gain early and lose only at high precision.
+            isLarge ? VariantTrainer.LOCAL_PASSES : 0,
+            steps -> new SyncSettings(steps, lbfgs, tolerance).with(aggregation).withoutWeights());
+    TrainingRun found = session.train(method, run, progress);
+    return found.stopReason() == StopReason.DIVERGED
+        ? null
+        : of(
+            found.trace().stream().map(TracePoint::objective).toList(),
+            found.stopReason() == StopReason.COMPLETED);
+  }
+
+  /** Returns the goal that the objectives of a search show, or null. */
+  static @Nullable Goal of(List<Double> objectives, boolean hasConverged) {
+    double start = objectives.get(0);
+    double lowest = Collections.min(objectives);
+    double recentGain =
+        hasConverged
+            ? 0
+            : (objectives.get(3 * (objectives.size() - 1) / 4) - lowest) / (start - lowest);
+    return lowest < start && recentGain <= NEGLIGIBLE * Level.HEADLINE
+        ? new Goal(start, lowest, recentGain > NEGLIGIBLE * Level.FINEST)
+        : null;
+  }
+
+  private static boolean isSmoothAndConvex(Model model) {
+    return model instanceof Softmax
+        || (model instanceof LinearModel linear && !(linear.loss() instanceof HingeLoss));
+  }
+}

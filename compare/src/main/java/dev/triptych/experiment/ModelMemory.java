@@ -1,0 +1,67 @@
+package dev.triptych.experiment;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.async.train.AsyncSettings;
+import dev.triptych.async.train.Transport;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Model;
+import dev.triptych.ml.training.ModelFootprint;
+import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.SyncSettings;
+import java.util.List;
+
+/** Rejects models that are too large for the driver, by a lower bound on memory, or to save. */
+final class ModelMemory {
+
+  /** Saving reads every weight from the servers, and an index this large is usually a mistake. */
+  private static final int MAX_SAVED_FEATURES = 1 << 30;
+
+  private ModelMemory() {}
+
+  static void check(Experiment experiment, LoadedProblem problem) {
+    Model model = problem.objective().model();
+    boolean isSimulated = experiment.simulated() != null;
+    Aggregation aggregation = experiment.sync().aggregations(false).get(0);
+    boolean hostsWorkers = problem.isLocal() || isSimulated;
+    for (Mode mode : experiment.modes()) {
+      ModelFootprint footprint =
+          switch (mode) {
+            case SYNC ->
+                ModelFootprint.sync(
+                    experiment.sync().algorithm() == SyncSettings.Algorithm.LBFGS,
+                    isSimulated ? Aggregation.TREE : aggregation);
+            case MLLIB -> ModelFootprint.sync(true, Aggregation.TREE);
+            case GOSSIP ->
+                isSimulated
+                    ? new ModelFootprint(2 * experiment.run().workers(), 0, 0)
+                    : ModelFootprint.gossip();
+            // A linear model is saved straight from the servers.
+            case ASYNC ->
+                ModelFootprint.async(
+                    !(model instanceof LinearModel
+                            && experiment.async().transports().equals(List.of(Transport.SOCKET)))
+                        && (hostsWorkers || experiment.savesModels()));
+          };
+      footprint.check(mode.optionName(), model, problem.data());
+    }
+    require(
+        !experiment.savesModels() || model.numFeatures() <= MAX_SAVED_FEATURES,
+        "%d features (the largest index): expected at most %d in a saved model; check the indices, or add --no-weights",
+        model.numFeatures(),
+        MAX_SAVED_FEATURES);
+    if (experiment.modes().contains(Mode.ASYNC)) {
+      AsyncSettings.check(experiment.async().placement().shards(), model.numParameters());
+    }
+    require(
+        !experiment.modes().contains(Mode.SYNC)
+            || aggregation == Aggregation.TREE
+            || !experiment.savesModels()
+            || model.numParameters() <= Experiment.MAX_COLLECTED,
+        "--aggregation %s: %d weights cannot be collected on the driver, which saves at"
+            + " most %d; add --no-weights",
+        aggregation.optionName(),
+        model.numParameters(),
+        Experiment.MAX_COLLECTED);
+  }
+}

@@ -1,0 +1,220 @@
+package dev.triptych.experiment;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.LabelRule;
+import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Regularizer;
+import dev.triptych.report.RunsFile;
+import dev.triptych.spark.data.Access;
+import dev.triptych.spark.data.ClassWeights;
+import dev.triptych.spark.data.DataDistribution;
+import dev.triptych.spark.data.InputLoader;
+import dev.triptych.spark.data.LoadOptions;
+import dev.triptych.spark.data.LoadPlan;
+import dev.triptych.spark.data.LoadedInput;
+import dev.triptych.spark.data.Ratings;
+import dev.triptych.spark.data.Scale;
+import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.read.Holdout;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.RowLimit;
+import dev.triptych.spark.table.ClassLabels;
+import dev.triptych.spark.table.InputSchema;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.sql.SparkSession;
+import org.jspecify.annotations.Nullable;
+
+/** Reads, fetches or generates the data of an experiment and builds its objective. */
+record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named, String scaling) {
+  private static final double HELD_OUT_RATINGS = 0.2;
+
+  /** Simulated workers need no tasks; their shares are cut later. */
+  private static final int TASKS_OF_SIMULATION = 4;
+
+  /**
+   * Loads the problem for {@code numWorkers}, or for fewer if the data is tiny and that is allowed.
+   */
+  static LoadedProblem load(
+      SparkSession spark,
+      Experiment experiment,
+      int numWorkers,
+      RowLimit limit,
+      Progress progress) {
+    ProblemSpec problem = experiment.problem();
+    RunSpec run = experiment.run();
+    NamedData named = NamedData.of(problem.data(), progress);
+    boolean isRatings = problem.model().isRatings();
+    String scaling =
+        isRatings ? "none" : Objects.requireNonNullElse(problem.scale(), named.defaultScale());
+    boolean dependsOnLabels = problem.partition().kind() == DataDistribution.Kind.DIRICHLET;
+    InputLoader loader =
+        new InputLoader(
+            spark,
+            new LoadOptions(
+                experiment.simulated() != null && !dependsOnLabels
+                    ? Math.min(numWorkers, TASKS_OF_SIMULATION)
+                    : numWorkers,
+                problem.partition(),
+                run.seed(),
+                problem.numFeatures(),
+                Scale.parse(scaling),
+                LabelRule.of(problem.model().labelKind()),
+                problem.columns().label()),
+            problem.reading(),
+            problem.columns(),
+            problem.holdoutShare() == null ? null : new Holdout(problem.holdoutShare(), run.seed()),
+            new InputNotes(),
+            new LoadPlan(
+                access(experiment), numWorkers > run.workers() ? run.workers() : 0, limit));
+    ProblemLoader load = new ProblemLoader(experiment, loader, named, scaling);
+    return isRatings ? load.ratings() : load.examples();
+  }
+
+  private static Access access(Experiment experiment) {
+    RunSpec run = experiment.run();
+    if (experiment.compares()
+        || !experiment.modes().equals(List.of(Mode.SYNC))
+        || experiment.sync().algorithm().drawsMiniBatches()
+        || !run.stragglers().isNone()) {
+      return Access.MINI_BATCHES;
+    }
+    if (run.target() != null) {
+      return Access.FULL_PASSES_AFTER_WARM_START; // The steps that a comparison has timed.
+    }
+    return run.followsSlots() ? Access.FULL_PASSES_ON_ALL_SLOTS : Access.FULL_PASSES;
+  }
+
+  private LoadedProblem examples() {
+    ProblemSpec problem = experiment.problem();
+    ModelSpec spec = problem.model();
+    LoadedInput input = named.load(loader, problem.test());
+    if (problem.numClasses() != null && spec.name().equals(ModelSpec.SOFTMAX)) {
+      input = withClasses(input, problem.numClasses());
+    }
+    TrainingData data = input.data();
+    if (problem.classWeights() != null) {
+      // Catalog datasets are documented with their mapped labels.
+      data =
+          ClassWeights.parse(
+                  problem.classWeights(),
+                  spec.labelKind(),
+                  named.catalogued() == null ? new ClassLabels(input.schema().classes()) : null)
+              .weigh(data);
+    }
+    Model model = spec.build(data.numFeatures(), input.schema().classes().size());
+    if (named.generated() == null && named.catalogued() == null && !spec.isUserDefined()) {
+      InterceptWarning.addTo(loader.notes(), model, spec.lambda(), data);
+    }
+    if (input.scaling() != null && spec.isUserDefined() && !(model instanceof LinearModel)) {
+      loader
+          .notes()
+          .warn(
+              "--scale: the weights of a user-defined model apply to scaled features; the factors are saved in the folder scaling");
+    }
+    boolean isAsPublished =
+        spec.elasticNet() == 0
+            && problem.classWeights() == null
+            && problem.holdoutShare() == null
+            && loader.notes().sample() == null
+            && scaling.equals(named.defaultScale());
+    Double optimum =
+        isAsPublished ? named.optimum(spec.name(), spec.lambda(), spec.intercept()) : null;
+    return problem(model, data, input, optimum, Map.of("scale", scaling));
+  }
+
+  private LoadedProblem ratings() {
+    ProblemSpec problem = experiment.problem();
+    require(
+        problem.test() == null,
+        "--test: not supported by mf, which holds out a fifth of the ratings (sampled"
+            + " with --seed) or generates test=ROWS");
+    LoadedInput input =
+        named.loadRatings(
+            loader, Objects.requireNonNullElse(problem.holdoutShare(), HELD_OUT_RATINGS));
+    Ratings ratings = Objects.requireNonNull(input.ratings());
+    int users = ratings.users().length;
+    int items = ratings.items().length;
+    Map<String, String> sizes = new LinkedHashMap<>();
+    sizes.put("users", String.valueOf(users));
+    sizes.put("items", String.valueOf(items));
+    Model model =
+        FactorizationMachine.ofRatings(
+            users,
+            items,
+            problem.model().factors(),
+            true,
+            ratings.mean(),
+            problem.model().initScale());
+    return problem(model, ratings.data(), input, null, sizes);
+  }
+
+  private LoadedProblem problem(
+      Model model,
+      TrainingData data,
+      LoadedInput input,
+      @Nullable Double optimum,
+      Map<String, String> found) {
+    ProblemSpec problem = experiment.problem();
+    ModelSpec spec = problem.model();
+    JavaRDD<ExampleBlock> tests = data.test();
+    Long numTestRows =
+        tests == null ? null : tests.map(block -> (long) block.numRows()).reduce(Long::sum);
+    if (numTestRows != null && !problem.isGenerated()) {
+      boolean isHeldOut = problem.holdoutShare() != null || spec.isRatings();
+      loader
+          .notes()
+          .add("Test set", InputNotes.count(numTestRows, "row") + (isHeldOut ? " held out" : ""));
+    }
+    Map<String, String> details = new LinkedHashMap<>(problem.details());
+    details.putAll(found);
+    return new LoadedProblem(
+        new Objective(model, Regularizer.elasticNet(spec.lambda(), spec.elasticNet())),
+        data,
+        input,
+        loader.notes(),
+        new RunsFile.Problem(
+            spec.name(), spec.lambda(), spec.intercept(), experiment.run().target(), optimum),
+        new RunsFile.Data(
+            problem.shownName(),
+            data.numRows(),
+            data.numFeatures(),
+            data.numStored(),
+            numTestRows,
+            details));
+  }
+
+  /** Implements {@code --classes}: adds the numbered classes that the training data lacks. */
+  private static LoadedInput withClasses(LoadedInput input, int numClasses) {
+    InputSchema schema = input.schema();
+    int found = schema.classes().size();
+    if (found == numClasses) {
+      return input;
+    }
+    require(
+        found < numClasses && schema.classes().equals(ClassLabels.numbered(found).names()),
+        "--classes %d: the data has %d classes; omit --classes",
+        numClasses,
+        found);
+    InputSchema extended =
+        new InputSchema(
+            schema.columns(),
+            schema.hasHeader(),
+            schema.label(),
+            ClassLabels.numbered(numClasses).names(),
+            schema.features(),
+            schema.numHashed(),
+            schema.decimal(),
+            schema.missingValues(),
+            schema.indexBase());
+    return new LoadedInput(input.data(), extended, input.scaling(), input.ratings());
+  }
+}

@@ -1,0 +1,164 @@
+package dev.triptych.experiment;
+
+import dev.triptych.async.protocol.ValueFormat;
+import dev.triptych.async.train.Transport;
+import dev.triptych.core.training.TracePoint;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.gossip.algorithm.GossipAlgorithm;
+import dev.triptych.gossip.algorithm.RoundAlgorithm;
+import dev.triptych.report.Level;
+import dev.triptych.report.Recipe;
+import dev.triptych.sync.Aggregation;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the commands that follow from a comparison.
+ *
+ * @param hasSharedData whether another process can read the data
+ */
+record Recipes(
+    Experiment experiment, LoadedProblem problem, @Nullable Goal goal, boolean hasSharedData) {
+  private static final Set<String> OUTPUT =
+      names("out config checkpoint-dir checkpoint-every resume");
+  private static final Set<String> ONLY_FOR_COMPARING =
+      names(
+          "modes seeds budget no-control slow-worker pace compute-delay snapshots no-weights workers"
+              + " epochs aggregation transport gossip-algorithm costs network sweep compression sparsify record-order replay-order");
+  private static final Set<String> SYNC =
+      names("sync-algorithm backup-workers tolerance local-steps");
+  private static final Set<String> ASYNC =
+      names(
+          "shards servers spare-servers deployment consistency staleness delay-rule kkt-filter push-every replicas progress-interval wire");
+  private static final Set<String> GOSSIP = names("topology allow-disconnected");
+  private static final Set<String> GOSSIP_ROUNDS =
+      names("mixing local-steps global-average-every exchange-precision wire");
+  private static final Map<String, Set<String>> BY_GOSSIP_ALGORITHM =
+      Map.of(
+          "choco",
+          names("gossip-compression consensus-step-size"),
+          "quasi-global-momentum",
+          names("gossip-momentum"));
+
+  private static Set<String> names(String text) {
+    return Arrays.stream(text.split(" "))
+        .map(name -> "--" + name)
+        .collect(Collectors.toUnmodifiableSet());
+  }
+
+  /** Returns how to train like a run, up to the level of the headline. */
+  Recipe of(Variant variant, TrainingRun run) {
+    Map<String, String> options = optionsOf(variant);
+    List<String> words = new ArrayList<>(List.of("bin/triptych train"));
+    words.addAll(options.values());
+    words.add("--mode " + variant.mode().optionName());
+    switch (variant.mode()) {
+      case SYNC -> words.add("--aggregation " + variant.way());
+      case ASYNC ->
+          words.add(variant.transport() == Transport.SOCKET ? "" : "--transport " + variant.way());
+      case GOSSIP -> words.add("--gossip-algorithm " + variant.way());
+      case MLLIB -> {}
+    }
+    words.add("--workers " + experiment.run().workers());
+    // The optimum of a sample says nothing about that of all rows.
+    boolean isSample = problem.notes().sample() != null;
+    Double level =
+        goal == null ? experiment.run().target() : (Double) goal.objective(Level.HEADLINE);
+    TracePoint end =
+        level == null
+            ? null
+            : run.trace().stream()
+                .filter(point -> point.objective() <= level)
+                .findFirst()
+                .orElse(null);
+    if (goal != null && !isSample && (end != null || experiment.isRace())) {
+      words.add("--target " + target(goal));
+    }
+    if (!isSample || !experiment.isRace() || experiment.run().target() != null) {
+      boolean isOpen = experiment.isRace() && level != null;
+      words.add(
+          "--epochs "
+              + plain(isOpen ? RunLimits.MAX_EPOCHS : experiment.run().settings().epochs()));
+    }
+    if (variant.mode() == Mode.SYNC
+        && variant.aggregation() != Aggregation.TREE
+        && problem.objective().model().numParameters() > Experiment.MAX_COLLECTED) {
+      words.add("--no-weights"); // Only tree aggregation can save such a model.
+    }
+    words.removeIf(String::isEmpty);
+    EstimatorCall estimator = new EstimatorCall(experiment, problem, variant);
+    return new Recipe(
+        hasSharedData ? String.join(" ", words) : null,
+        estimator.text(
+            isSample ? null : end == null ? run.trace().get(run.trace().size() - 1) : end),
+        estimator.missingParams(options.keySet()));
+  }
+
+  /**
+   * Returns the same comparison with one optimizer in all modes, or null if no command can repeat
+   * it.
+   */
+  @Nullable String likeForLike() {
+    Map<String, String> options = new LinkedHashMap<>(experiment.arguments().options());
+    options.keySet().removeAll(OUTPUT);
+    options.put("--sync-algorithm", "--sync-algorithm sgd");
+    boolean needsPlainSteps =
+        experiment.modes().contains(Mode.GOSSIP)
+            && !experiment.gossip().algorithms().stream().allMatch(GossipAlgorithm::usesOptimizer);
+    options.putIfAbsent("--optimizer", needsPlainSteps ? "--optimizer sgd" : "--optimizer adagrad");
+    options.put("--no-weights", "--no-weights");
+    options.put("--aggregation", "--aggregation all-reduce");
+    String command = experiment.simulated() == null ? "compare " : "simulate ";
+    return hasSharedData ? "bin/triptych " + command + String.join(" ", options.values()) : null;
+  }
+
+  /** Returns the user's options without those of comparisons and of other variants. */
+  private Map<String, String> optionsOf(Variant variant) {
+    Set<String> dropped = new HashSet<>();
+    Stream.of(SYNC, ASYNC, GOSSIP, GOSSIP_ROUNDS).forEach(dropped::addAll);
+    BY_GOSSIP_ALGORITHM.values().forEach(dropped::addAll);
+    switch (variant.mode()) {
+      case SYNC -> dropped.removeAll(SYNC);
+      case ASYNC -> dropped.removeAll(ASYNC);
+      case GOSSIP -> {
+        dropped.removeAll(GOSSIP);
+        dropped.removeAll(BY_GOSSIP_ALGORITHM.getOrDefault(variant.way(), Set.of()));
+        if (experiment.gossip().algorithm(variant.way()) instanceof RoundAlgorithm) {
+          dropped.removeAll(GOSSIP_ROUNDS);
+        }
+        if (experiment.async().traffic().values() == ValueFormat.INT8) {
+          dropped.add("--wire");
+        }
+      }
+      case MLLIB -> {}
+    }
+    Map<String, String> options = new LinkedHashMap<>(experiment.arguments().options());
+    Stream.of(dropped, OUTPUT, ONLY_FOR_COMPARING).forEach(options.keySet()::removeAll);
+    return options;
+  }
+
+  /** Rounds the headline's level by less than a thousandth of its distance from the optimum. */
+  private static String target(Goal goal) {
+    double level = goal.objective(Level.HEADLINE);
+    int scale =
+        3 - (int) Math.floor(Math.log10(Math.max(Double.MIN_NORMAL, level - goal.optimum())));
+    return BigDecimal.valueOf(level)
+        .setScale(scale, RoundingMode.CEILING)
+        .stripTrailingZeros()
+        .toPlainString();
+  }
+
+  static String plain(double value) {
+    return BigDecimal.valueOf(value).stripTrailingZeros().toPlainString();
+  }
+}

@@ -1,0 +1,13 @@
+package dev.triptych.experiment;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How often a comparison runs each mode.
+ *
+ * @param seeds runs per mode; null to repeat until the ranking is settled
+ * @param budget time limit of the whole comparison, or null
+ * @param hasControl whether runs with a straggler are paired with runs without one
+ */
+public record Repetitions(@Nullable Integer seeds, @Nullable Duration budget, boolean hasControl) {}

@@ -1,0 +1,24 @@
+package dev.triptych.experiment;
+
+import dev.triptych.async.train.WeightsSink;
+import dev.triptych.report.RunsFile;
+import org.jspecify.annotations.Nullable;
+
+/** Receives results while an experiment runs, so that a later failure cannot lose them. */
+public interface ResultSink {
+  /** Stores nothing. */
+  ResultSink NONE = new ResultSink() {};
+
+  /** Receives all finished runs after each one. */
+  default void update(RunsFile soFar) {}
+
+  /**
+   * Receives the model of a mode, with the position of its run. Weights are null if not collected.
+   */
+  default void keep(String label, int position, double @Nullable [] weights) {}
+
+  /** Returns where a model goes that is too large for the driver, or null if none is saved. */
+  default @Nullable WeightsSink servedWeights(String label) {
+    return null;
+  }
+}

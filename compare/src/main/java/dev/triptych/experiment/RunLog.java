@@ -1,0 +1,165 @@
+package dev.triptych.experiment;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.training.DivergenceRule;
+import dev.triptych.core.training.Stragglers;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.core.virtual.Costs;
+import dev.triptych.peer.MllibEvaluation;
+import dev.triptych.report.Contest;
+import dev.triptych.report.GraphPicture;
+import dev.triptych.report.Protocol;
+import dev.triptych.report.Runs;
+import dev.triptych.report.RunsFile;
+import dev.triptych.report.Slowdown;
+import dev.triptych.report.Verdict;
+import dev.triptych.spark.evaluate.TestMetric;
+import dev.triptych.spark.worker.TaskSlots;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.JavaRDD;
+import org.jspecify.annotations.Nullable;
+
+/** The finished runs of an experiment, in the form of {@code runs.json}. Not thread-safe. */
+final class RunLog {
+  private final Experiment experiment;
+  private final LoadedProblem problem;
+  private final @Nullable Goal goal;
+  private final Recipes recipes;
+  private final List<RunsFile.Run> runs = new ArrayList<>();
+  private final List<Variant> variants = new ArrayList<>();
+
+  RunLog(Experiment experiment, LoadedProblem problem, @Nullable Goal goal, Recipes recipes) {
+    this.experiment = experiment;
+    this.problem = goal == null ? problem : problem.withOptimum(goal.optimum());
+    this.goal = goal;
+    this.recipes = recipes;
+  }
+
+  boolean isEmpty() {
+    return runs.isEmpty();
+  }
+
+  boolean has(Variant variant) {
+    return variants.contains(variant);
+  }
+
+  /** Records a run and returns its position. */
+  int add(Variant variant, TrainingRun run, Stragglers stragglers) {
+    runs.add(entry(variant, run, Slowdown.of(stragglers), false));
+    variants.add(variant);
+    return runs.size() - 1;
+  }
+
+  /** Makes a run the first of its variant, where readers look for the saved model's figures. */
+  int moveToFront(int position) {
+    int first = variants.indexOf(variants.get(position));
+    Collections.swap(runs, first, position);
+    return first;
+  }
+
+  /** Returns a recorded run with MLlib's metrics of its weights; Spark jobs on the test set. */
+  RunsFile.Run withTestMetrics(int position, TrainingRun run) {
+    return entry(variants.get(position), run, runs.get(position).slowdown(), true);
+  }
+
+  void replace(int position, RunsFile.Run run) {
+    runs.set(position, run);
+  }
+
+  private RunsFile.Run entry(
+      Variant variant, TrainingRun run, @Nullable Slowdown slowdown, boolean withAllMetrics) {
+    return Runs.of(
+        run,
+        experiment.run().target(),
+        testMetrics(run, withAllMetrics),
+        variant.mode() == Mode.GOSSIP
+            ? GraphPicture.of(
+                experiment.gossip().graph(experiment.run().workers(), variant.way()).mixing())
+            : null,
+        slowdown,
+        experiment.compares() ? recipes.of(variant, run) : null);
+  }
+
+  /** Returns the place of each variant that has run, as the verdict would give it now. */
+  Map<Variant, RoundPlanner.Rank> ranks() {
+    Map<Variant, RoundPlanner.Rank> ranks = new HashMap<>();
+    for (Contest contest : Verdict.of(file(Protocol.INTERRUPTED)).contests()) {
+      for (Contest.Entry entry : contest.entries()) {
+        ranks.put(
+            variants.get(entry.runs().get(0)),
+            new RoundPlanner.Rank(contest.leastRatio(entry), entry.settled()));
+      }
+    }
+    return ranks;
+  }
+
+  RunsFile file(String ending) {
+    return new RunsFile(
+        RunsFile.SCHEMA,
+        experiment.arguments().command(),
+        environment(),
+        problem.problem(),
+        problem.facts(),
+        experiment.compares() ? protocol(ending) : null,
+        List.copyOf(runs));
+  }
+
+  private Protocol protocol(String ending) {
+    Duration budget = experiment.budget();
+    Set<String> finished = variants.stream().map(Variant::label).collect(Collectors.toSet());
+    return new Protocol(
+        ending,
+        budget == null ? null : (Double) ((double) budget.toMillis() / 1e3),
+        problem.notes().sample(),
+        goal != null && goal.isApproximate(),
+        Variant.all(experiment).stream()
+            .map(Variant::label)
+            .distinct()
+            .filter(label -> !finished.contains(label))
+            .toList(),
+        recipes.likeForLike());
+  }
+
+  private RunsFile.Environment environment() {
+    Costs costs = experiment.simulated();
+    if (costs != null) {
+      return RunsFile.Environment.simulated(
+          experiment.run().workers(),
+          costs.network().bandwidth() * Byte.SIZE,
+          costs.network().latency());
+    }
+    SparkContext spark = problem.data().blocks().context();
+    return new RunsFile.Environment(spark.master(), Math.max(1, TaskSlots.now(spark)));
+  }
+
+  private Map<String, Double> testMetrics(TrainingRun run, boolean withAll) {
+    Double metric = run.trace().get(run.trace().size() - 1).testMetric();
+    if (metric == null) {
+      return Map.of();
+    }
+    Model model = problem.objective().model();
+    Map<String, Double> metrics = new LinkedHashMap<>();
+    metrics.put(TestMetric.of(model.labelKind()).fieldName(), metric);
+    JavaRDD<ExampleBlock> test = problem.data().test();
+    double[] weights = run.weights();
+    if (withAll
+        && test != null
+        && weights != null
+        && weights.length <= Experiment.MAX_COLLECTED
+        && problem.ratings() == null
+        && DivergenceRule.isFinite(weights)) {
+      metrics.putAll(MllibEvaluation.of(model, weights, test));
+    }
+    return metrics;
+  }
+}

@@ -1,0 +1,56 @@
+package dev.triptych.experiment;
+
+import dev.triptych.core.optimizer.AdaGrad;
+import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.training.Steps;
+import dev.triptych.core.training.Stragglers;
+import dev.triptych.spark.data.RequestedSteps;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings that all modes share. A null component is chosen automatically.
+ *
+ * @param followsSlots whether {@code workers} is only the minimum of one worker per task slot
+ * @param seed of the partitioning, and of the first run of each mode
+ */
+public record RunSpec(
+    int workers,
+    boolean followsSlots,
+    @Nullable Double epochs,
+    @Nullable Double target,
+    RequestedSteps steps,
+    long seed,
+    Stragglers stragglers,
+    Duration maxWait,
+    @Nullable Integer snapshots) {
+  static final double DEFAULT_EPOCHS = 10;
+  private static final int DEFAULT_SNAPSHOTS = 60;
+
+  /** Returns the settings of a run whose steps are still to be chosen. */
+  public RunSettings settings() {
+    return new RunSettings(
+        workers,
+        new Budget(
+            Objects.requireNonNullElse(epochs, DEFAULT_EPOCHS),
+            target,
+            null,
+            Objects.requireNonNullElse(snapshots, DEFAULT_SNAPSHOTS)),
+        new Steps(0, StepSize.constant(1), new AdaGrad()),
+        seed,
+        stragglers,
+        maxWait);
+  }
+
+  RunSpec withWorkers(int number) {
+    return new RunSpec(number, false, epochs, target, steps, seed, stragglers, maxWait, snapshots);
+  }
+
+  RunSpec withStragglers(Stragglers others) {
+    return new RunSpec(
+        workers, followsSlots, epochs, target, steps, seed, others, maxWait, snapshots);
+  }
+}

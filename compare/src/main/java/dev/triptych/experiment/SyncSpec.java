@@ -1,0 +1,44 @@
+package dev.triptych.experiment;
+
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.SyncSettings;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of sync mode.
+ *
+ * @param aggregation null for the default
+ * @param tolerance null for the default
+ */
+public record SyncSpec(
+    SyncSettings.Algorithm algorithm,
+    @Nullable Aggregation aggregation,
+    int backupWorkers,
+    int localSteps,
+    @Nullable Double tolerance) {
+  /**
+   * Returns the aggregations to run. A race adds all-reduce, which shows the cost of Spark jobs.
+   */
+  List<Aggregation> aggregations(boolean isRace) {
+    if (aggregation != null) {
+      return List.of(aggregation);
+    }
+    return isRace && algorithm == SyncSettings.Algorithm.LBFGS
+        ? List.of(Aggregation.TREE, Aggregation.ALL_REDUCE)
+        : List.of(Aggregation.TREE);
+  }
+
+  double effectiveTolerance() {
+    return Objects.requireNonNullElse(tolerance, SyncSettings.USUAL_TOLERANCE);
+  }
+
+  SyncSettings settings(RunSettings run, Aggregation how) {
+    return new SyncSettings(run, algorithm, effectiveTolerance())
+        .with(how)
+        .withBackupWorkers(backupWorkers)
+        .withLocalSteps(localSteps);
+  }
+}

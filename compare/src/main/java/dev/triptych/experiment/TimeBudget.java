@@ -1,0 +1,124 @@
+package dev.triptych.experiment;
+
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.commons.lang3.exception.ExceptionUtils;
+import org.apache.spark.SparkContext;
+import org.jspecify.annotations.Nullable;
+
+/** The wall-clock time of an experiment, which any thread may end early. */
+public final class TimeBudget {
+  private static final long POLL_MILLIS = 100;
+  private static final long GRACE_MILLIS = 2000;
+  private static final AtomicLong NEXT_TAG = new AtomicLong();
+
+  private final long start;
+  private final double totalSeconds;
+  private final double reserveSeconds;
+  private volatile boolean isStopped;
+  private @Nullable Thread abandoned;
+
+  /** Thrown when work was cancelled for lack of time or by {@link #stop}. */
+  public static final class Expired extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+  }
+
+  /**
+   * Starts the clock.
+   *
+   * @param total null for no limit
+   * @param reserveSeconds the end of the budget, kept for saving results
+   */
+  public TimeBudget(@Nullable Duration total, double reserveSeconds, Duration alreadyUsed) {
+    this.start = System.nanoTime() - alreadyUsed.toNanos();
+    this.totalSeconds = total == null ? Double.POSITIVE_INFINITY : (double) total.toMillis() / 1e3;
+    this.reserveSeconds = reserveSeconds;
+  }
+
+  /** Starts a clock that reserves nothing. */
+  public TimeBudget(@Nullable Duration total) {
+    this(total, 0, Duration.ZERO);
+  }
+
+  /** Returns the limit, which may be infinite. */
+  public double totalSeconds() {
+    return totalSeconds;
+  }
+
+  /** Returns the seconds until the limit. */
+  public double secondsLeft() {
+    return isStopped ? 0 : Math.max(0, totalSeconds - (double) (System.nanoTime() - start) / 1e9);
+  }
+
+  /** Returns the seconds that remain for loading and training. */
+  double trainingSecondsLeft() {
+    return abandoned != null && abandoned.isAlive()
+        ? 0
+        : Math.max(0, secondsLeft() - reserveSeconds);
+  }
+
+  /** Cancels the current work and allows no more. */
+  public void stop() {
+    isStopped = true;
+  }
+
+  public boolean isStopped() {
+    return isStopped;
+  }
+
+  /**
+   * Runs work on its own thread, and cancels it and its Spark jobs after the given time.
+   *
+   * @throws Expired if it was cancelled; its own failures are thrown unchanged
+   */
+  public <T> T within(double seconds, SparkContext spark, Callable<T> work) {
+    if (seconds <= 0 || isStopped) {
+      throw new Expired();
+    }
+    String tag = "triptych-budget-" + NEXT_TAG.incrementAndGet();
+    FutureTask<T> task =
+        new FutureTask<>(
+            () -> {
+              spark.addJobTag(tag);
+              spark.setInterruptOnCancel(true);
+              return work.call();
+            });
+    Thread thread = new Thread(task, "triptych-experiment");
+    thread.setDaemon(true);
+    thread.start();
+    long began = System.nanoTime();
+    try {
+      while (!isStopped && (double) (System.nanoTime() - began) / 1e9 < seconds) {
+        thread.join(POLL_MILLIS);
+        if (task.isDone() && !isStopped) {
+          return task.get();
+        }
+      }
+      cancel(spark, tag, thread);
+      throw new Expired();
+    } catch (ExecutionException e) {
+      throw ExceptionUtils.<RuntimeException>rethrow(e.getCause());
+    } catch (InterruptedException e) {
+      spark.cancelJobsWithTag(tag);
+      thread.interrupt();
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("the experiment was interrupted", e);
+    }
+  }
+
+  private void cancel(SparkContext spark, String tag, Thread thread) throws InterruptedException {
+    thread.interrupt();
+    // The work may submit another job before it notices.
+    for (long waited = 0;
+        waited == 0 || (waited < GRACE_MILLIS && thread.isAlive());
+        waited += POLL_MILLIS) {
+      spark.cancelJobsWithTag(tag);
+      thread.join(POLL_MILLIS);
+    }
+    spark.cancelJobsWithTag(tag);
+    abandoned = thread;
+  }
+}

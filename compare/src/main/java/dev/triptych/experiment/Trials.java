@@ -1,0 +1,324 @@
+package dev.triptych.experiment;
+
+import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.RunStoppedException;
+import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.training.Stopping;
+import dev.triptych.ml.training.TrainingSession;
+import dev.triptych.report.Protocol;
+import dev.triptych.report.RunsFile;
+import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.data.DataSource;
+import dev.triptych.spark.worker.TaskSlots;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.spark.SparkContext;
+import org.apache.spark.sql.AnalysisException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One execution of an experiment: the reference optimum, the warm-up and the timed runs. */
+final class Trials {
+  // Shares of the remaining budget.
+  private static final double OPTIMUM_SHARE = 0.18;
+  private static final double WARM_UP_SHARE = 0.28;
+  private static final double REHEARSAL_SHARE = 0.02;
+  private static final double MAX_WARM_UP_SHARE = 0.4;
+  private static final double FIRST_ROUND_SHARE = 0.8;
+
+  // Warm-up of one mode. A fixed number of epochs is usually long enough to amortize the rest.
+  private static final double MAX_WARM_UP_SECONDS = 10;
+  private static final double MAX_FIXED_WARM_UP_SECONDS = 0.5;
+
+  /** Wall-clock time over training time, where the trace needs passes of its own. */
+  private static final double EVALUATION_OVERHEAD = 2;
+
+  /** Work is cancelled when it takes this many times its share. */
+  private static final double MAX_OVERRUN = 2;
+
+  private static final double SECONDS_AFTER_METRICS = 2;
+  private static final double MAX_SECONDS_FOR_CANCELLED_TASKS = 5;
+  private static final Logger LOG = LoggerFactory.getLogger(Trials.class);
+
+  private final ExperimentRunner runner;
+  private final TimeBudget budget;
+  private final Experiment experiment;
+  private final LoadedProblem problem;
+  private final TrainingSession session;
+  private final ResultSink sink;
+  private final VariantTrainer trainer;
+  private final List<Variant> variants;
+  private final Set<String> warm = new HashSet<>();
+  private final Map<String, Kept> kept = new LinkedHashMap<>();
+  private final @Nullable Goal goal;
+  private final RunLimits limits;
+  private final RunLog log;
+  private final RoundPlanner planner;
+  private final double secondsLeftAfterWarmUp;
+  private boolean isCutShort;
+
+  /** The run whose model a mode keeps, with its position in the log. */
+  private record Kept(int position, TrainingRun run, boolean isDeep) {}
+
+  Trials(
+      ExperimentRunner runner,
+      Experiment experiment,
+      LoadedProblem problem,
+      TrainingSession session,
+      ResultSink sink) {
+    this.runner = runner;
+    this.budget = runner.budget();
+    this.experiment = experiment;
+    this.problem = problem;
+    this.session = session;
+    this.sink = sink;
+    this.trainer = new VariantTrainer(experiment, problem, session, sink);
+    this.variants = Variant.all(experiment);
+    this.goal = experiment.compares() && experiment.run().target() == null ? goal() : null;
+    this.secondsLeftAfterWarmUp = (1 - MAX_WARM_UP_SHARE) * budget.trainingSecondsLeft();
+    this.limits = new RunLimits(experiment, goal, Stopping.isLarge(problem.data()));
+    this.log =
+        new RunLog(
+            experiment, problem, goal, new Recipes(experiment, problem, goal, hasSharedData()));
+    this.planner = new RoundPlanner(variants, goal != null && !goal.isApproximate());
+  }
+
+  static RunStoppedException nothingFinished(TimeBudget budget, String when) {
+    return new RunStoppedException(
+        budget.isStopped()
+            ? "interrupted " + when
+            : String.format(
+                Locale.ROOT,
+                "--budget: the limit of %.0f s ended %s; increase it",
+                budget.totalSeconds(),
+                when));
+  }
+
+  RunsFile run() {
+    if (experiment.isAdaptive()) {
+      // Metrics and saving compile much new code, which would disturb the short runs after them.
+      try {
+        runUntilSettled();
+      } finally {
+        kept.forEach(this::handOver);
+      }
+      kept.values().forEach(this::addTestMetrics);
+    } else {
+      runFixedSeeds();
+    }
+    if (log.isEmpty()) {
+      throw nothingFinished(budget, "before any run had finished");
+    }
+    return log.file(
+        budget.isStopped()
+            ? Protocol.INTERRUPTED
+            : isCutShort || planner.isOutOfTime() ? Protocol.OUT_OF_TIME : Protocol.COMPLETE);
+  }
+
+  private void runFixedSeeds() {
+    int seeds = Objects.requireNonNull(experiment.repetitions().seeds());
+    int total = seeds * variants.size();
+    int done = 0;
+    for (int repetition = 0; repetition < seeds; repetition++) {
+      Round round = Round.rotated(variants, repetition, true);
+      for (Variant variant : round.variants()) {
+        warmUp(variant, total - done);
+        if (total > 1) {
+          runner
+              .progress()
+              .announce("%s: run %d of %d".formatted(title(variant, round), done + 1, total));
+        }
+        // Runs of the first seed take priority over later ones.
+        int numWaiting = Math.max(1, variants.size() - done++);
+        time(variant, round, budget.trainingSecondsLeft() / numWaiting);
+      }
+    }
+  }
+
+  private void runUntilSettled() {
+    Round round = planner.next(Map.of(), budget.trainingSecondsLeft());
+    List<Variant> cold = Objects.requireNonNull(round).variants();
+    cold.forEach(variant -> warmUp(variant, cold.size()));
+    cold.forEach(variant -> rehearse(variant, cold.size()));
+    while (round != null && !budget.isStopped()) {
+      runner
+          .progress()
+          .announce(
+              "round %d%s: %s"
+                  .formatted(
+                      round.repetition() + 1,
+                      round.variants().get(0).slowed() ? " with a simulated straggler" : "",
+                      round.variants().stream()
+                          .map(Variant::label)
+                          .collect(Collectors.joining(", "))));
+      int numWaiting = round.variants().size();
+      double share = log.isEmpty() ? FIRST_ROUND_SHARE : 1;
+      for (Variant variant : round.variants()) {
+        // Repetitions were planned to fit; an equal share could cut a slow mode short.
+        double allowed = share * budget.trainingSecondsLeft() / (log.has(variant) ? 1 : numWaiting);
+        numWaiting--;
+        long start = System.nanoTime();
+        time(variant, round, allowed);
+        planner.record(variant, round.isDeep(), (double) (System.nanoTime() - start) / 1e9);
+      }
+      if (log.isEmpty() || budget.trainingSecondsLeft() == 0) {
+        isCutShort = true;
+        return;
+      }
+      round = planner.next(log.ranks(), budget.trainingSecondsLeft());
+    }
+  }
+
+  private @Nullable Goal goal() {
+    double seconds = OPTIMUM_SHARE * budget.trainingSecondsLeft();
+    try (Progress.Step step = runner.progress().begin("reference optimum", false)) {
+      return within(
+          MAX_OVERRUN * seconds, () -> Goal.of(experiment, problem, session, seconds, step));
+    } catch (TimeBudget.Expired e) {
+      return null;
+    }
+  }
+
+  private void warmUp(Variant variant, int numModes) {
+    if (!experiment.compares()
+        || experiment.simulated() != null
+        || variant.mode() == Mode.MLLIB
+        || !warm.add(variant.label())) {
+      return;
+    }
+    double left = budget.trainingSecondsLeft();
+    double seconds =
+        Math.min(
+            experiment.isRace() ? MAX_WARM_UP_SECONDS : MAX_FIXED_WARM_UP_SECONDS,
+            WARM_UP_SHARE * left / numModes);
+    // The search for the optimum has already run most of the code of full passes.
+    double share = goal != null && trainer.takesFullPasses(variant) ? 0.25 : 1;
+    untimed(variant, numModes, step -> trainer.warmUp(variant, share * seconds, step));
+  }
+
+  /** The first run that stops to evaluate takes new paths, which discards compiled code. */
+  private void rehearse(Variant variant, int numModes) {
+    double left = budget.trainingSecondsLeft();
+    Budget end = limits.of(variant, false, REHEARSAL_SHARE * left / numModes);
+    untimed(variant, numModes, step -> trainer.rehearse(variant, end, step));
+  }
+
+  private void untimed(Variant variant, int numModes, Consumer<ProgressListener> work) {
+    double left = budget.trainingSecondsLeft();
+    double maxSeconds = left / (1 + numModes);
+    if (experiment.isAdaptive()) {
+      maxSeconds = Math.min(maxSeconds, left - secondsLeftAfterWarmUp);
+    }
+    try (Progress.Step step = runner.progress().begin(variant.label() + ", warm-up", false)) {
+      within(
+          maxSeconds,
+          () -> {
+            work.accept(step);
+            return true;
+          });
+    } catch (TimeBudget.Expired e) {
+      LOG.debug("{}: the warm-up was cut short", variant.label());
+    }
+  }
+
+  /** Makes one timed run in about {@code wallSeconds} at most, and records it if it finishes. */
+  private void time(Variant variant, Round round, double wallSeconds) {
+    double maxSeconds =
+        log.has(variant)
+            ? Double.POSITIVE_INFINITY
+            : wallSeconds / (trainer.takesFullPasses(variant) ? 1 : EVALUATION_OVERHEAD);
+    Budget end = limits.of(variant, round.isDeep(), maxSeconds);
+    Kept earlier = kept.get(variant.label());
+    boolean keep = earlier == null || (!earlier.isDeep && round.isDeep());
+    try (Progress.Step step = runner.progress().begin(title(variant, round), true)) {
+      TrainingRun run =
+          within(
+              MAX_OVERRUN * wallSeconds,
+              () -> trainer.train(variant, round.repetition(), end, keep, step));
+      step.end(run);
+      limits.record(variant, run);
+      isCutShort |=
+          run.stopReason() == StopReason.OUT_OF_TIME
+              && Double.valueOf(maxSeconds).equals(end.maxSeconds());
+      int position = log.add(variant, run, trainer.stragglers(variant, round.repetition()));
+      Kept result = new Kept(keep ? log.moveToFront(position) : position, run, round.isDeep());
+      if (!experiment.isAdaptive()) {
+        addTestMetrics(result);
+      }
+      sink.update(log.file(Protocol.INTERRUPTED));
+      if (keep) {
+        kept.put(variant.label(), result);
+        if (!experiment.isAdaptive()) {
+          handOver(variant.label(), result);
+        }
+      }
+    } catch (TimeBudget.Expired e) {
+      isCutShort = true;
+    }
+  }
+
+  private void addTestMetrics(Kept model) {
+    try {
+      log.replace(
+          model.position,
+          budget.within(
+              budget.secondsLeft() - SECONDS_AFTER_METRICS,
+              runner.spark().sparkContext(),
+              () -> log.withTestMetrics(model.position, model.run)));
+    } catch (TimeBudget.Expired e) {
+      LOG.debug("no time for AUC and log loss; the run keeps the metric of its trace");
+    }
+  }
+
+  private void handOver(String label, Kept model) {
+    sink.keep(label, model.position, model.run.weights());
+  }
+
+  private <T> T within(double seconds, Supplier<T> work) {
+    if (!experiment.compares()) {
+      return work.get();
+    }
+    SparkContext spark = runner.spark().sparkContext();
+    try {
+      return budget.within(Math.min(seconds, budget.trainingSecondsLeft()), spark, work::get);
+    } catch (TimeBudget.Expired e) {
+      // Cancelled tasks would take slots from the next run. This wait expires in the same way.
+      budget.within(
+          Math.min(MAX_SECONDS_FOR_CANCELLED_TASKS, budget.trainingSecondsLeft()),
+          spark,
+          () -> TaskSlots.awaitFree(spark, TaskSlots.now(spark), experiment.run().maxWait()));
+      throw e;
+    }
+  }
+
+  private String title(Variant variant, Round round) {
+    return round.repetition() == 0
+        ? variant.title()
+        : variant.title() + ", seed " + (experiment.run().seed() + round.repetition());
+  }
+
+  /** Returns false for a temporary view, which a separate command could not read. */
+  private boolean hasSharedData() {
+    String data = experiment.problem().data();
+    try {
+      return !data.startsWith(DataSource.TABLE)
+          || !runner
+              .spark()
+              .catalog()
+              .getTable(data.substring(DataSource.TABLE.length()))
+              .isTemporary();
+    } catch (AnalysisException e) {
+      return true; // A path in SQL syntax, which the catalog does not list.
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package dev.triptych.experiment;
+
+import dev.triptych.async.train.Transport;
+import dev.triptych.core.OptionName;
+import dev.triptych.gossip.algorithm.GossipAlgorithm;
+import dev.triptych.sync.Aggregation;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * One way to train that an experiment times.
+ *
+ * @param way value of the mode's own option: {@code --aggregation}, {@code --transport} or {@code
+ *     --gossip-algorithm}
+ * @param label such as {@code async}, {@code async-memory} or {@code gossip-extra}; also the folder
+ *     of its weights
+ * @param slowed whether there is a straggler
+ */
+record Variant(Mode mode, String way, String label, boolean slowed) {
+  Aggregation aggregation() {
+    return OptionName.parse(Aggregation.class, way);
+  }
+
+  Transport transport() {
+    return OptionName.parse(Transport.class, way);
+  }
+
+  String title() {
+    return slowed ? label + ", simulated straggler" : label;
+  }
+
+  /** Returns all variants, mode by mode; a straggler follows its control. */
+  static List<Variant> all(Experiment experiment) {
+    boolean hasControl = experiment.repetitions().hasControl();
+    boolean anySlow =
+        experiment.run().stragglers().anySlow()
+            || (experiment.isRace() && experiment.run().workers() > 1 && hasControl);
+    List<Boolean> slowed = anySlow && hasControl ? List.of(false, true) : List.of(anySlow);
+    List<Variant> all = new ArrayList<>();
+    for (Mode mode : experiment.modes()) {
+      List<String> ways =
+          switch (mode) {
+            case SYNC ->
+                experiment.sync().aggregations(experiment.isRace()).stream()
+                    .map(OptionName::optionName)
+                    .toList();
+            case ASYNC ->
+                experiment.async().transports().stream().map(OptionName::optionName).toList();
+            case GOSSIP ->
+                experiment.gossip().algorithms().stream().map(GossipAlgorithm::name).toList();
+            case MLLIB -> List.of("");
+          };
+      for (String way : ways) {
+        boolean plain =
+            List.of("", "tree", "socket").contains(way) || (ways.size() == 1 && mode != Mode.ASYNC);
+        String label = mode.optionName() + (plain ? "" : "-" + way);
+        // MLlib's workers cannot be slowed down.
+        for (boolean slow : mode == Mode.MLLIB ? List.of(false) : slowed) {
+          all.add(new Variant(mode, way, label, slow));
+        }
+      }
+    }
+    return all;
+  }
+}

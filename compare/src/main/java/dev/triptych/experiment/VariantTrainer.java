@@ -1,0 +1,262 @@
+package dev.triptych.experiment;
+
+import dev.triptych.async.train.AsyncSettings;
+import dev.triptych.async.train.Durability;
+import dev.triptych.async.train.Transport;
+import dev.triptych.async.train.WeightsSink;
+import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.DivergenceRule;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.Stragglers;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.gossip.algorithm.GossipAlgorithms;
+import dev.triptych.ml.training.ConvergencePolicy;
+import dev.triptych.ml.training.Stopping;
+import dev.triptych.ml.training.TrainingMethod;
+import dev.triptych.ml.training.TrainingSession;
+import dev.triptych.peer.MllibTrainer;
+import dev.triptych.spark.ProgressListener;
+import dev.triptych.sync.SyncSettings;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Trains the variants of an experiment on one loaded problem. Not thread-safe. */
+final class VariantTrainer {
+  /** After three, L-BFGS progresses faster than further local passes. */
+  static final int LOCAL_PASSES = 3;
+
+  private static final Logger LOG = LoggerFactory.getLogger(ExperimentRunner.class);
+  private static final double DEFAULT_SLOWDOWN = 5;
+  private static final int WARM_UP_STEPS = 6;
+  private static final double WARM_UP_FULL_PASSES = 4;
+
+  /** A warm run may be faster than its warm-up, and must still get all its time. */
+  private static final double EPOCH_MARGIN = 1.5;
+
+  private final Experiment experiment;
+  private final Trainers trainers;
+  private final LoadedProblem problem;
+  private final TrainingSession session;
+  private final ResultSink sink;
+  // Of mini-batch modes, by label, from their warm-up.
+  private final Map<String, Double> secondsPerEpoch = new HashMap<>();
+
+  VariantTrainer(
+      Experiment experiment, LoadedProblem problem, TrainingSession session, ResultSink sink) {
+    this.experiment = experiment;
+    this.trainers = Trainers.of(experiment);
+    this.problem = problem;
+    this.session = session;
+    this.sink = sink;
+  }
+
+  /** Returns true if every step reads all rows, which also yields the objective. */
+  boolean takesFullPasses(Variant variant) {
+    return variant.mode() == Mode.MLLIB
+        || (variant.mode() == Mode.SYNC && !experiment.sync().algorithm().drawsMiniBatches());
+  }
+
+  /** Runs a variant untimed, with its real steps, for about {@code seconds} at most. */
+  void warmUp(Variant variant, double seconds, ProgressListener progress) {
+    TrainingMethod method = method(variant, false);
+    RunSettings settings = experiment.run().settings().with(Stragglers.none());
+    int batchSize = session.withSteps(method, settings).batchSize();
+    boolean isFull = takesFullPasses(variant);
+    // A time limit splits a run into jobs, but also makes its trace cheaper.
+    Double limit = isFull || Stopping.isLarge(problem.data()) ? (Double) seconds : null;
+    long start = System.nanoTime();
+    double perEpoch =
+        WarmUp.run(
+            epochs -> {
+              TrainingRun run =
+                  session.train(method, settings, new Budget(epochs, null, limit, 4), progress);
+              return secondsPerEpoch(run);
+            },
+            isFull ? WARM_UP_FULL_PASSES : WARM_UP_STEPS * problem.data().epochsPerStep(batchSize),
+            isFull ? Math.min(settings.epochs(), WARM_UP_FULL_PASSES) : settings.epochs(),
+            () -> seconds - (double) (System.nanoTime() - start) / 1e9);
+    if (!isFull) {
+      secondsPerEpoch.put(variant.label(), perEpoch);
+    }
+  }
+
+  /** Runs a variant untimed exactly as it will be timed, unless that takes too long. */
+  void rehearse(Variant variant, Budget budget, ProgressListener progress) {
+    double firstCheck =
+        takesFullPasses(variant)
+            ? 0
+            : secondsPerEpoch.getOrDefault(variant.label(), Double.POSITIVE_INFINITY) / 2;
+    if (variant.mode() != Mode.MLLIB && firstCheck <= Objects.requireNonNull(budget.maxSeconds())) {
+      TrainingRun unused = train(variant, 0, budget, false, progress);
+    }
+  }
+
+  /** Returns the delays of a run; a comparison adds a straggler if the user named none. */
+  Stragglers stragglers(Variant variant, int repetition) {
+    Stragglers asked = experiment.run().stragglers();
+    Map<Integer, Double> factors =
+        !variant.slowed()
+            ? Map.of()
+            : asked.anySlow()
+                ? asked.factors()
+                : Map.of(experiment.run().workers() - 1, DEFAULT_SLOWDOWN);
+    return variant.mode() == Mode.MLLIB
+        ? Stragglers.none()
+        : new Stragglers(
+            asked.delayNanos(),
+            asked.isPerPass(),
+            asked.isExponential(),
+            new TreeMap<>(factors),
+            asked.seed() + repetition);
+  }
+
+  /** Trains once; {@code keep} if the model is wanted as well as the times. */
+  TrainingRun train(
+      Variant variant, int repetition, Budget budget, boolean keep, ProgressListener progress) {
+    RunSettings settings =
+        experiment
+            .run()
+            .settings()
+            .with(budget)
+            .with(stragglers(variant, repetition))
+            .withSeed(experiment.run().seed() + repetition);
+    if (variant.mode() == Mode.MLLIB) {
+      return DivergenceRule.judge(
+          new MllibTrainer().train(problem.objective(), problem.data(), settings, progress));
+    }
+    TrainingMethod method = method(variant, keep);
+    if (experiment.compares()) {
+      return timed(variant, method, settings, progress);
+    }
+    SyncSpec sync = experiment.sync();
+    ConvergencePolicy policy =
+        new ConvergencePolicy(
+            experiment.run().epochs() == null && !experiment.gossip().allowDisconnected(),
+            Stopping.of(
+                problem.objective(),
+                problem.data(),
+                new StopRule(Integer.MAX_VALUE, sync.effectiveTolerance()),
+                sync.tolerance() != null),
+            "--epochs",
+            "--optimizer and --step-size",
+            warning -> LOG.warn("{}: {}", variant.label(), warning));
+    return session.fit(method, settings, policy, progress);
+  }
+
+  /** Trainers check their time every half epoch, so a slower mode is limited by its epochs. */
+  private TrainingRun timed(
+      Variant variant, TrainingMethod method, RunSettings settings, ProgressListener progress) {
+    Budget budget = settings.budget();
+    Double perEpoch = secondsPerEpoch.get(variant.label());
+    double epochs =
+        budget.maxSeconds() == null || perEpoch == null
+            ? 1
+            : EPOCH_MARGIN * budget.maxSeconds() / perEpoch;
+    if (epochs >= Math.min(0.5, budget.epochs()) || !experiment.isAdaptive()) {
+      return session.train(method, settings, progress);
+    }
+    TrainingRun run =
+        session
+            .train(
+                method,
+                settings,
+                new Budget(
+                    Math.max(1e-6, epochs),
+                    budget.target(),
+                    budget.maxSeconds(),
+                    budget.snapshots()),
+                progress)
+            .withSetting("epochs", String.valueOf(budget.epochs()));
+    secondsPerEpoch.put(variant.label(), secondsPerEpoch(run));
+    return run.stopReason() != StopReason.COMPLETED
+        ? run
+        : new TrainingRun(
+            run.description(),
+            StopReason.OUT_OF_TIME,
+            null,
+            run.weights(),
+            run.trace(),
+            run.totals(),
+            run.participants());
+  }
+
+  private static double secondsPerEpoch(TrainingRun run) {
+    return run.trainSeconds() / Math.max(1e-9, run.trace().get(run.trace().size() - 1).epochs());
+  }
+
+  private TrainingMethod method(Variant variant, boolean keep) {
+    Durability durability = durability(keep);
+    return switch (variant.mode()) {
+      case SYNC ->
+          new TrainingMethod.Sync(
+              trainers.sync(),
+              experiment.sync().algorithm(),
+              LOCAL_PASSES,
+              run -> syncSettings(variant, run, keep));
+      case ASYNC ->
+          new TrainingMethod.Async(
+              trainers.async(),
+              experiment.async().consistency(),
+              variant.transport(),
+              durability.resumeFrom(),
+              run -> asyncSettings(variant, run, keep));
+      case GOSSIP ->
+          new TrainingMethod.Gossip(
+              trainers.gossip(),
+              GossipAlgorithms.byName(variant.way()),
+              durability.resumeFrom(),
+              run -> experiment.gossip().settings(run, variant.way(), durability));
+      case MLLIB -> throw new IllegalArgumentException("MLlib chooses its own method");
+    };
+  }
+
+  /** Returns true if the convergence check of {@code train} needs the weights on the driver. */
+  private boolean checksWeights() {
+    return !experiment.compares()
+        && problem.objective().model().numParameters() <= ConvergencePolicy.MAX_PROBED_PARAMETERS;
+  }
+
+  private boolean hasFewWeights() {
+    return problem.objective().model().numParameters() <= Experiment.MAX_COLLECTED;
+  }
+
+  /** Synchronous weights come to the driver when they are few, or are there anyway. */
+  private SyncSettings syncSettings(Variant variant, RunSettings settings, boolean keep) {
+    SyncSettings all = experiment.sync().settings(settings, variant.aggregation());
+    return checksWeights() || (keep && hasFewWeights()) ? all : all.withoutWeights();
+  }
+
+  /** Asynchronous weights come to the driver when somebody wants them and they are few. */
+  private AsyncSettings asyncSettings(Variant variant, RunSettings settings, boolean keep) {
+    AsyncSettings all = experiment.async().settings(settings, variant.transport());
+    if (variant.transport() == Transport.SOCKET) {
+      all = all.withDurability(durability(keep));
+    }
+    Model model = problem.objective().model();
+    WeightsSink served = sink.servedWeights(variant.label());
+    boolean wanted = served != null || (hasFewWeights() && problem.data().test() != null);
+    if (!checksWeights() && (!keep || !wanted)) {
+      return all.withWeightsTo(WeightsSink.none());
+    }
+    // Only the driver can convert weights back from conditioned variables.
+    boolean mayBeConditioned = model.numParameters() <= TrainingSession.MAX_CONDITIONED_PARAMETERS;
+    if (served == null || hasFewWeights() || mayBeConditioned || !(model instanceof LinearModel)) {
+      return all; // Saved or evaluated on the driver.
+    }
+    return all.withWeightsTo(served);
+  }
+
+  /** Warm-ups and control runs are neither saved nor resumed. */
+  private Durability durability(boolean keep) {
+    Durability all = experiment.async().durability();
+    return keep ? all : Durability.none().withReplicas(all.replicas());
+  }
+}

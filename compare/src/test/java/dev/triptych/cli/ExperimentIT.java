@@ -1,0 +1,170 @@
+package dev.triptych.cli;
+
+import static org.apache.spark.sql.functions.expr;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.triptych.experiment.Experiment;
+import dev.triptych.experiment.ExperimentRunner;
+import dev.triptych.experiment.LoadedProblem;
+import dev.triptych.experiment.Mode;
+import dev.triptych.experiment.ResultSink;
+import dev.triptych.report.RunsFile;
+import dev.triptych.report.Slowdown;
+import dev.triptych.report.Verdict;
+import dev.triptych.testing.SparkSessions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Defaults, limits and interruption of a comparison. */
+@Timeout(400)
+class ExperimentIT {
+  private static final String DATA = "--data=synthetic:clicklog,rows=1000,features=50,nonzeros=5";
+
+  @TempDir Path folder;
+
+  private static Experiment parse(String options) {
+    String[] arguments = ("compare " + options).strip().split(" ");
+    CompareCommand command =
+        (CompareCommand)
+            Triptych.commandLine(arguments)
+                .parseArgs(arguments)
+                .subcommand()
+                .commandSpec()
+                .userObject();
+    return command.options.experiment(null);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', true, 85",
+    "--data=a.csv, true, 300",
+    "--budget=1.5m, true, 90",
+    "--epochs=3 --budget=1h, false, 3600",
+    "--epochs=3, false,",
+    "--seeds=2, false,",
+    "--checkpoint-dir=saved, false,"
+  })
+  void onlyOpenEndedComparisonsRepeatAndHaveADefaultBudget(
+      String options, boolean repeats, Long seconds) {
+    Experiment experiment = parse(options);
+
+    assertThat(experiment.isAdaptive()).isEqualTo(repeats);
+    assertThat(experiment.budget()).isEqualTo(seconds == null ? null : Duration.ofSeconds(seconds));
+    assertThat(experiment.run().stragglers().isNone()).isTrue();
+  }
+
+  @Tag("drill")
+  @ParameterizedTest
+  @CsvSource({"1000, exponential, 6", "1000, hypercube, 4", "5, exponential, 4"})
+  void defaultWorkersFollowTheSlotsWhereDataAndGraphAllowIt(int rows, String topology, int expected)
+      throws IOException {
+    CommandLineRun run =
+        CommandLineRun.of(
+            "train",
+            "--mode=gossip",
+            "--data=synthetic:clicklog,features=20,nonzeros=4,rows=" + rows,
+            "--topology=" + topology,
+            "--epochs=1",
+            "--master=local[6]",
+            "--no-weights",
+            "--out=" + folder);
+
+    assertThat(run.status()).as(run.err()).isZero();
+    assertThat(CommandLineRun.run(folder, "gossip").get("workers")).hasSize(expected);
+  }
+
+  @Test
+  void aBudgetThatEndsBeforeAnyRunIsOneLine() {
+    CommandLineRun run =
+        CommandLineRun.of(
+            "compare", DATA, "--budget=1ms", "--no-weights", "--out=" + folder.resolve("out"));
+
+    assertThat(run.status()).isEqualTo(ExitStatus.STOPPED_SHORT);
+    assertThat(run.err()).contains("--budget", "increase it").hasLineCount(1);
+    assertThat(folder.resolve("out")).doesNotExist();
+  }
+
+  @Test
+  void stoppingKeepsTheFinishedRunsAndTheirModels() {
+    Experiment experiment =
+        parse(DATA + " --modes=sync,gossip --aggregation=all-reduce --epochs=2");
+    ExperimentRunner runner = ConsoleProgress.unlimited(SparkSessions.local2());
+    List<String> models = new ArrayList<>();
+    LoadedProblem loaded = runner.load(experiment);
+
+    RunsFile file =
+        runner.run(
+            experiment,
+            loaded,
+            new ResultSink() {
+              @Override
+              public void update(RunsFile soFar) {
+                runner.budget().stop();
+              }
+
+              @Override
+              public void keep(String label, int position, double[] weights) {
+                models.add(label + " " + weights.length);
+              }
+            });
+    loaded.data().unpersist();
+
+    assertThat(file.runs()).extracting(RunsFile.Run::mode).containsExactly("sync");
+    assertThat(models).containsExactly("sync 50");
+    assertThat(Verdict.of(file).notes())
+        .contains(
+            "The comparison did not finish; these are its completed runs.",
+            "Not ranked, because no run finished: gossip.");
+  }
+
+  @Tag("drill")
+  @Test
+  void theBuilderRepeatsUnthrottledRunsOnADataFrame() {
+    SparkSession spark = SparkSessions.local2();
+    Dataset<Row> table =
+        spark
+            .range(2000)
+            .select(
+                expr("sin(id) AS a"),
+                expr("cos(7 * id) AS b"),
+                expr("int(sin(id) + sin(13 * id) > 0) AS bought"));
+
+    Comparison done =
+        Comparison.builder()
+            .data(table)
+            .labelColumn("bought")
+            .intercept(true)
+            .modes(Mode.SYNC)
+            .option("aggregation", "all-reduce")
+            .slowWorker(1, 2)
+            .run(spark);
+
+    Map<Boolean, List<RunsFile.Run>> byDelay =
+        done.file().runs().stream()
+            .collect(Collectors.partitioningBy(run -> run.slowdown() == null));
+    assertThat(byDelay.get(true))
+        .hasSizeGreaterThanOrEqualTo(3)
+        .extracting(RunsFile.Run::seed)
+        .doesNotHaveDuplicates();
+    assertThat(byDelay.get(false))
+        .isNotEmpty()
+        .allMatch(run -> run.slowdown().equals(new Slowdown(null, null, List.of(2.0))));
+    assertThat(done.runs().filter("run = 'sync' AND conditions = ''").count()).isEqualTo(1);
+    assertThat(done.toString()).contains("fitIntercept=True").doesNotContain("bin/triptych train");
+    assertThat(spark.catalog().listTables().count()).isZero();
+  }
+}

@@ -1,0 +1,84 @@
+package dev.triptych.experiment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class RoundPlannerTest {
+  private static final Variant FAST = new Variant(Mode.SYNC, "tree", "sync", false);
+  private static final Variant CLOSE = new Variant(Mode.ASYNC, "socket", "async", false);
+  private static final Variant SLOW = new Variant(Mode.GOSSIP, "dpsgd", "gossip", false);
+  private static final Map<String, Double> SECONDS =
+      Map.of("sync", 1.0, "async", 1.05, "gossip", 10.0);
+
+  private final RoundPlanner planner =
+      new RoundPlanner(
+          Stream.of(FAST, CLOSE, SLOW).flatMap(each -> Stream.of(each, slowed(each))).toList(),
+          true);
+  private final List<Round> rounds = new ArrayList<>();
+
+  private static Variant slowed(Variant variant) {
+    return new Variant(variant.mode(), variant.way(), variant.label(), true);
+  }
+
+  /** Plays a comparison in which the close pair needs nine runs, and returns its duration. */
+  private double play(double budget) {
+    Map<Variant, RoundPlanner.Rank> ranks = new HashMap<>();
+    double used = 0;
+    for (Round round; (round = planner.next(ranks, budget - used)) != null; ) {
+      rounds.add(round);
+      for (Variant variant : round.variants()) {
+        double ratio = SECONDS.get(variant.label());
+        double seconds = ratio * (round.isDeep() || variant.slowed() ? 2 : 1);
+        used += seconds;
+        planner.record(variant, round.isDeep(), seconds);
+        ranks.put(variant, new RoundPlanner.Rank(ratio, count(variant) >= (ratio > 2 ? 3 : 9)));
+      }
+    }
+    return used;
+  }
+
+  private long count(Variant variant) {
+    return rounds.stream().filter(round -> round.variants().contains(variant)).count();
+  }
+
+  @Test
+  void withTimeToSpareOnlyTheCloseModesAreRepeatedUntilSettled() {
+    play(10_000);
+
+    assertThat(List.of(count(FAST), count(CLOSE), count(SLOW), count(slowed(SLOW))))
+        .containsExactly(9L, 9L, 5L, 5L);
+    assertThat(rounds)
+        .filteredOn(Round::isDeep)
+        .hasSize(2)
+        .noneMatch(round -> round.variants().get(0).slowed());
+    assertThat(
+            rounds.stream()
+                .filter(round -> !round.variants().get(0).slowed())
+                .limit(3)
+                .map(round -> round.variants().get(0)))
+        .as("each mode starts a round")
+        .containsExactly(FAST, CLOSE, SLOW);
+  }
+
+  @Test
+  void aShortBudgetGoesToTheContendersOnTheRealWorkers() {
+    assertThat(play(22)).isLessThanOrEqualTo(22);
+
+    assertThat(List.of(count(FAST), count(CLOSE), count(SLOW), count(slowed(FAST))))
+        .containsExactly(5L, 5L, 1L, 0L);
+    assertThat(planner.isOutOfTime()).isTrue();
+  }
+
+  @Test
+  void noBudgetIsExceededOnceTheFirstRoundFits() {
+    for (double budget = 13; budget < 400; budget += 7) {
+      assertThat(new RoundPlannerTest().play(budget)).isLessThanOrEqualTo(budget);
+    }
+  }
+}
