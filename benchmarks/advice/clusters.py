@@ -1,0 +1,69 @@
+"""Starts Triptych on local Spark, on local-cluster, or on test hosts behind a slow network."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from importlib.machinery import SourceFileLoader
+from pathlib import Path
+from types import ModuleType
+
+import pyspark
+
+HOME = Path(__file__).resolve().parents[2]
+JAR = HOME / "compare" / "target" / "triptych.jar"
+SPARK = Path(pyspark.__file__).parent
+NETWORK = "100Mbit,5ms"
+MASTERS = {"local": "local[2]", "local-cluster": "local-cluster[2,1,2048]"}
+TIMEOUT_SECONDS = 3600
+
+
+@dataclass(frozen=True)
+class Cluster:
+    """Runs programs in new driver processes."""
+
+    submit: list[str]
+
+    def run(self, arguments: list[str], log: Path) -> float:
+        """Returns the wall-clock seconds of one spark-submit."""
+        environment = {
+            **os.environ,
+            "SPARK_HOME": str(SPARK),
+            "PYSPARK_PYTHON": sys.executable,
+            "OPENBLAS_NUM_THREADS": "1",
+            "SPARK_DIST_CLASSPATH": str(JAR),
+            "SPARK_SUBMIT_OPTS": "-Dlog4j2.configurationFile=triptych-log4j2.properties",
+        }
+        start = time.monotonic()
+        with log.open("w") as output:
+            command = [*self.submit, *arguments]
+            subprocess.run(command, env=environment, stdout=output, stderr=output, check=True, timeout=TIMEOUT_SECONDS)
+        return time.monotonic() - start
+
+    def triptych(self, arguments: list[str], log: Path) -> float:
+        return self.run(["--class", "dev.triptych.cli.Triptych", str(JAR), *arguments], log)
+
+    def script(self, path: Path, arguments: list[str], log: Path) -> float:
+        return self.run(["--jars", str(JAR), str(path), *arguments], log)
+
+
+@contextmanager
+def start(kind: str) -> Iterator[Cluster]:
+    """Opens a cluster; the kind ``network`` needs root and iproute2."""
+    if kind in MASTERS:
+        options = ["--driver-memory", "4g", "--executor-memory", "2g", "--conf", "spark.locality.wait=0"]
+        loopback = ["--conf", "spark.driver.host=127.0.0.1", "--conf", "spark.ui.enabled=false"]
+        yield Cluster([str(SPARK / "bin" / "spark-submit"), "--master", MASTERS[kind], *options, *loopback])
+        return
+    hosts = ModuleType("slow_network")
+    hosts.__file__ = str(HOME / "bin" / "slow-network")
+    SourceFileLoader(hosts.__name__, hosts.__file__).exec_module(hosts)
+    os.environ["SPARK_HOME"] = str(SPARK)
+    hosts.close_hosts()
+    with hosts.Cluster(str(SPARK), NETWORK) as running:
+        yield Cluster(running.submit(4))
