@@ -8,6 +8,7 @@ import dev.triptych.experiment.Progress;
 import dev.triptych.experiment.TimeBudget;
 import dev.triptych.spark.ProgressListener;
 import java.io.PrintWriter;
+import java.nio.charset.Charset;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.spark.sql.SparkSession;
@@ -51,7 +52,7 @@ final class ConsoleProgress implements Progress {
         Fetch.fromEnvironment(System.getenv(), null),
         dataset,
         split,
-        new PrintWriter(System.err, true));
+        new PrintWriter(System.err, true, Charset.defaultCharset()));
   }
 
   @Override

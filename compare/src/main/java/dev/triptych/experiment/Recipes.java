@@ -111,6 +111,7 @@ record Recipes(
   @Nullable String likeForLike() {
     Map<String, String> options = new LinkedHashMap<>(experiment.arguments().options());
     options.keySet().removeAll(OUTPUT);
+    options.replace("--workers", "--workers " + experiment.run().workers());
     options.put("--sync-algorithm", "--sync-algorithm sgd");
     boolean needsPlainSteps =
         experiment.modes().contains(Mode.GOSSIP)
