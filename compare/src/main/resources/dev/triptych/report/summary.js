@@ -24,6 +24,35 @@ const LOWEST = 3e-4;
 const longest = 1.25 * Math.max(0, ...verdict.contests.flatMap((contest) => contest.entries.map((entry) => entry.seconds ?? 0)));
 const finish = longest > 0 ? longest : Math.max(...runs.map((run) => run.trainSeconds));
 
+/** When a run first reaches the level of the verdict, interpolated; infinite if never. */
+function secondsToLevel({ trace }) {
+  const level = verdict.level.objective;
+  const i = trace.findIndex((point) => point.objective <= level);
+  if (i <= 0) return i < 0 ? Infinity : trace[0].seconds;
+  const [a, b] = [trace[i - 1], trace[i]];
+  return a.seconds + ((b.seconds - a.seconds) * (a.objective - level)) / (a.objective - b.objective);
+}
+
+/** The run closest to an entry's median, so that the chart agrees with the table. */
+function medianRun(entry) {
+  const { run, runs: all } = series[entry.series];
+  const distance = (each) => Math.abs(secondsToLevel(each) - entry.seconds);
+  return entry.seconds === undefined ? run : all.reduce((best, each) => (distance(each) < distance(best) ? each : best), run);
+}
+
+const raceCurve = (run) => run.trace.map((point) => [point.seconds, left(point.objective)]).filter(([, y]) => y > 0).map(([x, y]) => [x, Math.max(LOWEST, y)]);
+
+/** The median run may stop at the level of the verdict; a faint curve then shows one that went further. */
+const longerRuns = (contest) => contest.entries.filter((entry) => medianRun(entry) !== series[entry.series].run).map((entry) => ({
+  name: entry.label,
+  type: "line",
+  showSymbol: false,
+  clip: true,
+  tooltip: { show: false },
+  data: raceCurve(series[entry.series].run),
+  lineStyle: { width: 1, opacity: 0.4, color: colour(entry.series) },
+}));
+
 function raceOption(contest) {
   const t = theme();
   const levels = verdict.levels.filter((level) => left(level.objective) >= LOWEST);
@@ -40,7 +69,7 @@ function raceOption(contest) {
       type: "line",
       showSymbol: false,
       clip: true,
-      data: series[entry.series].run.trace.map((point) => [point.seconds, left(point.objective)]).filter(([, y]) => y > 0).map(([x, y]) => [x, Math.max(LOWEST, y)]),
+      data: raceCurve(medianRun(entry)),
       lineStyle: { width: contest.first.includes(entry.label) ? 3.5 : 1.75, type: DASHES[contest.entries.slice(0, k).filter((other) => series[other.series].mode === series[entry.series].mode).length % DASHES.length], color: colour(entry.series) },
       itemStyle: { color: colour(entry.series) },
       markPoint: entry.seconds === undefined ? undefined : { symbol: "circle", symbolSize: 8, label: { show: false }, data: [{ coord: [entry.seconds, left(verdict.level.objective)] }] },
@@ -53,20 +82,20 @@ function raceOption(contest) {
         label: { show: false },
         data: levels.map((level) => ({ yAxis: left(level.objective) })),
       },
-    })),
+    })).concat(longerRuns(contest)),
   };
 }
 
 const raceTable = (contest) => ({
   columns: ["run", "seconds", "left"],
-  rows: contest.entries.flatMap((entry) => series[entry.series].run.trace.map((point) => [entry.label, point.seconds, left(point.objective)])),
+  rows: contest.entries.flatMap((entry) => medianRun(entry).trace.map((point) => [entry.label, point.seconds, left(point.objective)])),
 });
 
 function drawRaces() {
   verdict.contests.forEach((contest, k) => chart("race" + k, byId("race"), {
     title: contest.title,
     conditions: "",
-    note: "(F − F*)/(F₀ − F*), where F* is " + (way.isKnown ? "the optimum." : "the lowest objective of any run.") + (severalSeeds ? " Each curve is one run, and its dot marks the median." : ""),
+    note: "(F − F*)/(F₀ − F*), where F* is " + (way.isKnown ? "the optimum." : "the lowest objective of any run.") + (severalSeeds ? " Curves show the median run, and faint ones another run." : ""),
     option: () => raceOption(contest),
     table: () => raceTable(contest),
   }));
