@@ -32,6 +32,8 @@ final class Results implements ResultSink {
   /** For cancelling jobs and stopping Spark. */
   private static final double SHUTDOWN_SECONDS = 4;
 
+  private static final double TOLERATED_OVERRUN = 0.05;
+
   private final ResultFolder out;
   private final PrintWriter err;
   private final Experiment experiment;
@@ -113,10 +115,11 @@ final class Results implements ResultSink {
   /** Writes {@code costs.yaml} beside the report, if it can be measured in the remaining time. */
   void addCosts(TimeBudget budget) {
     SparkContext spark = problem.data().blocks().context();
+    double margin = Math.max(0, SHUTDOWN_SECONDS - TOLERATED_OVERRUN * budget.totalSeconds());
     try {
       Costs costs =
           budget.within(
-              budget.secondsLeft() - SHUTDOWN_SECONDS,
+              budget.secondsLeft() - margin,
               spark,
               () ->
                   Measurement.costs(

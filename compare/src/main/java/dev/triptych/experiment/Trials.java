@@ -46,6 +46,9 @@ final class Trials {
   /** Work is cancelled when it takes this many times its share. */
   private static final double MAX_OVERRUN = 2;
 
+  /** AUC on a test set that the user did not ask for must not displace the cost calibration. */
+  private static final double SPARE_SECONDS = 20;
+
   private static final double SECONDS_AFTER_METRICS = 2;
   private static final double MAX_SECONDS_FOR_CANCELLED_TASKS = 5;
   private static final Logger LOG = LoggerFactory.getLogger(Trials.class);
@@ -112,7 +115,12 @@ final class Trials {
       } finally {
         kept.forEach(this::handOver);
       }
-      kept.values().forEach(this::addTestMetrics);
+      ProblemSpec spec = experiment.problem();
+      if (spec.test() != null
+          || spec.holdoutShare() != null
+          || budget.secondsLeft() > SPARE_SECONDS) {
+        kept.values().forEach(this::addTestMetrics);
+      }
     } else {
       runFixedSeeds();
     }
