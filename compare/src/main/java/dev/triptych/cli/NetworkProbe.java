@@ -1,6 +1,7 @@
 package dev.triptych.cli;
 
 import dev.triptych.core.virtual.Costs;
+import dev.triptych.spark.transport.PortRange;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -40,7 +41,14 @@ final class NetworkProbe {
       return null;
     }
     int numHosts = (int) hosts.stream().distinct().count();
-    try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getByName(here))) {
+    InetAddress local =
+        InetAddress.getByName(spark.getConf().get("spark.driver.bindAddress", here));
+    try (ServerSocket server =
+        PortRange.ofDriver(spark.getConf())
+            .bind(
+                "network probe",
+                local.getHostAddress(),
+                port -> new ServerSocket(port, 1, local))) {
       server.setSoTimeout(CONNECT_MILLIS);
       CompletableFuture<Void> echo = CompletableFuture.runAsync(() -> echo(server));
       int port = server.getLocalPort();

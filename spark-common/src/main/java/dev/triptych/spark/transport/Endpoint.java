@@ -23,10 +23,8 @@ import org.apache.spark.network.crypto.AuthClientBootstrap;
 import org.apache.spark.network.crypto.AuthServerBootstrap;
 import org.apache.spark.network.netty.SparkTransportConf;
 import org.apache.spark.network.server.NoOpRpcHandler;
-import org.apache.spark.network.server.TransportServer;
 import org.apache.spark.network.server.TransportServerBootstrap;
 import org.apache.spark.network.util.TransportConf;
-import org.apache.spark.storage.BlockManagerId;
 import org.apache.spark.util.ThreadUtils;
 import org.jspecify.annotations.Nullable;
 import scala.Option;
@@ -52,10 +50,7 @@ public final class Endpoint implements AutoCloseable {
       ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-call-timeouts");
 
   private final String role;
-  private final Address address;
-  private final RequestServer requests;
-  private final TransportContext serverContext;
-  private final TransportServer server;
+  private final @Nullable Listener listener;
   private final TransportContext clientContext;
   private final TransportClientFactory clients;
   private final ExecutorService connector;
@@ -69,12 +64,9 @@ public final class Endpoint implements AutoCloseable {
   private Endpoint(
       String role,
       int threads,
-      RequestHandler handler,
       SparkConf conf,
       SecurityManager security,
-      String advertisedHost,
-      String bindHost,
-      int port) {
+      Listener.@Nullable Settings serving) {
     this.role = role;
     this.bytesSent = new LongAdder();
     this.bytesReceived = new LongAdder();
@@ -92,10 +84,15 @@ public final class Endpoint implements AutoCloseable {
         authenticate
             ? List.of(new AuthClientBootstrap(transport, security.getSaslUser(), security))
             : List.of();
-    this.requests = new RequestServer(role, handler, bytesSent, bytesReceived);
-    this.serverContext = new TransportContext(transport, requests);
-    this.server = serverContext.createServer(bindHost, port, serverSide);
-    this.address = new Address(advertisedHost, server.getPort());
+    this.listener =
+        serving == null
+            ? null
+            : new Listener(
+                role,
+                serving,
+                new RequestServer(role, serving.handler(), bytesSent, bytesReceived),
+                transport,
+                serverSide);
     // Peers answer on the connections that we make, they do not ask: hence no handler there.
     this.clientContext = new TransportContext(transport, new NoOpRpcHandler());
     this.clients = clientContext.createClientFactory(clientSide);
@@ -106,31 +103,44 @@ public final class Endpoint implements AutoCloseable {
   }
 
   /**
-   * Opens an endpoint inside a running Spark driver or executor, on a free port of the host that
-   * Spark itself uses there.
+   * Opens an endpoint inside a running Spark driver or executor, on a free port of its {@link
+   * PortRange} and the host that Spark itself uses there.
    *
    * @param role what this endpoint is for; names it in messages
    * @param threads event loops for the server and as many for the connections
    * @throws IllegalStateException if Spark does not run in this process
+   * @throws dev.triptych.core.InvalidInputException if the range is invalid or has no free port
    */
   public static Endpoint open(String role, int threads, RequestHandler handler) {
-    SparkEnv env = SparkEnv.get();
-    BlockManagerId self = env == null ? null : env.blockManager().blockManagerId();
-    if (env == null || self == null) {
-      throw new IllegalStateException(role + ": Spark does not run in this process, or not yet");
-    }
+    SparkEnv env = runningSpark(role);
     SparkConf conf = env.conf();
-    String host = self.host();
+    String host = env.blockManager().blockManagerId().host();
     boolean driver = env.executorId().equals("driver");
     String bindHost = driver ? conf.get("spark.driver.bindAddress", host) : host;
-    return new Endpoint(role, threads, handler, conf, env.securityManager(), host, bindHost, 0);
+    PortRange range = driver ? PortRange.ofDriver(conf) : PortRange.ofExecutors(conf);
+    return new Endpoint(
+        role,
+        threads,
+        conf,
+        env.securityManager(),
+        new Listener.Settings(handler, host, bindHost, range, 0));
   }
 
   /**
-   * Like {@link #open(String, int, RequestHandler)}, for one that asks others and serves nobody.
+   * Opens a client-only endpoint inside a running Spark driver or executor. It listens on no port
+   * and has no {@link #address}.
    */
   public static Endpoint open(String role) {
-    return open(role, 1, (request, reply) -> reply.failure("this " + role + " is not a server"));
+    SparkEnv env = runningSpark(role);
+    return new Endpoint(role, 1, env.conf(), env.securityManager(), null);
+  }
+
+  private static SparkEnv runningSpark(String role) {
+    SparkEnv env = SparkEnv.get();
+    if (env == null || env.blockManager().blockManagerId() == null) {
+      throw new IllegalStateException(role + ": Spark does not run in this process, or not yet");
+    }
+    return env;
   }
 
   /**
@@ -147,12 +157,20 @@ public final class Endpoint implements AutoCloseable {
       String role, int threads, RequestHandler handler, SparkConf conf, String host, int port) {
     SecurityManager security =
         new SecurityManager(conf, Option.empty(), SecurityManager.$lessinit$greater$default$3());
-    return new Endpoint(role, threads, handler, conf, security, host, host, port);
+    return new Endpoint(
+        role, threads, conf, security, new Listener.Settings(handler, host, host, null, port));
   }
 
-  /** Where peers reach this endpoint. */
+  /**
+   * Where peers reach this endpoint.
+   *
+   * @throws IllegalStateException if it is client-only
+   */
   public Address address() {
-    return address;
+    if (listener == null) {
+      throw new IllegalStateException(role + " is client-only and has no address");
+    }
+    return listener.address();
   }
 
   /**
@@ -282,17 +300,16 @@ public final class Endpoint implements AutoCloseable {
     for (Call<?> call : outstanding) {
       call.lost("this endpoint is closed", null);
     }
-    // Waits until replies on their way are written, which the server, once it closes, does not.
-    requests.disconnectAll();
-    server.close();
+    if (listener != null) {
+      listener.close();
+    }
     clients.close();
     clientContext.close();
-    serverContext.close();
   }
 
   @Override
   public String toString() {
-    return role + " at " + address;
+    return listener == null ? role : role + " at " + listener.address();
   }
 
   static void checkBody(ByteBuffer body) {
