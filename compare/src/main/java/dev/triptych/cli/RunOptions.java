@@ -12,6 +12,7 @@ import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.experiment.RunSpec;
 import dev.triptych.spark.data.RequestedSteps;
+import dev.triptych.spark.worker.Timeouts;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.spark.SparkConf;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
@@ -147,9 +149,10 @@ final class RunOptions {
   @Option(
       names = "--max-wait",
       paramLabel = "D",
-      defaultValue = "60s",
-      description = "Timeout for any wait during a run (default: ${DEFAULT-VALUE}).")
-  Duration maxWait = Duration.ofMinutes(1);
+      description =
+          "Timeout for any wait during a run, except in Spark's queue (default: three times"
+              + " spark.network.timeout).")
+  @Nullable Duration maxWait;
 
   @Option(
       names = "--snapshots",
@@ -197,7 +200,8 @@ final class RunOptions {
         "--target: expected a finite number, got %s",
         target);
     requirePositive("--step-size", stepSize);
-    require(!maxWait.isZero(), "--max-wait: expected a positive duration, got 0");
+    require(
+        maxWait == null || !maxWait.isZero(), "--max-wait: expected a positive duration, got 0");
     if (schedule != null) {
       Steps.check(stochasticOptimizer(), schedule);
     }
@@ -205,12 +209,13 @@ final class RunOptions {
   }
 
   /** Returns the checked options as a value. */
-  RunSpec spec(boolean followsSlots) {
+  RunSpec spec(boolean followsSlots, SparkConf conf) {
     RequestedSteps steps =
         new RequestedSteps(
             optimizer == null ? null : stochasticOptimizer(), stepSize, schedule, batch);
+    Duration timeout = maxWait != null ? maxWait : Timeouts.defaultMaxWait(conf);
     return new RunSpec(
-        workers, followsSlots, epochs, target, steps, seed, stragglers(seed), maxWait, snapshots);
+        workers, followsSlots, epochs, target, steps, seed, stragglers(seed), timeout, snapshots);
   }
 
   /** What steps along mini-batch gradients are taken with. */

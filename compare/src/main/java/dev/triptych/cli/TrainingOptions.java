@@ -155,7 +155,7 @@ final class TrainingOptions {
     return new Experiment(
         modes,
         problem.spec(data, run.seed, conf),
-        run.spec(followsSlots),
+        run.spec(followsSlots, conf),
         sync.spec(gossip.localSteps),
         async.spec(),
         gossip.spec(),

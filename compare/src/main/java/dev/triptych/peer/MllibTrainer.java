@@ -17,7 +17,6 @@ import dev.triptych.spark.Versions;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.worker.WatchedJob;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -46,9 +45,6 @@ public final class MllibTrainer implements Trainer<RunSettings> {
   private static final int WARM_UP_ITERATIONS = 2;
   private static final int DEFAULT_ITERATIONS = 100;
 
-  /** Longest time in which MLlib finishes not one task. */
-  private static final Duration MAX_SILENCE = Duration.ofMinutes(10);
-
   /** Whether MLlib has an estimator with this objective. */
   public static boolean canTrain(String problem, boolean l1) {
     return List.of("logistic", "linear").contains(problem) || (problem.equals("hinge") && !l1);
@@ -71,7 +67,6 @@ public final class MllibTrainer implements Trainer<RunSettings> {
           WatchedJob.run(
               JavaSparkContext.fromSparkContext(data.blocks().context()),
               "MLlib fit",
-              MAX_SILENCE,
               () -> fit(objective, model, rows, DEFAULT_ITERATIONS));
       double seconds = (System.nanoTime() - start) / 1e9;
       progress.progressed(1, 1);

@@ -23,12 +23,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +53,8 @@ final class AsyncRun {
   private final List<WorkerTally> tallies;
   private final ProgressLine line;
   private final List<TracePoint> trace = new ArrayList<>();
+  // Workers that were lost or timed out at some time.
+  private final Set<Integer> interrupted = new TreeSet<>();
   // The training clock when the last job ended.
   private long clockNanos;
 
@@ -108,16 +112,18 @@ final class AsyncRun {
     return outcome(reason);
   }
 
-  /** Runs a job of the workers; fails when nothing moves for longer than the bound. */
-  private void runWorkers() throws InterruptedException {
-    Future<List<List<WorkerTally>>> job = parameters.startWorkers();
+  /** Waits for a job of the workers; fails when nothing moves for longer than the bound. */
+  private List<List<WorkerTally>> supervise(
+      Future<List<List<WorkerTally>>> job, BooleanSupplier isQueued) throws InterruptedException {
     SilentWorkers silent = new SilentWorkers(System.nanoTime());
-    @Nullable List<List<WorkerTally>> reports = null;
     try {
-      while (reports == null) {
+      while (true) {
         try {
-          reports = job.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
+          return job.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
+          if (isQueued.getAsBoolean()) {
+            silent = new SilentWorkers(System.nanoTime());
+          }
           look(silent, e);
         }
       }
@@ -127,7 +133,12 @@ final class AsyncRun {
     } finally {
       job.cancel(true);
     }
-    List<WorkerTally> done = reports.stream().flatMap(List::stream).toList();
+  }
+
+  private void runWorkers() throws InterruptedException {
+    List<WorkerTally> done =
+        parameters.runWorkers(this::supervise).stream().flatMap(List::stream).toList();
+    done.stream().filter(tally -> tally.again).forEach(tally -> interrupted.add(tally.worker));
     long began = done.stream().mapToLong(tally -> tally.beganNanos).min().orElse(0);
     for (WorkerTally tally : done) {
       // All first attempts begin when the gate opens, whatever their hosts' clocks say.
@@ -160,6 +171,7 @@ final class AsyncRun {
             run.maxWait().toSeconds() / 2,
             worker);
         parameters.removeWorker(worker);
+        interrupted.add(worker);
       }
     }
   }
@@ -222,7 +234,7 @@ final class AsyncRun {
                 served
                     ? settings.consistency().kind().optionName()
                     : settings.transport().algorithm(),
-                words(),
+                words(first),
                 run.seed(),
                 Versions.here(data.blocks().context())),
             reason,
@@ -270,11 +282,18 @@ final class AsyncRun {
         : Timeline.splitting(recorders);
   }
 
-  private Map<String, String> words() throws InterruptedException {
+  private Map<String, String> words(ShardStatus first) throws InterruptedException {
     Map<String, String> words = new LinkedHashMap<>(run.inWords());
     words.put("transport", settings.transport().optionName());
     words.put("gradients", format.words());
     parameters.describe(words);
+    List<Integer> behind = SilentWorkers.underrepresented(interrupted, first.clocks());
+    if (!behind.isEmpty()) {
+      LOG.warn(
+          "workers {} were absent for most of the run; their rows are underrepresented in the model",
+          behind);
+      words.put("underrepresented-workers", behind.toString());
+    }
     return words;
   }
 

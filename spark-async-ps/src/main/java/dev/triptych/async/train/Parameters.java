@@ -6,6 +6,7 @@ import dev.triptych.core.training.TracePoint;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +28,16 @@ interface Parameters extends AutoCloseable {
     return 0;
   }
 
-  /** Starts the workers, a Spark job that ends when the budget is used up. */
-  Future<List<List<WorkerTally>>> startWorkers();
+  /** Runs the workers, a Spark job that ends when the budget is used up. */
+  List<List<WorkerTally>> runWorkers(Supervisor supervisor) throws InterruptedException;
+
+  /** Waits for a job of the workers, and cancels it if it stalls. */
+  @FunctionalInterface
+  interface Supervisor {
+    /** No timeout may run while {@code isQueued} is true. */
+    List<List<WorkerTally>> await(Future<List<List<WorkerTally>>> job, BooleanSupplier isQueued)
+        throws InterruptedException;
+  }
 
   /** How the shards stand; shared memory is one. */
   List<ShardStatus> status() throws InterruptedException;

@@ -20,7 +20,7 @@ import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.checkpoint.Fingerprint;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
-import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,10 +28,12 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.apache.spark.SparkContext;
+import org.apache.spark.util.ThreadUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,10 +52,12 @@ final class ServedParameters implements Parameters {
   private final boolean sparse;
   private final RunServers servers;
   private final DriverClient client;
-  private final WorkerGroup workers;
+  private final Gang gang;
   private final Map<String, String> fingerprint;
   private final CheckpointDirectory.@Nullable Saved saved;
   private @Nullable Checkpointer checkpointer;
+  private final ScheduledExecutorService leases =
+      ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-leases");
   private boolean opened;
 
   ServedParameters(
@@ -70,10 +74,12 @@ final class ServedParameters implements Parameters {
     this.sparse = format == PushFormat.SPARSE;
     this.servers = servers;
     this.client = servers.client();
-    // Counted when the servers are there: they may have waited for another executor, and without
-    // workers Spark would remove it.
-    int slots = TaskSlots.awaitFree(spark(), run.numWorkers(), run.maxWait());
-    workers = sparse ? WorkerGroup.ofCompact(data, slots) : WorkerGroup.of(data, slots);
+    gang =
+        new Gang(
+            spark(),
+            run.numWorkers(),
+            run.maxWait(),
+            slots -> sparse ? WorkerGroup.ofCompact(data, slots) : WorkerGroup.of(data, slots));
     Durability durability = settings.durability();
     String from = durability.resumeFrom();
     fingerprint = durability.checkpoints() == null && from == null ? Map.of() : fingerprint();
@@ -121,6 +127,7 @@ final class ServedParameters implements Parameters {
     }
     opened = true;
     servers.start();
+    var unused = leases.scheduleWithFixedDelay(this::renewLeases, 30, 30, TimeUnit.SECONDS);
     Checkpoints checkpoints = settings.durability().checkpoints();
     if (checkpoints != null) {
       checkpointer =
@@ -132,6 +139,15 @@ final class ServedParameters implements Parameters {
               fingerprint,
               run.maxWait(),
               examplesBefore());
+    }
+  }
+
+  /** Servers close a run that is silent for two minutes, as one in Spark's queue would be. */
+  private void renewLeases() {
+    try {
+      var unused = client.status();
+    } catch (RuntimeException | InterruptedException e) {
+      LOG.debug("the leases were not renewed: {}", e.toString());
     }
   }
 
@@ -150,17 +166,19 @@ final class ServedParameters implements Parameters {
   }
 
   @Override
-  public Future<List<List<WorkerTally>>> startWorkers() {
-    return workers
-        .results(
-            new WorkerTask(
-                objective,
-                run,
-                servers.location(),
-                settings.traffic(),
-                data.numRows(),
-                settings.balances()))
-        .collectAsync();
+  public List<List<WorkerTally>> runWorkers(Supervisor supervisor) throws InterruptedException {
+    return gang.run(
+        (workers, launch) -> {
+          WorkerTask task =
+              new WorkerTask(
+                  objective,
+                  run,
+                  servers.location(),
+                  settings.traffic(),
+                  data.numRows(),
+                  settings.balances());
+          return supervisor.await(workers.results(task).collectAsync(), launch::isQueued);
+        });
   }
 
   @Override
@@ -276,7 +294,7 @@ final class ServedParameters implements Parameters {
         "bytes",
         "%d, %d %s than in plain form"
             .formatted(bytes, Math.abs(plain - bytes), plain < bytes ? "more" : "fewer"));
-    words.put("tasks", String.valueOf(workers.numTasks()));
+    words.put("tasks", String.valueOf(gang.numTasks()));
   }
 
   @Override
@@ -312,6 +330,7 @@ final class ServedParameters implements Parameters {
 
   @Override
   public void close() throws InterruptedException {
+    leases.shutdownNow();
     if (checkpointer != null) {
       checkpointer.close();
     }

@@ -14,8 +14,8 @@ import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
+import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.TaskBody;
-import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
 import dev.triptych.spark.worker.WorkerThreads;
@@ -27,7 +27,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -57,7 +56,7 @@ final class SharedParameters implements Parameters {
   final @Nullable ReentrantLock lock;
 
   private final long id = LAST_ID.incrementAndGet();
-  private final WorkerGroup workers;
+  private final Gang gang;
   private final int[] batchSizes;
   // Opens when all workers have come; who has not.
   private volatile CountDownLatch gate = new CountDownLatch(0);
@@ -83,9 +82,12 @@ final class SharedParameters implements Parameters {
     this.objective = objective;
     this.data = data;
     run = settings.run();
-    workers =
-        WorkerGroup.of(
-            data, TaskSlots.awaitFree(data.blocks().context(), run.numWorkers(), run.maxWait()));
+    gang =
+        new Gang(
+            data.blocks().context(),
+            run.numWorkers(),
+            run.maxWait(),
+            slots -> WorkerGroup.of(data, slots));
     frequency = format == PushFormat.SPARSE ? data.collectedFrequency() : null;
     batchSizes = new int[run.numWorkers()];
     for (int worker = 0; worker < batchSizes.length; worker++) {
@@ -103,7 +105,7 @@ final class SharedParameters implements Parameters {
     RUNS.put(id, this);
   }
 
-  /** Closes the gate until all workers have come, and lets them work up to a larger budget. */
+  /** Lets the workers work up to a larger budget. */
   @Override
   public void extend(long newBudget, long interval) {
     budget = newBudget;
@@ -111,14 +113,19 @@ final class SharedParameters implements Parameters {
     if (lastTick < 0) {
       keepSnapshotIfDue();
     }
-    working.set(run.numWorkers());
-    IntStream.range(0, run.numWorkers()).forEach(missing::add);
-    gate = new CountDownLatch(run.numWorkers());
   }
 
+  /** Each job has a new gate, which opens when all workers have come. */
   @Override
-  public Future<List<List<WorkerTally>>> startWorkers() {
-    return workers.results(new SharedTask(id)).collectAsync();
+  public List<List<WorkerTally>> runWorkers(Supervisor supervisor) throws InterruptedException {
+    return gang.run(
+        (workers, launch) -> {
+          working.set(run.numWorkers());
+          IntStream.range(0, run.numWorkers()).forEach(missing::add);
+          gate = new CountDownLatch(run.numWorkers());
+          return supervisor.await(
+              workers.results(new SharedTask(id)).collectAsync(), launch::isQueued);
+        });
   }
 
   /**
@@ -319,7 +326,7 @@ final class SharedParameters implements Parameters {
     if (every > 1) {
       words.put("staleness counted", "for one mini-batch in " + every);
     }
-    words.put("tasks", String.valueOf(workers.numTasks()));
+    words.put("tasks", String.valueOf(gang.numTasks()));
   }
 
   @Override

@@ -120,7 +120,11 @@ final class VirtualParameters implements Parameters {
   }
 
   @Override
-  public Future<List<List<WorkerTally>>> startWorkers() {
+  public List<List<WorkerTally>> runWorkers(Supervisor supervisor) throws InterruptedException {
+    return supervisor.await(startWorkers(), () -> false);
+  }
+
+  private Future<List<List<WorkerTally>>> startWorkers() {
     numWorking = workers.size();
     List<VirtualWorker> started =
         workers.stream().map(worker -> new VirtualWorker(worker, numJobs)).toList();

@@ -8,7 +8,6 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.worker.WatchedJob;
 import java.io.Serializable;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -24,8 +23,6 @@ import org.apache.spark.broadcast.Broadcast;
  * training clock.
  */
 public final class SnapshotEvaluator {
-  /** Longest time in which not one task ends. */
-  private static final Duration MAX_SILENCE = Duration.ofMinutes(10);
 
   private static final long MAX_WEIGHTS_PER_PASS = 1 << 22;
 
@@ -145,7 +142,6 @@ public final class SnapshotEvaluator {
         WatchedJob.run(
             JavaSparkContext.fromSparkContext(parts.context()),
             "evaluation of " + numSnapshots + " snapshots",
-            MAX_SILENCE,
             parts::collect)) {
       for (int i = 0; i < total.length; i++) {
         total[i] += sums[i];

@@ -15,8 +15,8 @@ public final class TaskSlots {
   private static final Logger log = LoggerFactory.getLogger(TaskSlots.class);
   private static final long SECOND = 1_000_000_000L;
 
-  /** A busy queue is no failure: Spark's own jobs wait for it without a bound. */
-  private static final Duration LONGEST_QUEUE = Duration.ofDays(1);
+  /** How long a gang waits for more slots when fewer than half of those it needs are free. */
+  private static final long PATIENCE = 30 * SECOND;
 
   private TaskSlots() {}
 
@@ -26,12 +26,14 @@ public final class TaskSlots {
    * allocation and no executor yet, a job of one task makes Spark ask for the first.
    *
    * @param enough more are not needed
-   * @param maxWait bound of the wait
+   * @param maxWait bound of the wait; the default waits in the cluster manager's queue for a day
    * @throws IllegalStateException if no executor shows up within {@code maxWait}
    */
   public static int await(SparkContext spark, int enough, Duration maxWait) {
-    long deadline = System.nanoTime() + maxWait.toNanos();
-    long steadySince = System.nanoTime();
+    Duration timeout = Timeouts.forExecutors(spark.conf(), maxWait);
+    long start = System.nanoTime();
+    long steadySince = start;
+    long nextWarning = start + 60 * SECOND;
     int slots = now(spark);
     if (slots == 0 && spark.getConf().getBoolean("spark.dynamicAllocation.enabled", false)) {
       wake(spark);
@@ -41,9 +43,13 @@ public final class TaskSlots {
       if (slots > 0 && (spark.isLocal() || time - steadySince > SECOND)) {
         return slots;
       }
-      if (time > deadline) {
+      if (slots == 0 && time - start > timeout.toNanos()) {
         throw new IllegalStateException(
-            "no executor registered with Spark within " + maxWait.toSeconds() + " s");
+            "no executor registered with Spark within " + timeout.toSeconds() + " s");
+      }
+      if (slots == 0 && time - nextWarning > 0) {
+        log.warn("waiting for an executor; check that the cluster has free cores and memory");
+        nextWarning += 60 * SECOND;
       }
       pause(50_000_000L);
       int latest = now(spark);
@@ -56,35 +62,43 @@ public final class TaskSlots {
   }
 
   /**
-   * Slots for tasks that need each other and so must all run at once: those that other jobs leave
-   * free. If that is fewer than there could be for more than a second, the run makes do with them;
-   * while there is none, it waits, as any job in Spark's queue does.
+   * Waits for slots that other jobs leave free, and returns their number; {@link Gang} makes sure
+   * that they can be used. Settles for half of {@code enough} after a second, and for fewer, with a
+   * warning, after 30 s. While there is none it waits, as any job in Spark's queue does.
    *
    * @param enough more are not needed
    * @param maxWait bound of the wait for executors, not for other jobs
    * @throws IllegalStateException if no executor shows up, or other jobs take all slots for a day
    */
   public static int awaitFree(SparkContext spark, int enough, Duration maxWait) {
-    int there = await(spark, enough, maxWait);
     long start = System.nanoTime();
+    long freeSince = start;
     boolean told = false;
-    int free = free(spark);
-    while (free < Math.min(enough, there)) {
-      long waited = System.nanoTime() - start;
-      if (free > 0 && waited > SECOND) {
+    while (true) {
+      int there = now(spark);
+      if (there == 0) {
+        there = await(spark, enough, maxWait);
+      }
+      int wanted = Math.min(enough, there);
+      int free = free(spark);
+      long time = System.nanoTime();
+      if (free == 0) {
+        freeSince = time;
+      } else if (free >= wanted || (2L * free >= wanted && time - freeSince > SECOND)) {
+        return free;
+      } else if (time - freeSince > PATIENCE) {
+        log.warn("training in {} of {} task slots: other jobs have taken the rest", free, there);
         return free;
       }
-      if (waited > LONGEST_QUEUE.toNanos()) {
+      if (time - start > Timeouts.QUEUE.toNanos()) {
         throw new IllegalStateException("other jobs have taken all task slots for a day");
       }
-      if (waited > 10 * SECOND && !told) {
+      if (free == 0 && time - start > 10 * SECOND && !told) {
         log.warn("waiting for a task slot: other jobs have taken all {}", there);
         told = true;
       }
       pause(5_000_000L);
-      free = free(spark);
     }
-    return free;
   }
 
   private static int free(SparkContext spark) {

@@ -1,6 +1,7 @@
 package dev.triptych.spark.worker;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -8,14 +9,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import org.apache.spark.SparkJobInfo;
-import org.apache.spark.SparkStageInfo;
+import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaSparkContext;
-import org.apache.spark.api.java.JavaSparkStatusTracker;
 
 /**
- * Runs Spark jobs that may not hang: when no task has finished for too long (a stuck task, or no
- * executor left), the jobs are cancelled and the failure says what was waited for.
+ * Runs Spark jobs that may not hang: when their running tasks neither finish nor read input for too
+ * long, the jobs are cancelled and the failure names those tasks. Time in Spark's queue does not
+ * count.
  *
  * <p>The jobs have the caller's job group, tags and description, so that whoever cancels those also
  * stops them; a tag of their own tells them from the caller's other jobs.
@@ -26,11 +26,16 @@ public final class WatchedJob {
 
   private WatchedJob() {}
 
+  /** Runs {@code jobs} with the default timeout. */
+  public static <T> T run(JavaSparkContext spark, String what, Callable<T> jobs) {
+    return run(spark, what, Timeouts.defaultMaxWait(spark.sc().conf()), jobs);
+  }
+
   /**
    * Runs {@code jobs} on a thread of its own and waits for it.
    *
    * @param what names the work in the failure, such as {@code synchronous step 12}
-   * @param maxSilence longest time in which no task finishes
+   * @param maxSilence longest time in which no running task makes progress
    * @throws IllegalStateException if it took longer
    */
   public static <T> T run(
@@ -64,26 +69,13 @@ public final class WatchedJob {
     Thread thread = new Thread(task, "triptych-job");
     thread.setDaemon(true);
     thread.start();
-    long finished = 0;
-    long done = 0;
-    long lastChange = System.nanoTime();
+    Watchdog watchdog = new Watchdog(spark.sc(), what, maxSilence);
     try {
       while (true) {
         try {
           return task.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-          Tasks now = Tasks.of(spark, tag);
-          long latest = progress.getAsLong();
-          if (now.finished != finished || latest != done) {
-            finished = now.finished;
-            done = latest;
-            lastChange = System.nanoTime();
-          } else if (System.nanoTime() - lastChange > maxSilence.toNanos()) {
-            throw new IllegalStateException(
-                "%s: no task finished within %d s; waiting for %d running and %d waiting tasks"
-                    .formatted(what, maxSilence.toSeconds(), now.running, now.waiting),
-                e);
-          }
+          watchdog.check(JobActivity.of(spark.sc(), tag), progress.getAsLong());
         }
       }
     } catch (ExecutionException e) {
@@ -102,25 +94,46 @@ public final class WatchedJob {
     }
   }
 
-  private record Tasks(long finished, int running, int waiting) {
-    static Tasks of(JavaSparkContext spark, String tag) {
-      JavaSparkStatusTracker tracker = spark.statusTracker();
-      long finished = 0;
-      int running = 0;
-      int waiting = 0;
-      for (int job : spark.sc().statusTracker().getJobIdsForTag(tag)) {
-        SparkJobInfo info = tracker.getJobInfo(job);
-        for (int stage : info == null ? new int[0] : info.stageIds()) {
-          SparkStageInfo stageInfo = tracker.getStageInfo(stage);
-          if (stageInfo != null) {
-            finished += stageInfo.numCompletedTasks() + stageInfo.numFailedTasks();
-            running += stageInfo.numActiveTasks();
-            waiting +=
-                stageInfo.numTasks() - stageInfo.numCompletedTasks() - stageInfo.numActiveTasks();
-          }
-        }
+  /** Measures for how long jobs have been in one state without progress. */
+  private static final class Watchdog {
+    private final SparkContext spark;
+    private final String what;
+    private final Duration maxSilence;
+    private List<Object> state = List.of();
+    private long since;
+
+    Watchdog(SparkContext spark, String what, Duration maxSilence) {
+      this.spark = spark;
+      this.what = what;
+      this.maxSilence = maxSilence;
+    }
+
+    void check(JobActivity jobs, long reported) {
+      Duration timeout = timeout(jobs);
+      List<Object> latest = List.of(jobs.progress(), reported, timeout);
+      if (!latest.equals(state)) {
+        state = latest;
+        since = System.nanoTime();
+      } else if (System.nanoTime() - since > timeout.toNanos()) {
+        List<String> running = jobs.runningTasks();
+        throw new IllegalStateException(
+            "%s: no task finished within %d s; waiting for %d running and %d waiting tasks%s"
+                .formatted(
+                    what,
+                    timeout.toSeconds(),
+                    jobs.numRunning(),
+                    jobs.numWaiting(),
+                    running.isEmpty() ? "" : ": " + String.join(", ", running)));
       }
-      return new Tasks(finished, running, waiting);
+    }
+
+    private Duration timeout(JobActivity jobs) {
+      if (jobs.numRunning() > 0 || jobs.numWaiting() == 0) {
+        return maxSilence;
+      }
+      return TaskSlots.now(spark) > 0
+          ? Timeouts.QUEUE
+          : Timeouts.forExecutors(spark.conf(), maxSilence);
     }
   }
 }

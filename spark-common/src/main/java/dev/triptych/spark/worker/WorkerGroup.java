@@ -33,7 +33,7 @@ import scala.util.Try;
  * the number of task slots. Tasks host equally many workers, preferably those whose rows their
  * executor has cached.
  *
- * <p>Not barrier mode: one failed task is retried alone.
+ * <p>Tasks that wait for each other must be started through a {@link Gang}.
  */
 public final class WorkerGroup {
   // A stage that Spark starts anew counts its tasks' attempts from 0 again.

@@ -4,12 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.apache.spark.api.java.JavaFutureAction;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -44,35 +41,5 @@ class TaskSlotsIT {
       busy.set(false);
     }
     assertThat(free.get()).isPositive();
-  }
-
-  /** Another job, which takes some task slots until this is closed. */
-  private static final class Busy implements AutoCloseable {
-    // In local mode tasks share the process with the test.
-    private static volatile CountDownLatch started = new CountDownLatch(0);
-    private static volatile CountDownLatch end = new CountDownLatch(0);
-    private final JavaFutureAction<Long> job;
-
-    Busy(JavaSparkContext spark, int numTasks) throws InterruptedException {
-      started = new CountDownLatch(numTasks);
-      end = new CountDownLatch(1);
-      job =
-          spark
-              .parallelize(List.of(1, 2), numTasks)
-              .map(
-                  x -> {
-                    started.countDown();
-                    end.await();
-                    return x;
-                  })
-              .countAsync();
-      started.await();
-    }
-
-    @Override
-    public void close() throws Exception {
-      end.countDown();
-      job.get();
-    }
   }
 }

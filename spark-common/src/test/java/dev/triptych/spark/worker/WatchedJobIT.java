@@ -10,8 +10,10 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.apache.spark.SparkConf;
 import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.junit.jupiter.api.Test;
@@ -57,6 +59,34 @@ class WatchedJobIT {
         .hasMessageStartingWith("training: no task finished within 0 s; waiting for ");
 
     assertThat(STARTED.take().getLocalProperty("spark.job.description")).isEqualTo("training");
+  }
+
+  @Test
+  void timeInTheQueueIsNoTimeout() throws Exception {
+    FutureTask<Long> queued =
+        new FutureTask<>(
+            () ->
+                WatchedJob.run(
+                    spark,
+                    "training",
+                    Duration.ofMillis(600),
+                    () -> spark.parallelize(List.of(1), 1).count()));
+    try (Busy unused = new Busy(spark, 2)) {
+      new Thread(queued).start();
+      assertThatThrownBy(() -> queued.get(2, TimeUnit.SECONDS))
+          .isInstanceOf(TimeoutException.class);
+    }
+    assertThat(queued.get()).isEqualTo(1);
+  }
+
+  @Test
+  void defaultTimeoutsFollowSparksNetworkTimeout() {
+    SparkConf conf = new SparkConf(false).set("spark.network.timeout", "5min");
+    Duration byDefault = Timeouts.defaultMaxWait(conf);
+
+    assertThat(byDefault).hasMinutes(15);
+    assertThat(Timeouts.forExecutors(conf, byDefault)).hasDays(1);
+    assertThat(Timeouts.forExecutors(conf, Duration.ofSeconds(40))).hasSeconds(40);
   }
 
   private long hang() {

@@ -10,7 +10,6 @@ import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.io.IOException;
 import java.io.InputStream;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +23,6 @@ import org.apache.spark.broadcast.Broadcast;
  * through the driver, which holds one at a time.
  */
 record NodeParts(JavaSparkContext spark, WorkerGroup workers, NodePartFormat format) {
-  private static final Duration MAX_SILENCE = Duration.ofMinutes(10);
 
   /** Returns true if the states are small, so that the driver holds them and needs no tasks. */
   boolean areOnDriver() {
@@ -77,7 +75,6 @@ record NodeParts(JavaSparkContext spark, WorkerGroup workers, NodePartFormat for
       return WatchedJob.run(
           spark,
           "restoring gossip node " + state.node(),
-          MAX_SILENCE,
           () -> {
             spark
                 .parallelize(List.of(state.node()), 1)
@@ -90,7 +87,7 @@ record NodeParts(JavaSparkContext spark, WorkerGroup workers, NodePartFormat for
   }
 
   private <R> List<R> inTasks(String what, TaskBody<List<R>> body) {
-    return WatchedJob.run(spark, what, MAX_SILENCE, () -> workers.run(body)).stream()
+    return WatchedJob.run(spark, what, () -> workers.run(body)).stream()
         .flatMap(List::stream)
         .toList();
   }

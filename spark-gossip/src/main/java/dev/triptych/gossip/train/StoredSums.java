@@ -1,7 +1,6 @@
 package dev.triptych.gossip.train;
 
 import dev.triptych.spark.worker.WatchedJob;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 final class StoredSums {
   // The most sums per snapshot that one task, or the driver, reads.
   private static final int FAN_IN = 8;
-  private static final Duration MAX_SILENCE = Duration.ofMinutes(10);
 
   private StoredSums() {}
 
@@ -61,7 +59,6 @@ final class StoredSums {
     return WatchedJob.run(
         spark,
         "summing gossip snapshots",
-        MAX_SILENCE,
         () -> {
           tasks.foreach(group -> merge(from, group, to));
           return merged;

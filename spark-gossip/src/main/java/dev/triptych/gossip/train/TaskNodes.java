@@ -13,7 +13,7 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.DeskAddress;
-import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,21 +36,31 @@ final class TaskNodes implements Nodes {
   private final RunSettings run;
   private final ProgressListener progress;
   private final SparkContext spark;
-  private final WorkerGroup workers;
+  private final Gang gang;
   private final String runId = "gossip-" + UUID.randomUUID().toString().substring(0, 8);
   private final List<String> membership = new ArrayList<>();
+  private int numJobs;
 
   TaskNodes(TrainingData data, GossipSettings settings, ProgressListener progress) {
     this.settings = settings;
     this.run = settings.run();
     this.progress = progress;
     this.spark = data.blocks().context();
-    this.workers =
-        WorkerGroup.of(data, TaskSlots.awaitFree(spark, run.numWorkers(), run.maxWait()));
+    this.gang =
+        new Gang(spark, run.numWorkers(), run.maxWait(), slots -> WorkerGroup.of(data, slots));
   }
 
   @Override
   public SegmentResult train(Segment segment, @Nullable StepBudget budget) {
+    try {
+      return gang.run((workers, launch) -> train(workers, segment, budget));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("run " + runId + " was interrupted", e);
+    }
+  }
+
+  private SegmentResult train(WorkerGroup workers, Segment segment, @Nullable StepBudget budget) {
     long maxWait = run.maxWait().toNanos();
     EpochSettings epochs =
         new EpochSettings(
@@ -61,7 +71,7 @@ final class TaskNodes implements Nodes {
             maxWait,
             Math.max(maxWait / 2, MIN_SILENCE_NANOS),
             GRACE_NANOS);
-    try (Desk desk = Desk.open(runId + "-" + segment.first());
+    try (Desk desk = Desk.open(runId + "-" + segment.first() + "-" + numJobs++);
         EpochControl control = new EpochControl(desk, epochs);
         TaskLosses losses = new TaskLosses(spark, control);
         Ticker ticker =
@@ -73,7 +83,7 @@ final class TaskNodes implements Nodes {
         desk.answer(StepClaims.Claim.class, claim -> completedFuture(grant(budget, claim)));
       }
       BlockNumbers.serve(desk);
-      SegmentResult result = runTasks(segment, desk.address());
+      SegmentResult result = runTasks(workers, segment, desk.address());
       membership.addAll(control.read(MembershipEpochs::notes));
       if (result.failure != null) {
         throw new IllegalStateException("run " + runId + " failed at " + result.failure);
@@ -140,7 +150,7 @@ final class TaskNodes implements Nodes {
    * Runs the tasks of a segment. Their results avoid a shuffle, because Spark would replace lost
    * shuffle output by rerunning a task, which cannot train without its neighbors.
    */
-  private SegmentResult runTasks(Segment segment, DeskAddress driver) {
+  private SegmentResult runTasks(WorkerGroup workers, Segment segment, DeskAddress driver) {
     SegmentResult all = new SegmentResult();
     try (SegmentBroadcast shared =
         SegmentBroadcast.of(JavaSparkContext.fromSparkContext(spark), segment)) {
@@ -163,7 +173,7 @@ final class TaskNodes implements Nodes {
 
   @Override
   public int numTasks() {
-    return workers.numTasks();
+    return gang.numTasks();
   }
 
   @Override

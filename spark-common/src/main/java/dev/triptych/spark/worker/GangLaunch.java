@@ -1,0 +1,174 @@
+package dev.triptych.spark.worker;
+
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.spark.SparkContext;
+import org.apache.spark.TaskFailedReason;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerStageSubmitted;
+import org.apache.spark.scheduler.SparkListenerTaskEnd;
+import org.apache.spark.scheduler.SparkListenerTaskStart;
+import org.apache.spark.scheduler.TaskInfo;
+import org.apache.spark.util.ThreadUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the tasks of one submission of a {@link Gang}, and cancels it if they do not all start.
+ * It tags the jobs of the thread that creates it, which must also close it. Thread-safe.
+ */
+public final class GangLaunch implements AutoCloseable {
+  /** Longer than Spark's default delay scheduling, three levels of 3 s. */
+  private static final Duration MAX_START = Duration.ofSeconds(15);
+
+  private static final AtomicLong NEXT_TAG = new AtomicLong();
+  private static final ScheduledExecutorService TIMER =
+      ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-gang-timer");
+
+  private final SparkContext spark;
+  private final String tag = "triptych-gang-" + NEXT_TAG.incrementAndGet();
+  private final Listener listener = new Listener();
+  private final Set<Integer> stages = new HashSet<>();
+  private final Set<Integer> started = new HashSet<>();
+  private final Map<Integer, String> running = new TreeMap<>();
+  private @Nullable Runnable admitNext;
+  private @Nullable Future<?> timer;
+  private @Nullable String lostTask;
+  private int numTasks;
+  private Duration maxStart = MAX_START;
+  private boolean stalled;
+
+  /**
+   * Runs {@code admitNext} once: when all tasks have started, or else on closing. Without it, the
+   * job is never cancelled.
+   */
+  GangLaunch(SparkContext spark, @Nullable Runnable admitNext) {
+    this.spark = spark;
+    this.admitNext = admitNext;
+  }
+
+  /** Begins to listen. A stalled job is cancelled well before its tasks would time out. */
+  void expect(int expectedTasks, Duration maxWait) {
+    synchronized (this) {
+      numTasks = expectedTasks;
+      maxStart = Duration.ofNanos(Math.min(MAX_START.toNanos(), maxWait.toNanos() / 3));
+    }
+    spark.addJobTag(tag);
+    // On the shared queue, a slow listener of the application would look like a stalled job.
+    spark.listenerBus().addToQueue(listener, "triptych");
+  }
+
+  /** Describes the first task that Spark has lost or killed, or returns null. */
+  public synchronized @Nullable String lostTask() {
+    return lostTask;
+  }
+
+  /** Names the running tasks with their executors and hosts. */
+  public synchronized List<String> runningTasks() {
+    return List.copyOf(running.values());
+  }
+
+  /** Returns true until the first task has started. */
+  public synchronized boolean isQueued() {
+    return started.isEmpty();
+  }
+
+  synchronized boolean isStalled() {
+    return stalled;
+  }
+
+  synchronized int numStarted() {
+    return started.size();
+  }
+
+  private synchronized void admit() {
+    if (timer != null) {
+      timer.cancel(false);
+    }
+    if (admitNext != null) {
+      admitNext.run();
+      admitNext = null;
+    }
+  }
+
+  private void cancelUnlessStarted() {
+    synchronized (this) {
+      if (admitNext == null) {
+        return;
+      }
+      stalled = true;
+    }
+    spark.cancelJobsWithTag(tag, "because its tasks did not all get a slot");
+  }
+
+  @Override
+  public void close() {
+    admit();
+    spark.removeJobTag(tag);
+    spark.removeSparkListener(listener);
+  }
+
+  static String name(int task, String executor, String host) {
+    return "task %d on executor %s (%s)".formatted(task, executor, host);
+  }
+
+  private final class Listener extends SparkListener {
+    @Override
+    public void onStageSubmitted(SparkListenerStageSubmitted event) {
+      String tags =
+          event.properties() == null ? "" : event.properties().getProperty("spark.job.tags", "");
+      // Map stages that recompute lost data are ordinary tasks.
+      if (!Arrays.asList(tags.split(",")).contains(tag)
+          || event.stageInfo().shuffleDepId().isDefined()) {
+        return;
+      }
+      synchronized (GangLaunch.this) {
+        stages.add(event.stageInfo().stageId());
+        if (timer == null && admitNext != null) {
+          timer =
+              TIMER.schedule(
+                  GangLaunch.this::cancelUnlessStarted, maxStart.toNanos(), TimeUnit.NANOSECONDS);
+        }
+      }
+    }
+
+    @Override
+    public void onTaskStart(SparkListenerTaskStart event) {
+      TaskInfo task = event.taskInfo();
+      synchronized (GangLaunch.this) {
+        if (stages.contains(event.stageId()) && !task.speculative()) {
+          started.add(task.partitionId());
+          running.put(task.partitionId(), name(task.partitionId(), task.executorId(), task.host()));
+          if (started.size() == numTasks && !stalled) {
+            admit();
+          }
+        }
+      }
+    }
+
+    @Override
+    public void onTaskEnd(SparkListenerTaskEnd event) {
+      TaskInfo task = event.taskInfo();
+      synchronized (GangLaunch.this) {
+        if (stages.contains(event.stageId()) && !task.speculative()) {
+          running.remove(task.partitionId());
+          if (lostTask == null && !stalled && event.reason() instanceof TaskFailedReason reason) {
+            lostTask =
+                "%s was lost: %s"
+                    .formatted(
+                        name(task.partitionId(), task.executorId(), task.host()),
+                        reason.toErrorString().lines().findFirst().orElse(""));
+          }
+        }
+      }
+    }
+  }
+}
