@@ -1,6 +1,7 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.training.StopReason;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,9 @@ interface Algorithm {
    * @param start not changed
    */
   Outcome run(double[] start, Observer observer);
+
+  /** Continues from a state that this algorithm has offered to an {@link Observer}. */
+  Outcome resume(RecoveryPoint from, Observer observer);
 
   /**
    * How a run ended.
@@ -38,5 +42,12 @@ interface Algorithm {
         Supplier<double[]> weights,
         @Nullable Double objective,
         boolean isLast);
+
+    /**
+     * Is told after an update that the run could later resume from here.
+     *
+     * @param vectors those of a {@link RecoveryPoint}, valid during this call
+     */
+    default void offer(long updates, double epochs, Supplier<List<double[]>> vectors) {}
   }
 }

@@ -28,7 +28,6 @@ final class Arrivals {
     this.maxWait = maxWait;
     desk.answer(Ready.class, this::ready);
     desk.answer(WhoIsUsed.class, question -> decision(question.step()));
-    desk.answer(Failed.class, this::failed);
   }
 
   /** A worker's mini-batch of a step is ready. */
@@ -37,9 +36,6 @@ final class Arrivals {
   /** Whose mini-batches make up a step? Answered once that is decided. */
   record WhoIsUsed(long step) implements Question<Used> {}
 
-  /** A task fails: nobody need wait for its workers. */
-  record Failed() implements Question<Question.Noted> {}
-
   /** The workers whose mini-batches make up a step, ascending. */
   record Used(List<Integer> workers) {}
 
@@ -47,7 +43,7 @@ final class Arrivals {
     CompletableFuture<Used> decided = null;
     Used used = null;
     synchronized (arrivals) {
-      if (arrivals.arrive(ready.worker(), ready.step()) && !decision.isCompletedExceptionally()) {
+      if (arrivals.arrive(ready.worker(), ready.step())) {
         decided = decision;
         decision = new CompletableFuture<>();
         used = new Used(arrivals.latest());
@@ -55,14 +51,6 @@ final class Arrivals {
     }
     if (decided != null) {
       decided.complete(used);
-    }
-    return CompletableFuture.completedFuture(new Question.Noted());
-  }
-
-  private CompletableFuture<Question.Noted> failed(Failed failed) {
-    synchronized (arrivals) {
-      decision.completeExceptionally(
-          new IllegalStateException("run " + runId + ": another task has failed"));
     }
     return CompletableFuture.completedFuture(new Question.Noted());
   }

@@ -3,7 +3,6 @@ package dev.triptych.sync;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.Question;
-import dev.triptych.spark.transport.TransportException;
 import dev.triptych.spark.worker.TaskWait;
 import dev.triptych.spark.worker.Worker;
 import java.time.Duration;
@@ -16,8 +15,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.spark.util.ThreadUtils;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A task's workers, each on a thread of its own, where a step takes the first K of N mini-batches.
@@ -26,8 +23,6 @@ import org.slf4j.LoggerFactory;
  * thread.
  */
 final class BackupWorkers implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(BackupWorkers.class);
-
   private final HostedWorkers hosted;
   private final double[] shares;
   private final Endpoint endpoint;
@@ -84,16 +79,6 @@ final class BackupWorkers implements AutoCloseable {
             maxWait.plusSeconds(5));
     TaskWait.forValue(CompletableFuture.anyOf(decided, failure));
     return decided.join().workers();
-  }
-
-  /** Tells the driver that nobody need wait any longer for the workers of a task that fails. */
-  static void tellFailure(DeskAddress desk, Endpoint endpoint) throws InterruptedException {
-    try {
-      TaskWait.forValue(
-          desk.ask(endpoint, "a failure", new Arrivals.Failed(), Duration.ofSeconds(5)));
-    } catch (TransportException e) {
-      log.warn("run {}: the driver was not notified of a failure", desk.runId(), e);
-    }
   }
 
   /** Interrupts who is still at work; what they have begun is dropped. */

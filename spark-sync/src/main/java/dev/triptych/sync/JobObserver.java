@@ -29,6 +29,8 @@ final class JobObserver implements Algorithm.Observer {
   private final StepTimeline timeline;
   private final SnapshotSchedule<Snapshot> snapshots;
   private final TreeMap<Long, TracePoint> points = new TreeMap<>();
+  private final @Nullable SyncCheckpoints checkpoints;
+  private final CheckpointSchedule schedule;
   private long latest = -1;
   private @Nullable StopReason reason;
 
@@ -37,7 +39,9 @@ final class JobObserver implements Algorithm.Observer {
       TrainingData data,
       ProgressListener progress,
       CountedWorkers workers,
-      StepTimeline timeline) {
+      StepTimeline timeline,
+      @Nullable SyncCheckpoints checkpoints,
+      @Nullable RecoveryPoint from) {
     this.objective = plan.batches().objective();
     this.data = data;
     this.run = plan.settings().run();
@@ -47,6 +51,29 @@ final class JobObserver implements Algorithm.Observer {
     this.snapshots =
         new SnapshotSchedule<>(
             plan.snapshotInterval(), run.maxSnapshots(objective.model().numParameters()));
+    this.checkpoints = checkpoints;
+    this.schedule =
+        new CheckpointSchedule(
+            plan.settings().checkpoints(),
+            from == null ? 0 : from.progress().epochs(),
+            workers.now());
+    if (from != null) {
+      latest = from.progress().updates();
+      workers.bytes = from.progress().bytes();
+      from.trace().forEach(point -> points.put(point.updates(), point));
+    }
+  }
+
+  @Override
+  public void offer(long updates, double epochs, Supplier<List<double[]>> vectors) {
+    if (checkpoints == null || !schedule.isDue(epochs, workers.now())) {
+      return;
+    }
+    timeline.pause(workers.now());
+    Progress here = new Progress(updates, timeline.seconds(), epochs, workers.bytes);
+    checkpoints.write(epochs, new RecoveryPoint(here, trace(), vectors.get()).encode());
+    schedule.saved(epochs, workers.now());
+    timeline.resume(workers.now());
   }
 
   @Override

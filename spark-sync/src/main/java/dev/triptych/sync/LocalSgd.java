@@ -6,6 +6,7 @@ import dev.triptych.core.optimizer.OptimizerState;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.WorkerRows;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * Local SGD (Stich, ICLR 2019; McMahan et al. 2017): in each step every worker takes H optimizer
@@ -89,6 +90,17 @@ final class LocalSgd extends SynchronousTraining {
     double[] second = Arrays.copyOfRange(averages, 2 * length, 3 * length);
     batches.run().optimizer().average(weights, second, rounds * localSteps);
     return weights;
+  }
+
+  @Override
+  List<double[]> state(double[] weights) {
+    return List.of(weights, averages);
+  }
+
+  @Override
+  void restore(List<double[]> state) {
+    averages = state.get(1);
+    rounds = steps();
   }
 
   @Override

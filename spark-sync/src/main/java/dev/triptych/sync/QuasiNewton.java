@@ -12,6 +12,7 @@ import dev.triptych.core.model.Curvature;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.StopReason;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,7 @@ final class QuasiNewton implements Algorithm {
   private final Objective objective;
   private final long maxPasses;
   private int passes;
+  private boolean isRestart;
   private @Nullable StopReason stopped;
 
   QuasiNewton(Workers workers, TrainingPlan plan) {
@@ -47,8 +49,22 @@ final class QuasiNewton implements Algorithm {
     if (stopped != null) {
       return new Outcome(stopped, passes, weights);
     }
-    long updates = passes;
-    long last = updates + plan.settings().stop().maxIterations();
+    return descend(weights, passes, observer);
+  }
+
+  /** Keeps the iterate and the iteration count; the curvature pairs are collected anew. */
+  @Override
+  public Outcome resume(RecoveryPoint from, Observer observer) {
+    passes = Math.toIntExact(Math.round(from.progress().epochs()));
+    isRestart = true;
+    return descend(from.weights(), from.progress().updates(), observer);
+  }
+
+  private Outcome descend(double[] start, long updatesBefore, Observer observer) {
+    double[] weights = start;
+    long updates = updatesBefore;
+    long localPasses = plan.localStart() == null ? 0 : plan.localStart().numPasses();
+    long last = Math.max(updates, localPasses + plan.settings().stop().maxIterations());
     double value = Double.NaN;
     Curvature curvature = plan.curvature();
     StopReason reason = null;
@@ -110,13 +126,18 @@ final class QuasiNewton implements Algorithm {
     double[] start = coordinates.coordinates(weights);
     SyncSettings settings = plan.settings();
     StopRule rule =
-        new StopRule(iterations, settings.stop().tolerance(), settings.stop().extrapolates());
+        new StopRule(
+            iterations, settings.stop().tolerance(), settings.stop().extrapolates(), isRestart);
     Watcher watcher =
         (iteration, point, value) -> {
           stopped =
               observer.see(
                   before + iteration, passes, () -> coordinates.weights(point), value, false);
-          return stopped == null && passes < maxPasses;
+          boolean goesOn = stopped == null && passes < maxPasses;
+          if (goesOn && iteration > 0) {
+            observer.offer(before + iteration, passes, () -> List.of(coordinates.weights(point)));
+          }
+          return goesOn;
         };
     boolean remembers = settings.algorithm() == SyncSettings.Algorithm.LBFGS;
     int memory = remembers ? Lbfgs.memoryFor(start.length) : 0;

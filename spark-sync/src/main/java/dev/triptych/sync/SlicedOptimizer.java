@@ -6,6 +6,7 @@ import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.OptimizerState;
 import dev.triptych.core.optimizer.Slice;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -19,6 +20,7 @@ final class SlicedOptimizer {
   private final Objective objective;
   private final Optimizer optimizer;
   private final Map<Integer, Slice> slices = new ConcurrentHashMap<>();
+  private List<double[]> restored = List.of();
 
   SlicedOptimizer(Objective objective, Optimizer optimizer) {
     this.objective = objective;
@@ -40,8 +42,35 @@ final class SlicedOptimizer {
     };
   }
 
+  /** Returns the weights and two new state vectors, with zeros in ranges that never came here. */
+  List<double[]> state(double[] weights) {
+    OptimizerState all = optimizer.newState(weights.length);
+    slices.forEach(
+        (from, slice) -> {
+          copy(slice.first(), 0, all.first(), from, slice.first().length);
+          copy(slice.second(), 0, all.second(), from, slice.second().length);
+        });
+    return List.of(weights, all.first(), all.second());
+  }
+
+  /** Starts from the complete vectors of {@link #state}; call it before the first step. */
+  void restore(List<double[]> state) {
+    restored = state;
+  }
+
+  /** An optimizer's unused vectors are empty. */
+  private static void copy(double[] source, int from, double[] target, int at, int length) {
+    if (length > 0) {
+      System.arraycopy(source, from, target, at, length);
+    }
+  }
+
   private Slice firstSlice(double[] weights, int from, int to) {
     OptimizerState state = optimizer.newState(to - from);
+    if (!restored.isEmpty()) {
+      copy(restored.get(1), from, state.first(), 0, state.first().length);
+      copy(restored.get(2), from, state.second(), 0, state.second().length);
+    }
     return new Slice(Arrays.copyOfRange(weights, from, to), state.first(), state.second());
   }
 }

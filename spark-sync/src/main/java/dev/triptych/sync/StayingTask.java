@@ -2,48 +2,65 @@ package dev.triptych.sync;
 
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.spark.allreduce.AllReduceException;
 import dev.triptych.spark.allreduce.RingAllReduce;
 import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
-import dev.triptych.spark.transport.RemoteFailureException;
+import dev.triptych.spark.transport.TransportException;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.Rendezvous;
 import dev.triptych.spark.worker.TaskBody;
+import dev.triptych.spark.worker.TaskWait;
 import dev.triptych.spark.worker.Worker;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.apache.spark.TaskContext;
+import org.apache.spark.TaskKilledException;
+import org.apache.spark.broadcast.Broadcast;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One task of a run without the driver: finds the others and runs the whole algorithm. Every task
  * has the same weights after every update, bit for bit, so all come to the same decisions without
- * asking. What fails is a result and not an exception: a task that Spark starts anew has none of
- * the weights, so the run ends, and its driver says why.
+ * asking. A failure is a result and not an exception, because a retry by Spark would have no
+ * weights: the driver restarts all tasks instead.
  *
  * @param driver where the tasks find each other
  * @param start where training starts
+ * @param from an encoded {@link RecoveryPoint} to continue from instead, or null
  * @param numTasks S
- * @param preparationNanos on the training clock, before the tasks began
+ * @param clockNanos on the training clock, before the tasks began
+ * @param savesPoints whether the driver has room for recovery points
  */
 record StayingTask(
     TrainingPlan plan,
     DeskAddress driver,
     InitialWeights start,
+    @Nullable Broadcast<byte[]> from,
     int numTasks,
-    long preparationNanos)
+    long clockNanos,
+    boolean savesPoints)
     implements TaskBody<TaskResult> {
+  private static final Logger LOG = LoggerFactory.getLogger(StayingTask.class);
+  private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(5);
+
   @Override
   public TaskResult run(List<Worker> workers) throws Exception {
     String runId = driver.runId();
     int task = TaskContext.getPartitionId();
-    int attempt = workers.get(0).attempt();
-    if (attempt > 0) {
-      throw new IllegalStateException(
-          "run %s: task %d was lost, and training cannot continue without its weights"
-              .formatted(runId, task));
-    }
     RunSettings run = plan.settings().run();
+    if (workers.get(0).attempt() > 0) {
+      // A retry or a speculative copy idles until it is killed, which Spark counts as no failure.
+      TaskWait.forValue(
+          new CompletableFuture<Boolean>()
+              .completeOnTimeout(true, run.maxWait().toMillis(), TimeUnit.MILLISECONDS));
+      throw new TaskKilledException("run " + runId + " uses only the first attempt of a task");
+    }
     TaskResult result = new TaskResult(run.numWorkers());
     try (RingAllReduce ring =
         RingAllReduce.open(
@@ -53,44 +70,50 @@ record StayingTask(
             plan.maxWait(),
             handler -> Endpoint.open("all-reduce of run " + runId, 1, handler))) {
       try {
-        ring.connect(
-            Rendezvous.join(driver, ring.endpoint(), new int[] {task}, attempt, run.maxWait()));
+        ring.connect(Rendezvous.join(driver, ring.endpoint(), new int[] {task}, 0, run.maxWait()));
         train(new HostedWorkers(workers, run.stragglers()), ring, task, result);
       } catch (Exception | Error e) {
         Throwable cause = e instanceof WorkerException && e.getCause() != null ? e.getCause() : e;
-        ring.fail(cause);
-        if (cause instanceof InterruptedException interrupted) {
-          throw interrupted;
-        }
-        if (hasBackups()) {
-          BackupWorkers.tellFailure(driver, ring.endpoint());
+        if (cause instanceof InterruptedException || TaskContext.get().isInterrupted()) {
+          ring.fail(cause);
+          throw new TaskKilledException("killed by Spark");
         }
         List<Integer> indices = workers.stream().map(Worker::index).toList();
         result.failure = "workers %s: %s".formatted(indices, cause);
-        result.isConsequence =
-            cause instanceof AllReduceException || cause instanceof RemoteFailureException;
+        result.failureKind = FailureKind.of(cause);
+        report(new TaskReports.Failed(result.failure, result.failureKind), ring);
+        ring.fail(cause);
       }
     }
     return result;
   }
 
+  private void report(TaskReports.Failed failure, RingAllReduce ring) throws InterruptedException {
+    try {
+      TaskWait.forValue(driver.ask(ring.endpoint(), "a failure", failure, REPORT_TIMEOUT));
+    } catch (TransportException e) {
+      LOG.info(
+          "run {}: the task's result will report its failure: {}", driver.runId(), e.toString());
+    }
+  }
+
   private void train(HostedWorkers hosted, RingAllReduce ring, int task, TaskResult result)
       throws InterruptedException {
-    StepTimeline timeline = new StepTimeline(preparationNanos);
+    StepTimeline timeline = new StepTimeline(clockNanos);
     TaskRun here = new TaskRun(this, hosted, ring, timeline, result);
     try (HeapReservation unused = new HeapReservation(plan.heapBytes());
         BackupWorkers backups = hasBackups() ? new BackupWorkers(here) : null) {
-      int numParameters = plan.batches().objective().model().numParameters();
+      RecoveryPoint point =
+          from == null ? null : RecoveryPoint.decode(from.value(), plan.numParameters());
       timeline.resume(HostClock.nanos());
       Algorithm.Outcome outcome =
-          plan.on(new TaskWorkers(here, backups))
-              .run(start.toArray(numParameters), new TaskObserver(here));
+          plan.run(new TaskWorkers(here, backups), start, point, new TaskObserver(here, point));
       timeline.pause(HostClock.nanos());
       result.reason = outcome.reason();
       result.updates = outcome.updates();
       result.seconds = timeline.seconds();
       result.weights = task == 0 && plan.settings().weightsWanted() ? outcome.weights() : null;
-      result.recorders = timeline.recorders();
+      result.recorders = point == null ? timeline.recorders() : Map.of();
     }
   }
 

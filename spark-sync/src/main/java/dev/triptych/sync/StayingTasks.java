@@ -1,114 +1,192 @@
 package dev.triptych.sync;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.timeline.Timeline;
+import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
-import dev.triptych.spark.transport.Desk;
-import dev.triptych.spark.worker.Rendezvous;
-import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.spark.worker.Gang;
+import dev.triptych.spark.worker.GangLaunch;
 import dev.triptych.spark.worker.WatchedJob;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.broadcast.Broadcast;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * A run in tasks that stay: the driver starts them, looks on, and has nothing as large as the model
- * unless the final weights are wanted.
+ * A run in long-running tasks. When one is lost, the driver starts all of them again from the
+ * latest {@link RecoveryPoint}. It keeps such points only while they are small beside its heap, so
+ * a model that the driver could not hold still trains, and restarts from the beginning.
  */
 final class StayingTasks {
+  private static final Logger LOG = LoggerFactory.getLogger(StayingTasks.class);
+
+  /** A point is copied several times on its way to the driver. */
+  private static final int HEAP_PER_POINT = 16;
+
+  private static final long MAX_POINT_BYTES = 512L << 20;
+
   private final String runId = "sync-" + UUID.randomUUID().toString().substring(0, 8);
   private final TrainingPlan plan;
   private final TrainingData data;
-  private final long preparationNanos;
   private final ProgressListener progress;
   private final RunSettings run;
   private final JavaSparkContext spark;
-  private final WorkerGroup workers;
+  private final boolean savesPoints;
+  private final SyncCheckpoints checkpoints;
+  private final Gang gang;
+  private byte @Nullable [] point;
+  private Progress start = new Progress(0, 0, 0, 0);
+  private long clockNanos;
+  private int numJobs;
+  private int numRestarts;
+  private int lossesWithoutProgress;
 
   private StayingTasks(
       TrainingPlan plan, TrainingData data, long preparationNanos, ProgressListener progress) {
     this.plan = plan;
     this.data = data;
-    this.preparationNanos = preparationNanos;
     this.progress = progress;
     this.run = plan.settings().run();
     this.spark = JavaSparkContext.fromSparkContext(data.blocks().context());
-    this.workers =
-        WorkerGroup.of(data, TaskSlots.awaitFree(spark.sc(), run.numWorkers(), run.maxWait()));
+    this.savesPoints = hasRoomForPoints();
+    this.checkpoints = new SyncCheckpoints(plan, data);
+    RecoveryPoint saved = checkpoints.read();
+    if (saved != null) {
+      continueFrom(saved.encode());
+    }
+    this.clockNanos += preparationNanos;
+    this.gang =
+        new Gang(spark.sc(), run.numWorkers(), run.maxWait(), slots -> WorkerGroup.of(data, slots));
   }
 
   static TrainingRun train(
       TrainingPlan plan, TrainingData data, long preparationNanos, ProgressListener progress) {
-    return new StayingTasks(plan, data, preparationNanos, progress).run();
-  }
-
-  private TrainingRun run() {
-    SyncSettings settings = plan.settings();
-    List<TaskResult> results;
-    Desk desk = Desk.open(runId);
-    try (Rendezvous tasks = new Rendezvous(desk, workers.numTasks(), run.maxWait())) {
-      if (settings.backupWorkers() > 0) {
-        int numUsed = run.numWorkers() - settings.backupWorkers();
-        new Arrivals(desk, new FirstArrivals(run.numWorkers(), numUsed), plan.maxWait());
-      }
-      StayingTask task =
-          new StayingTask(
-              plan,
-              tasks.address(),
-              plan.batches().objective().initialWeights(run.seed()),
-              workers.numTasks(),
-              preparationNanos);
-      results =
-          WatchedJob.run(
-              spark,
-              "run " + runId + " with " + settings.aggregation().optionName(),
-              // The tasks themselves say sooner whom they waited for.
-              plan.maxWait().plus(run.maxWait()),
-              () -> reported(tasks),
-              () -> workers.run(task));
-    } catch (Exception e) { // Spark's own is a checked one that nobody declares.
-      RunStoppedException stopped = new RunStoppedException(reason(e));
-      stopped.initCause(e);
-      throw stopped;
+    try {
+      return new StayingTasks(plan, data, preparationNanos, progress).run();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted while waiting for task slots", e);
     }
-    results.stream()
-        .filter(result -> result.failure != null)
-        .min(Comparator.comparing(result -> result.isConsequence))
-        .ifPresent(
-            result -> {
-              throw new IllegalStateException("run " + runId + " failed: " + result.failure);
+  }
+
+  private boolean hasRoomForPoints() {
+    long heap = Runtime.getRuntime().maxMemory();
+    if (!spark.isLocal()) {
+      heap = Math.min(heap, (long) spark.sc().executorMemory() << 20);
+    }
+    long limit = Math.min(MAX_POINT_BYTES, heap / HEAP_PER_POINT);
+    boolean fits = plan.recoveryBytes() <= limit;
+    require(
+        fits || plan.settings().checkpoints() == null,
+        "--checkpoint-dir: a checkpoint takes %d MB, but with --aggregation %s at most %d MB pass"
+            + " through the driver (1/16 of the smallest heap, up to 512 MB); raise"
+            + " spark.driver.memory and spark.executor.memory, or choose --aggregation tree",
+        plan.recoveryBytes() >> 20,
+        plan.settings().aggregation().optionName(),
+        limit >> 20);
+    return fits;
+  }
+
+  private void continueFrom(byte[] encoded) {
+    point = encoded;
+    start = RecoveryPoint.decode(encoded, plan.numParameters()).progress();
+    clockNanos = Math.round(start.seconds() * 1e9);
+  }
+
+  private TrainingRun run() throws InterruptedException {
+    int maxLosses = spark.sc().conf().getInt("spark.task.maxFailures", 4);
+    while (true) {
+      try {
+        return result(gang.run(this::runJob));
+      } catch (StayingJob.LostTaskException e) {
+        if (++lossesWithoutProgress >= maxLosses) {
+          throw StayingJob.stopped(
+              "run %s stops after %d losses without progress (spark.task.maxFailures): %s"
+                  .formatted(runId, lossesWithoutProgress, e.getMessage()),
+              e);
+        }
+        numRestarts++;
+        LOG.warn("run {} restarts after update {}: {}", runId, start.updates(), e.getMessage());
+        restoreRows();
+      }
+    }
+  }
+
+  private List<TaskResult> runJob(WorkerGroup workers, GangLaunch launch) {
+    String jobId = numJobs == 0 ? runId : runId + "-" + numJobs;
+    numJobs++;
+    Broadcast<byte[]> from = point == null ? null : spark.broadcast(point);
+    try (StayingJob job = new StayingJob(jobId, spark, plan, workers, launch)) {
+      TaskReports reports = job.reports();
+      try {
+        return job.run(
+            new StayingTask(
+                plan,
+                job.address(),
+                plan.initialWeights(),
+                from,
+                workers.numTasks(),
+                clockNanos,
+                savesPoints),
+            sums -> {
+              writeCheckpoint(reports);
+              double epochs = start.epochs() + sums * plan.batches().epochsPerStep();
+              progress.progressed(Math.min(run.epochs(), epochs), run.epochs());
             });
-    return result(results);
+      } catch (StayingJob.LostTaskException e) {
+        TaskReports.Saved latest = reports.latest();
+        if (latest != null) {
+          continueFrom(latest.point());
+          lossesWithoutProgress = 0;
+        }
+        clockNanos += System.nanoTime() - reports.savedNanos(); // Lost work counts as time.
+        throw e;
+      } finally {
+        if (!Thread.currentThread().isInterrupted()) {
+          writeCheckpoint(reports);
+        }
+      }
+    } finally {
+      if (from != null && !spark.sc().isStopped()) {
+        from.unpersist(false);
+      }
+    }
   }
 
-  /** The furthest task's sums. */
-  private long reported(Rendezvous tasks) {
-    long sums = tasks.updates();
-    double epochs = sums * plan.batches().epochsPerStep();
-    progress.progressed(Math.min(run.epochs(), epochs), run.epochs());
-    return sums;
+  private void writeCheckpoint(TaskReports reports) {
+    TaskReports.Saved due = reports.takeCheckpoint();
+    if (due != null) {
+      checkpoints.write(due.epochs(), due.point());
+    }
   }
 
-  /** What a task said, or Spark's own words, in one line. */
-  private String reason(Exception e) {
-    Throwable told = e.getCause() == null ? e : e.getCause();
-    String line = String.valueOf(told.getMessage()).lines().findFirst().orElse("");
-    int ours = line.indexOf("run " + runId);
-    return ours >= 0 ? line.substring(ours) : "run " + runId + " stops: " + line;
+  /** Recomputes lost partitions in an ordinary job, whose tasks Spark can retry one by one. */
+  private void restoreRows() {
+    WatchedJob.run(
+        spark,
+        "restoring the rows of run " + runId,
+        run.maxWait(),
+        () -> {
+          data.workers().foreach(rows -> rows.forEach(block -> {}));
+          return true;
+        });
   }
 
   private TrainingRun result(List<TaskResult> results) {
@@ -116,6 +194,8 @@ final class StayingTasks {
     double[] busySeconds = new double[run.numWorkers()];
     long[] used = new long[run.numWorkers()];
     long begun = 0;
+    // Workers' activities cover the last job only.
+    boolean isWhole = point == null && numRestarts == 0;
     Map<Integer, SpanRecorder> recorders = new TreeMap<>();
     for (TaskResult result : results) {
       PartialSum.addTo(busySeconds, result.busySeconds);
@@ -127,7 +207,7 @@ final class StayingTasks {
     TracePoint last = trace.get(trace.size() - 1);
     progress.progressed(Math.min(run.epochs(), last.epochs()), run.epochs());
     return new TrainingRun(
-        SyncReport.description(plan.settings(), data, workers.numTasks()),
+        SyncReport.description(plan.settings(), data, results.size(), recoveryInWords()),
         first.reason,
         first.reason == StopReason.DIVERGED ? (Long) first.updates : null,
         first.weights,
@@ -142,9 +222,20 @@ final class StayingTasks {
                 ? Map.of()
                 : Map.of("droppedGradients", begun - Arrays.stream(used).sum())),
         new TrainingRun.Participants(
-            SyncReport.activities(used, busySeconds, first.seconds),
-            recorders.isEmpty() ? null : Timeline.splitting(List.copyOf(recorders.values())),
+            SyncReport.activities(
+                used, busySeconds, isWhole ? first.seconds : first.seconds - clockNanos / 1e9),
+            recorders.isEmpty() || !isWhole
+                ? null
+                : Timeline.splitting(List.copyOf(recorders.values())),
             List.of()));
+  }
+
+  private Map<String, String> recoveryInWords() {
+    Map<String, String> words = checkpoints.inWords();
+    if (numRestarts > 0) {
+      words.put("restarts", String.valueOf(numRestarts));
+    }
+    return words;
   }
 
   /**

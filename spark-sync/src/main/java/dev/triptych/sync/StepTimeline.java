@@ -38,6 +38,11 @@ final class StepTimeline {
     clock = now - zero;
   }
 
+  /** Reads the running clock. */
+  double secondsAt(long now) {
+    return (now - zero) / 1e9;
+  }
+
   /** The clock as it stood still last. */
   double seconds() {
     return clock / 1e9;

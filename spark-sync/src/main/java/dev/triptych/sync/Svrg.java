@@ -1,7 +1,9 @@
 package dev.triptych.sync;
 
 import dev.triptych.spark.data.WorkerRows;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * Stochastic variance reduced gradient (Johnson, Zhang, NIPS 2013): now and then the full gradient
@@ -16,7 +18,6 @@ final class Svrg extends SynchronousTraining {
   private final Workers workers;
   private final MiniBatches batches;
   private final MiniBatches all;
-  private final SlicedOptimizer optimizer;
   private final long stepsPerAnchor;
   private double[] anchor = new double[0];
   private double[] anchorGradient = new double[0];
@@ -30,7 +31,6 @@ final class Svrg extends SynchronousTraining {
     this.workers = workers;
     this.batches = batches;
     this.all = all;
-    this.optimizer = new SlicedOptimizer(batches.objective(), batches.run().optimizer());
     this.stepsPerAnchor = Math.max(1, Math.round(EPOCHS_PER_ANCHOR / batches.epochsPerStep()));
   }
 
@@ -70,6 +70,22 @@ final class Svrg extends SynchronousTraining {
         sum[j] -= atAnchor[j];
       }
     }
+  }
+
+  @Override
+  List<double[]> state(double[] weights) {
+    List<double[]> state = new ArrayList<>(super.state(weights));
+    state.add(anchor);
+    state.add(anchorGradient);
+    return state;
+  }
+
+  @Override
+  void restore(List<double[]> state) {
+    super.restore(state);
+    anchor = state.get(3);
+    anchorGradient = state.get(4);
+    anchors = (steps() + stepsPerAnchor - 1) / stepsPerAnchor;
   }
 
   private boolean isAnchorDue() {

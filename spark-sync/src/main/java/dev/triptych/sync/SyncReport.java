@@ -16,7 +16,7 @@ final class SyncReport {
   private SyncReport() {}
 
   static TrainingRun.Description description(
-      SyncSettings settings, TrainingData data, int numTasks) {
+      SyncSettings settings, TrainingData data, int numTasks, Map<String, String> recovery) {
     RunSettings run = settings.run();
     SyncSettings.Algorithm algorithm = settings.algorithm();
     Map<String, String> words = new LinkedHashMap<>(run.inWords());
@@ -38,6 +38,7 @@ final class SyncReport {
       words.put("backup-workers", String.valueOf(settings.backupWorkers()));
     }
     words.put("tasks", String.valueOf(numTasks));
+    words.putAll(recovery);
     return new TrainingRun.Description(
         "sync", algorithm.optionName(), words, run.seed(), Versions.here(data.blocks().context()));
   }

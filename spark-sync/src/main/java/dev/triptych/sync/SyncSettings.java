@@ -6,7 +6,9 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.spark.checkpoint.Checkpoints;
 import java.io.Serializable;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Settings of the synchronous trainer.
@@ -21,6 +23,8 @@ import java.io.Serializable;
  * @param localPasses in which workers train by themselves before {@code lbfgs} begins, with an
  *     optimizer that averages; 0 for none
  * @param stop when {@code lbfgs} stops, besides when the run's epochs are used up
+ * @param checkpoints where and how often the run is saved, or null
+ * @param resumeFrom checkpoint directory of a run to continue, or null
  */
 public record SyncSettings(
     RunSettings run,
@@ -30,7 +34,9 @@ public record SyncSettings(
     int backupWorkers,
     int localSteps,
     int localPasses,
-    StopRule stop)
+    StopRule stop,
+    @Nullable Checkpoints checkpoints,
+    @Nullable String resumeFrom)
     implements Serializable {
   /** MLlib's default for {@code tol}. */
   public static final double USUAL_TOLERANCE = 1e-6;
@@ -85,6 +91,29 @@ public record SyncSettings(
     }
   }
 
+  /** A run that is neither saved nor resumed. */
+  public SyncSettings(
+      RunSettings run,
+      Algorithm algorithm,
+      Aggregation aggregation,
+      boolean weightsWanted,
+      int backupWorkers,
+      int localSteps,
+      int localPasses,
+      StopRule stop) {
+    this(
+        run,
+        algorithm,
+        aggregation,
+        weightsWanted,
+        backupWorkers,
+        localSteps,
+        localPasses,
+        stop,
+        null,
+        null);
+  }
+
   /** With MLlib's tolerance. */
   public SyncSettings(RunSettings run, Algorithm algorithm) {
     this(run, algorithm, USUAL_TOLERANCE);
@@ -103,31 +132,96 @@ public record SyncSettings(
   /** The same with another aggregation. */
   public SyncSettings with(Aggregation other) {
     return new SyncSettings(
-        run, algorithm, other, weightsWanted, backupWorkers, localSteps, localPasses, stop);
+        run,
+        algorithm,
+        other,
+        weightsWanted,
+        backupWorkers,
+        localSteps,
+        localPasses,
+        stop,
+        checkpoints,
+        resumeFrom);
   }
 
   /** The same, with so many mini-batches dropped in each step. */
   public SyncSettings withBackupWorkers(int number) {
     return new SyncSettings(
-        run, algorithm, aggregation, weightsWanted, number, localSteps, localPasses, stop);
+        run,
+        algorithm,
+        aggregation,
+        weightsWanted,
+        number,
+        localSteps,
+        localPasses,
+        stop,
+        checkpoints,
+        resumeFrom);
   }
 
   /** The same, final weights left where they are. */
   public SyncSettings withoutWeights() {
     return new SyncSettings(
-        run, algorithm, aggregation, false, backupWorkers, localSteps, localPasses, stop);
+        run,
+        algorithm,
+        aggregation,
+        false,
+        backupWorkers,
+        localSteps,
+        localPasses,
+        stop,
+        checkpoints,
+        resumeFrom);
   }
 
   /** The same with another number of local steps. */
   public SyncSettings withLocalSteps(int steps) {
     return new SyncSettings(
-        run, algorithm, aggregation, weightsWanted, backupWorkers, steps, localPasses, stop);
+        run,
+        algorithm,
+        aggregation,
+        weightsWanted,
+        backupWorkers,
+        steps,
+        localPasses,
+        stop,
+        checkpoints,
+        resumeFrom);
   }
 
   /** The same, {@code lbfgs} starting where some passes of workers by themselves lead. */
   public SyncSettings withLocalPasses(int passes) {
     return new SyncSettings(
-        run, algorithm, aggregation, weightsWanted, backupWorkers, localSteps, passes, stop);
+        run,
+        algorithm,
+        aggregation,
+        weightsWanted,
+        backupWorkers,
+        localSteps,
+        passes,
+        stop,
+        checkpoints,
+        resumeFrom);
+  }
+
+  /** Returns these settings with checkpoints to write and to resume from; either may be null. */
+  public SyncSettings withDurability(@Nullable Checkpoints saving, @Nullable String resumingFrom) {
+    return new SyncSettings(
+        run,
+        algorithm,
+        aggregation,
+        weightsWanted,
+        backupWorkers,
+        localSteps,
+        localPasses,
+        stop,
+        saving,
+        resumingFrom);
+  }
+
+  /** Returns the folder that holds this mode's checkpoints within a checkpoint directory. */
+  public static String checkpointFolder(String directory) {
+    return directory + "/sync";
   }
 
   /** Whether every step looks at all examples. */

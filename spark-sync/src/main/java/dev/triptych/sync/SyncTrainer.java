@@ -10,6 +10,8 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.HeapReservation;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Bulk-synchronous training on RDDs; {@link SynchronousTraining} is what happens. With {@link
@@ -37,34 +39,40 @@ public final class SyncTrainer implements Trainer<SyncSettings> {
   /** Each step is a Spark job. */
   static TrainingRun trainInJobs(
       TrainingPlan plan, TrainingData data, long preparationNanos, ProgressListener progress) {
-    StepTimeline timeline = new StepTimeline(preparationNanos);
+    SyncCheckpoints checkpoints = new SyncCheckpoints(plan, data);
+    RecoveryPoint from = checkpoints.read();
+    long before = from == null ? 0 : Math.round(from.progress().seconds() * 1e9);
+    StepTimeline timeline = new StepTimeline(before + preparationNanos);
     try (HeapReservation unused = new HeapReservation(plan.heapBytes())) {
-      return train(plan, data, new JobWorkers(plan, data, timeline), timeline, progress);
+      JobWorkers workers = new JobWorkers(plan, data, timeline);
+      return train(plan, data, workers, timeline, progress, checkpoints, from);
     }
   }
 
-  /** The driver has the weights and looks on. */
+  /** Runs the algorithm on the driver; a simulation has no checkpoints. */
   static TrainingRun train(
       TrainingPlan plan,
       TrainingData data,
       CountedWorkers workers,
       StepTimeline timeline,
-      ProgressListener progress) {
-    Objective objective = plan.batches().objective();
-    JobObserver observer = new JobObserver(plan, data, progress, workers, timeline);
-    double[] start =
-        objective
-            .initialWeights(plan.settings().run().seed())
-            .toArray(objective.model().numParameters());
+      ProgressListener progress,
+      @Nullable SyncCheckpoints checkpoints,
+      @Nullable RecoveryPoint from) {
+    JobObserver observer =
+        new JobObserver(plan, data, progress, workers, timeline, checkpoints, from);
     double preparation = timeline.seconds();
     timeline.resume(workers.now());
-    Algorithm.Outcome outcome = plan.on(workers).run(start, observer);
+    Algorithm.Outcome outcome = plan.run(workers, plan.initialWeights(), from, observer);
     timeline.pause(workers.now());
     double seconds = timeline.seconds();
     long[] batches = new long[data.numWorkers()];
     Arrays.fill(batches, workers.batches);
     return new TrainingRun(
-        SyncReport.description(plan.settings(), data, workers.numTasks()),
+        SyncReport.description(
+            plan.settings(),
+            data,
+            workers.numTasks(),
+            checkpoints == null ? Map.of() : checkpoints.inWords()),
         outcome.reason(),
         outcome.reason() == StopReason.DIVERGED ? (Long) outcome.updates() : null,
         outcome.weights(),
@@ -77,8 +85,9 @@ public final class SyncTrainer implements Trainer<SyncSettings> {
             null,
             SyncReport.driverTimes(workers, seconds - preparation)),
         new TrainingRun.Participants(
-            SyncReport.activities(batches, workers.busySeconds, seconds),
-            Timeline.of(List.copyOf(timeline.recorders().values())),
+            SyncReport.activities(
+                batches, workers.busySeconds, from == null ? seconds : seconds - preparation),
+            from == null ? Timeline.of(List.copyOf(timeline.recorders().values())) : null,
             List.of()));
   }
 }

@@ -2,6 +2,7 @@ package dev.triptych.sync;
 
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.StopReason;
+import java.util.List;
 
 /**
  * Synchronous training as lectures tell it (Valiant 1990; Dean, Ghemawat 2004; Dekel et al. 2012).
@@ -27,7 +28,7 @@ class SynchronousTraining implements Algorithm {
 
   private final Workers workers;
   private final MiniBatches batches;
-  private final SlicedOptimizer optimizer;
+  final SlicedOptimizer optimizer;
   private long steps;
 
   SynchronousTraining(Workers workers, MiniBatches batches) {
@@ -38,8 +39,19 @@ class SynchronousTraining implements Algorithm {
 
   @Override
   public Outcome run(double[] start, Observer observer) {
-    double[] weights = start;
     observer.see(0, 0, () -> start, null, false);
+    return train(start, observer);
+  }
+
+  @Override
+  public Outcome resume(RecoveryPoint from, Observer observer) {
+    steps = from.progress().updates();
+    restore(from.vectors());
+    return train(from.weights(), observer);
+  }
+
+  private Outcome train(double[] start, Observer observer) {
+    double[] weights = start;
     StopReason reason = null;
     while (reason == null) {
       double[] next = step(weights);
@@ -52,6 +64,8 @@ class SynchronousTraining implements Algorithm {
       reason = observer.see(steps, epochs(), () -> next, null, isLast);
       if (reason == null && isLast) {
         reason = StopReason.COMPLETED;
+      } else if (reason == null) {
+        observer.offer(steps, epochs(), () -> state(next));
       }
     }
     return new Outcome(reason, steps, weights);
@@ -63,6 +77,16 @@ class SynchronousTraining implements Algorithm {
         w, // broadcast
         batches.gradients(steps), // map
         optimizer.step(w, stepSize(), steps + 1)); // reduce, and step where a part is complete
+  }
+
+  /** Returns the weights, followed by all that later steps depend on. */
+  List<double[]> state(double[] weights) {
+    return optimizer.state(weights);
+  }
+
+  /** Takes over what {@link #state} returned. */
+  void restore(List<double[]> state) {
+    optimizer.restore(state);
   }
 
   /** Steps taken so far. */

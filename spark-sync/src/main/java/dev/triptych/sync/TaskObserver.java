@@ -4,8 +4,10 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.Worker;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,13 +19,32 @@ final class TaskObserver implements Algorithm.Observer {
   private final TaskRun here;
   private final TrainingPlan plan;
   private final long interval;
+  private final TaskRecovery recovery;
   private long latest = -1;
   private @Nullable StopReason reason;
 
-  TaskObserver(TaskRun here) {
+  TaskObserver(TaskRun here, @Nullable RecoveryPoint from) {
     this.here = here;
     this.plan = here.task().plan();
     this.interval = plan.snapshotInterval();
+    this.recovery =
+        new TaskRecovery(here, from == null ? new Progress(0, 0, 0, 0) : from.progress());
+    if (from != null) {
+      latest = from.progress().updates();
+      here.result().bytes = from.progress().bytes();
+      for (TracePoint point : from.trace()) {
+        here.result().trace.add(new TaskResult.Point(point.progress(), point.objective()));
+      }
+    }
+  }
+
+  @Override
+  public void offer(long updates, double epochs, Supplier<List<double[]>> vectors) {
+    try {
+      recovery.offer(updates, epochs, vectors);
+    } catch (InterruptedException e) {
+      throw new StayingTask.WorkerException(e);
+    }
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.triptych.sync;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TracePoint;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,8 +26,7 @@ final class TaskResult implements Serializable {
   long bytes;
   double @Nullable [] weights;
   @Nullable String failure;
-  // Whether the failure is what other tasks did, and they say more.
-  boolean isConsequence;
+  FailureKind failureKind = FailureKind.ERROR;
   // By worker; empty where nothing was recorded.
   Map<Integer, SpanRecorder> recorders = Map.of();
 
@@ -34,6 +34,12 @@ final class TaskResult implements Serializable {
     this.busySeconds = new double[numWorkers];
     this.begunBatches = new long[numWorkers];
     this.usedBatches = new long[numWorkers];
+  }
+
+  List<TracePoint> tracePoints() {
+    return trace.stream()
+        .map(point -> new TracePoint(point.progress(), point.objective(), null))
+        .toList();
   }
 
   /** F at one moment. */

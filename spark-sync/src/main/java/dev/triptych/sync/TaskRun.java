@@ -1,6 +1,7 @@
 package dev.triptych.sync;
 
 import dev.triptych.spark.allreduce.RingAllReduce;
+import org.apache.spark.TaskContext;
 
 /**
  * What the parts of a task that stays share; one thread.
@@ -15,4 +16,9 @@ record TaskRun(
     HostedWorkers hosted,
     RingAllReduce ring,
     StepTimeline timeline,
-    TaskResult result) {}
+    TaskResult result) {
+  /** Returns true in task 0, which speaks for all. */
+  boolean isFirst() {
+    return TaskContext.getPartitionId() == 0;
+  }
+}

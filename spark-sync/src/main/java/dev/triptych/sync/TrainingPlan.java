@@ -4,6 +4,7 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.minimizer.Coordinates;
 import dev.triptych.core.minimizer.Preconditioned;
 import dev.triptych.core.model.Curvature;
+import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
@@ -88,6 +89,33 @@ record TrainingPlan(
             objective::penaltyCurvature,
             model.hasIntercepts())
         : new Coordinates.Weights();
+  }
+
+  /** Runs the algorithm on these workers, from the initial weights unless a point is given. */
+  Algorithm.Outcome run(
+      Workers workers,
+      InitialWeights start,
+      @Nullable RecoveryPoint from,
+      Algorithm.Observer observer) {
+    return from == null
+        ? on(workers).run(start.toArray(numParameters()), observer)
+        : on(workers).resume(from, observer);
+  }
+
+  /** Call it on the driver: an objective leaves its warm start behind when it is serialized. */
+  InitialWeights initialWeights() {
+    return batches.objective().initialWeights(settings.run().seed());
+  }
+
+  int numParameters() {
+    return batches.objective().model().numParameters();
+  }
+
+  /** Estimates the size of a {@link RecoveryPoint} of long-running tasks. */
+  long recoveryBytes() {
+    int stateVectors =
+        settings.algorithm().searchesLines() ? 0 : settings.run().optimizer().numStateVectors();
+    return (1L + stateVectors) * Double.BYTES * numParameters();
   }
 
   /** The algorithm, for a run on these workers. */

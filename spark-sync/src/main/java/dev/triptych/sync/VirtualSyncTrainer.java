@@ -32,6 +32,12 @@ public record VirtualSyncTrainer(Costs costs) implements Trainer<SyncSettings> {
         plan.coordinates() instanceof Preconditioned ? cluster.job(0, 2 * data.numFeatures()) : 0;
     StepTimeline timeline = new StepTimeline(preparation);
     return SyncTrainer.train(
-        plan, data, new VirtualWorkers(plan, data, cluster, timeline), timeline, progress);
+        plan,
+        data,
+        new VirtualWorkers(plan, data, cluster, timeline),
+        timeline,
+        progress,
+        null,
+        null);
   }
 }

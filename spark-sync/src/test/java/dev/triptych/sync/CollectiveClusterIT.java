@@ -1,10 +1,11 @@
 package dev.triptych.sync;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss;
+import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
@@ -12,13 +13,14 @@ import dev.triptych.core.optimizer.Adam;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.testing.JavaProcess;
 import dev.triptych.testing.SparkSessions;
+import java.io.File;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +34,7 @@ import org.apache.spark.storage.StorageLevel;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import scala.Tuple2;
 
 /** Steps without the driver, between executor processes. */
@@ -44,7 +47,7 @@ class CollectiveClusterIT {
   private static final long SEED = 20261125;
 
   @Test
-  void executorsGetTreesWeightsBitForBitAndALostOneEndsTheRunByName() throws Exception {
+  void executorsGetTreesWeightsBitForBitEvenIfOneIsLost(@TempDir Path folder) throws Exception {
     try (SparkSession session = SparkSessions.localCluster(Map.of())) {
       JavaSparkContext spark = JavaSparkContext.fromSparkContext(session.sparkContext());
       TrainingData data = data(spark, 0);
@@ -56,9 +59,12 @@ class CollectiveClusterIT {
       data.blocks().unpersist(true);
 
       TrainingData deadly = data(spark, DEADLY);
-      assertThatThrownBy(() -> train(deadly, new DeadlyLoss(), Aggregation.ALL_REDUCE))
-          .isInstanceOf(RunStoppedException.class)
-          .hasMessageContaining("was lost, and training cannot continue without its weights");
+      Path once = folder.resolve("halted");
+      double[] survived = train(deadly, new DeadlyLoss(once.toString()), Aggregation.ALL_REDUCE);
+      assertThat(once).exists();
+      // The run may restart in one task, which adds in another order.
+      assertThat(survived)
+          .containsExactly(train(deadly, new SquaredLoss(), Aggregation.TREE), within(1e-9));
     }
   }
 
@@ -73,10 +79,15 @@ class CollectiveClusterIT {
     }
   }
 
-  /** Ends its process at one label. */
+  /** Ends its process at one label, the first time only. */
   private static final class DeadlyLoss implements Loss {
     private static final long serialVersionUID = 1L;
     private final SquaredLoss values = new SquaredLoss();
+    private final String marker;
+
+    DeadlyLoss(String marker) {
+      this.marker = marker;
+    }
 
     @Override
     public String name() {
@@ -90,7 +101,7 @@ class CollectiveClusterIT {
 
     @Override
     public double derivative(double score, double label) {
-      if (label == DEADLY) {
+      if (label == DEADLY && new File(marker).mkdir()) {
         Runtime.getRuntime().halt(1);
       }
       return values.derivative(score, label);

@@ -15,6 +15,7 @@ import dev.triptych.core.optimizer.OptimizerState;
 import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.StopReason;
@@ -22,8 +23,10 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.data.WorkerRows;
 import dev.triptych.testing.GeneratedData;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** The algorithms as they run on a cluster, driven by a plain loop. */
@@ -69,6 +72,45 @@ class SynchronousTrainingTest {
       double reached = value(run(plan(algorithm, 60, new Sgd())).weights());
       assertThat(reached - best).as("%s, seed %d", algorithm, SEED).isBetween(-1e-12, 0.01);
     }
+  }
+
+  @Test
+  void everyAlgorithmResumesFromEachStateThatItOffers() {
+    for (SyncSettings.Algorithm algorithm : SyncSettings.Algorithm.values()) {
+      TrainingPlan plan =
+          plan(algorithm, algorithm.searchesLines() ? 200 : 14, new Adam(0.9, 0.999));
+      List<byte[]> offered = new ArrayList<>();
+      Algorithm.Outcome whole = plan.run(LOOP, plan.initialWeights(), null, collecting(offered));
+      assertThat(offered).as("%s", algorithm).hasSizeGreaterThan(2);
+
+      for (byte[] point : offered) {
+        RecoveryPoint from = RecoveryPoint.decode(point, FEATURES + 1);
+        Algorithm.Outcome resumed =
+            plan.run(LOOP, plan.initialWeights(), from, collecting(new ArrayList<>()));
+        if (algorithm.searchesLines()) {
+          assertThat(value(resumed.weights())).isCloseTo(value(whole.weights()), within(1e-9));
+        } else {
+          assertThat(resumed.weights()).as("%s", algorithm).containsExactly(whole.weights());
+          assertThat(resumed.updates()).isEqualTo(whole.updates());
+        }
+      }
+    }
+  }
+
+  private static Algorithm.Observer collecting(List<byte[]> points) {
+    return new Algorithm.Observer() {
+      @Override
+      public StopReason see(
+          long updates, double epochs, Supplier<double[]> weights, Double value, boolean isLast) {
+        return null;
+      }
+
+      @Override
+      public void offer(long updates, double epochs, Supplier<List<double[]>> vectors) {
+        Progress progress = new Progress(updates, 0, epochs, 0);
+        points.add(new RecoveryPoint(progress, List.of(), vectors.get()).encode());
+      }
+    };
   }
 
   @Test

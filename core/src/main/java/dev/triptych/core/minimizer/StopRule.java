@@ -17,14 +17,21 @@ import org.jspecify.annotations.Nullable;
  * @param tolerance not negative
  * @param extrapolates whether 5 values within the tolerance suffice while progress slows; fewer
  *     than 5 then never do
+ * @param isRestart whether the minimizer continues from an iterate without its curvature pairs. Its
+ *     first steps are then short, so values count as converged only after 20 of them
  */
-public record StopRule(int maxIterations, double tolerance, boolean extrapolates)
+public record StopRule(int maxIterations, double tolerance, boolean extrapolates, boolean isRestart)
     implements Serializable {
   private static final int REMEMBERED = 20;
   private static final double SMALLEST_GRADIENT = 1e-8;
   private static final double MAX_ORDINARY_UNIT = 10;
 
   private static final int SHORT_WINDOW = 5;
+
+  /** The rule for a minimizer that starts afresh. */
+  public StopRule(int maxIterations, double tolerance, boolean extrapolates) {
+    this(maxIterations, tolerance, extrapolates, false);
+  }
 
   /** MLlib's rule. */
   public StopRule(int maxIterations, double tolerance) {
@@ -74,7 +81,7 @@ public record StopRule(int maxIterations, double tolerance, boolean extrapolates
       if (iterations >= rule.maxIterations) {
         return Minimum.Ending.MAX_ITERATIONS;
       }
-      if (steady) {
+      if (steady && (!rule.isRestart || count > REMEMBERED)) {
         return Minimum.Ending.VALUES_CONVERGED;
       }
       double unit = unit(first);

@@ -27,6 +27,29 @@ public final class Fingerprint {
    * its mode's own; no value may have more than one line.
    */
   public static Map<String, String> of(Objective objective, TrainingData data, RunSettings run) {
+    return of(objective, data, run, contentOf(data));
+  }
+
+  /** Like {@link #of}, but the same however the rows are ordered and assigned to workers. */
+  public static Map<String, String> ignoringRowOrder(
+      Objective objective, TrainingData data, RunSettings run) {
+    long sum = data.workers().map(Fingerprint::sumOfRowHashes).reduce(Long::sum);
+    return of(objective, data, run, "%016x".formatted(sum));
+  }
+
+  private static long sumOfRowHashes(WorkerRows rows) {
+    long[] sum = {0};
+    rows.forEach(
+        block -> {
+          for (int row = 0; row < block.numRows(); row++) {
+            sum[0] += block.rowHash(row);
+          }
+        });
+    return sum[0];
+  }
+
+  private static Map<String, String> of(
+      Objective objective, TrainingData data, RunSettings run, String content) {
     Map<String, String> words = new LinkedHashMap<>();
     words.put("model", objective.model().getClass().getSimpleName());
     if (objective.model() instanceof LinearModel linear) {
@@ -38,7 +61,7 @@ public final class Fingerprint {
     words.put("l1", String.valueOf(objective.regularizer().l1()));
     words.put("workers", String.valueOf(run.numWorkers()));
     words.put("rows", String.valueOf(data.numRows()));
-    words.put("data", contentOf(data));
+    words.put("data", content);
     words.put("optimizer", run.optimizer().toString());
     words.put("step-size", String.valueOf(run.stepSize().initial()));
     words.put("schedule", run.stepSize().schedule().optionName());

@@ -1,0 +1,30 @@
+package dev.triptych.sync;
+
+import dev.triptych.spark.allreduce.AllReduceException;
+import dev.triptych.spark.transport.CallTimeoutException;
+import dev.triptych.spark.transport.RemoteFailureException;
+import dev.triptych.spark.transport.TransportException;
+import org.apache.commons.lang3.exception.ExceptionUtils;
+
+/** Why a long-running task has failed, which decides whether the run restarts. */
+enum FailureKind {
+  /** The task's own code threw, and would do so again. */
+  ERROR,
+  /** A peer was silent for all of {@code maxWait} although Spark has not lost it. */
+  TIMEOUT,
+  /** A task or a connection is gone; a restart can help. */
+  LOSS;
+
+  static FailureKind of(Throwable failure) {
+    if (failure instanceof RemoteFailureException) {
+      return TIMEOUT; // The driver fails a request when the other tasks do not join or answer.
+    }
+    if (!(failure instanceof AllReduceException || failure instanceof TransportException)) {
+      return ERROR;
+    }
+    Throwable root = ExceptionUtils.getRootCause(failure);
+    return root instanceof AllReduceException || root instanceof CallTimeoutException
+        ? TIMEOUT
+        : LOSS;
+  }
+}

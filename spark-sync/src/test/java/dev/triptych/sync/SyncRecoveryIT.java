@@ -1,0 +1,222 @@
+package dev.triptych.sync;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.loss.Loss;
+import dev.triptych.core.loss.NamedLoss;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.optimizer.Adam;
+import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.training.RunStoppedException;
+import dev.triptych.core.training.Steps;
+import dev.triptych.core.training.Stragglers;
+import dev.triptych.core.training.TracePoint;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.checkpoint.Checkpoints;
+import dev.triptych.spark.data.TrainingData;
+import dev.triptych.testing.GeneratedData;
+import dev.triptych.testing.SparkSessions;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongPredicate;
+import org.apache.spark.TaskContext;
+import org.apache.spark.TaskKilledException;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Restarts after a lost task, checkpoints and resuming. */
+@Timeout(60)
+class SyncRecoveryIT {
+  private static final long SEED = 20261225;
+  private static final int WORKERS = 2;
+  private static final int ROWS = 40;
+  private static final int FEATURES = 6;
+  private static final int EPOCHS = 12;
+  private static final List<ExampleBlock> BLOCKS =
+      GeneratedData.logistic(WORKERS, ROWS, FEATURES, SEED);
+
+  // Local tasks share the test's process.
+  private static final AtomicLong DERIVATIVES = new AtomicLong();
+  private static volatile LongPredicate killsAt = call -> false;
+
+  @TempDir Path folder;
+
+  @BeforeEach
+  void killNothing() {
+    DERIVATIVES.set(0);
+    killsAt = call -> false;
+  }
+
+  @ParameterizedTest
+  @EnumSource(value = Aggregation.class, names = "TREE", mode = EnumSource.Mode.EXCLUDE)
+  void aLostTaskCostsOnlyTheUpdatesSinceTheLastRecoveryPoint(Aggregation aggregation) {
+    SyncSettings settings = sgd(aggregation);
+    TrainingRun undisturbed = train(settings);
+    DERIVATIVES.set(0);
+    killsAt = call -> call == 9 * WORKERS * ROWS + 5;
+
+    TrainingRun run = train(settings.withDurability(every(4), null));
+
+    assertThat(run.settings()).containsEntry("restarts", "1");
+    assertThat(run.weights()).containsExactly(undisturbed.weights());
+    assertThat(objectives(run)).isEqualTo(objectives(undisturbed));
+    assertThat(run.bytesSent()).isEqualTo(undisturbed.bytesSent());
+    // Epoch 9 and a part of epoch 10 were repeated.
+    assertThat(DERIVATIVES.get()).isLessThan((EPOCHS + 2L) * WORKERS * ROWS);
+  }
+
+  @Test
+  void lbfgsSurvivesALostTaskWithoutCheckpoints() {
+    SyncSettings settings = lbfgs(Aggregation.ALL_REDUCE, WORKERS);
+    TrainingRun undisturbed = train(settings);
+    DERIVATIVES.set(0);
+    killsAt = call -> call == 2 * WORKERS * ROWS + 5;
+
+    TrainingRun run = train(settings);
+
+    assertThat(run.settings()).containsEntry("restarts", "1");
+    assertThat(run.finalObjective()).isCloseTo(undisturbed.finalObjective(), within(1e-10));
+  }
+
+  @Test
+  void repeatedLossesWithoutProgressStopTheRunAndNameTheTask() {
+    killsAt = call -> TaskContext.getPartitionId() == 1;
+
+    assertThatThrownBy(() -> train(sgd(Aggregation.ALL_REDUCE)))
+        .isInstanceOf(RunStoppedException.class)
+        .hasMessageContaining("stops after 4 losses without progress")
+        .hasMessageContaining("task 1 on executor driver");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"TREE,REDUCE_SCATTER", "REDUCE_SCATTER,TREE"})
+  void aCheckpointResumesWithAnyAggregation(Aggregation first, Aggregation second) {
+    TrainingRun whole = train(sgd(first).withDurability(every(5), null));
+    DERIVATIVES.set(0);
+
+    TrainingRun resumed = train(sgd(second).withDurability(null, folder.toString()));
+
+    assertThat(DERIVATIVES).hasValue(2L * WORKERS * ROWS);
+    assertThat(resumed.settings()).containsEntry("resumed", "yes");
+    assertThat(resumed.updates()).isEqualTo(whole.updates());
+    assertThat(resumed.weights()).containsExactly(whole.weights());
+    assertThat(resumed.trace().get(0).updates()).isZero();
+  }
+
+  @Test
+  void lbfgsResumesWithOtherWorkersButNotOnOtherData() {
+    TrainingRun whole = train(lbfgs(Aggregation.TREE, WORKERS).withDurability(every(4), null));
+    SyncSettings resuming =
+        lbfgs(Aggregation.ALL_REDUCE, 1).withDurability(null, folder.toString());
+
+    TrainingRun resumed =
+        train(resuming, List.of(ExampleBlock.concat(List.of(BLOCKS.get(1), BLOCKS.get(0)))));
+
+    assertThat(resumed.finalObjective()).isCloseTo(whole.finalObjective(), within(1e-10));
+    assertThat(resumed.trace().get(3)).isEqualTo(whole.trace().get(3));
+    assertThatThrownBy(
+            () -> train(resuming, GeneratedData.logistic(1, WORKERS * ROWS, FEATURES, SEED + 1)))
+        .isInstanceOf(InvalidInputException.class)
+        .hasMessageContaining("is from a run with data ");
+  }
+
+  @Test
+  void theFirstCheckpointFormatResumes() {
+    String fixture = Path.of("src/test/resources/checkpoints/sync-1").toAbsolutePath().toString();
+    TrainingRun whole = train(sgd(Aggregation.ALL_REDUCE));
+    DERIVATIVES.set(0);
+
+    TrainingRun resumed = train(sgd(Aggregation.ALL_REDUCE).withDurability(null, fixture));
+
+    assertThat(DERIVATIVES).hasValue(2L * WORKERS * ROWS);
+    assertThat(resumed.weights()).containsExactly(whole.weights(), within(1e-12));
+  }
+
+  private Checkpoints every(double epochs) {
+    return new Checkpoints(folder.toString(), null, epochs);
+  }
+
+  private static List<Double> objectives(TrainingRun run) {
+    return run.trace().stream().map(TracePoint::objective).toList();
+  }
+
+  private static SyncSettings sgd(Aggregation aggregation) {
+    return new SyncSettings(run(WORKERS, EPOCHS), SyncSettings.Algorithm.SGD).with(aggregation);
+  }
+
+  private static SyncSettings lbfgs(Aggregation aggregation, int workers) {
+    return new SyncSettings(run(workers, 100), SyncSettings.Algorithm.LBFGS, 1e-9)
+        .with(aggregation);
+  }
+
+  private static RunSettings run(int workers, double epochs) {
+    return new RunSettings(
+        workers,
+        Budget.of(epochs, 6),
+        new Steps(ROWS / 2, StepSize.constant(0.05), new Adam(0.9, 0.999)),
+        SEED,
+        Stragglers.none(),
+        Duration.ofSeconds(30));
+  }
+
+  private static TrainingRun train(SyncSettings settings) {
+    return train(settings, BLOCKS);
+  }
+
+  private static TrainingRun train(SyncSettings settings, List<ExampleBlock> blocks) {
+    long[] rows = blocks.stream().mapToLong(ExampleBlock::numRows).toArray();
+    TrainingData data =
+        TrainingData.of(
+            SparkSessions.local2Context().parallelize(blocks, blocks.size()),
+            FEATURES,
+            rows,
+            (long) WORKERS * ROWS * FEATURES,
+            1);
+    Objective objective = new Objective(new LinearModel(new KillingLoss(), FEATURES, true), 1e-2);
+    return new SyncTrainer().train(objective, data, settings, ProgressListener.SILENT);
+  }
+
+  /** The logistic loss, which has Spark kill its task at a chosen call. */
+  private static final class KillingLoss extends NamedLoss {
+    private static final long serialVersionUID = 1L;
+    private final Loss values = new LogisticLoss();
+
+    KillingLoss() {
+      super("killing", new LogisticLoss().labelKind(), new LogisticLoss().curvatureBound());
+    }
+
+    @Override
+    public double value(double score, double label) {
+      return values.value(score, label);
+    }
+
+    @Override
+    public double derivative(double score, double label) {
+      if (killsAt.test(DERIVATIVES.incrementAndGet())) {
+        TaskContext task = TaskContext.get();
+        SparkSessions.local2Context().sc().killTaskAttempt(task.taskAttemptId(), true, "test");
+        while (!task.isInterrupted()) {
+          Thread.onSpinWait();
+        }
+        throw new TaskKilledException("test");
+      }
+      return values.derivative(score, label);
+    }
+  }
+}
