@@ -46,7 +46,10 @@ class ModeParams(JavaParams):
     mixing : mixing weights for gossip mode; the default depends on the topology
     gossipAlgorithm : algorithm for gossip mode (default: ``gradient-tracking``)
     tracePoints : number of ``triptych.trace`` points in async and gossip modes (default: 4)
-    maxWait : worker timeout in seconds
+    maxWait : worker timeout in seconds (default: three times ``spark.network.timeout``)
+    checkpointDir : directory for checkpoints, on any Hadoop file system (default: none)
+    checkpointSeconds : seconds between two checkpoints (default: 60)
+    resumeFrom : ``checkpointDir`` of an earlier fit with the same data and params, to continue
     """
 
     mode = _param("mode", TypeConverters.toString, "sync, async or gossip")
@@ -69,11 +72,14 @@ class ModeParams(JavaParams):
     gossipAlgorithm = _param("gossipAlgorithm", TypeConverters.toString, "algorithm for gossip mode")
     tracePoints = _param("tracePoints", TypeConverters.toInt, "trace points (>= 4)")
     maxWait = _param("maxWait", TypeConverters.toFloat, "worker timeout in seconds")
+    checkpointDir = _param("checkpointDir", TypeConverters.toString, "directory for checkpoints")
+    checkpointSeconds = _param("checkpointSeconds", TypeConverters.toFloat, "seconds between checkpoints (> 0)")
+    resumeFrom = _param("resumeFrom", TypeConverters.toString, "checkpointDir of an earlier fit to continue")
 
     _NAMES = (
         "mode numWorkers seed syncAlgorithm epochs batchSize stepSize schedule optimizer consistency"
         " staleness numServers deployment topology mixing gossipAlgorithm tracePoints maxWait"
-        " aggregation localPasses"
+        " aggregation localPasses checkpointDir checkpointSeconds resumeFrom"
     ).split()
 
     def __init__(self, **params: Any) -> None:
@@ -167,6 +173,30 @@ class ModeParams(JavaParams):
     def getLocalPasses(self) -> int:
         """Returns the maximum passes of local SGD that warm-start L-BFGS."""
         return self.getOrDefault(self.localPasses) if self.isDefined(self.localPasses) else 0
+
+    def setCheckpointDir(self: Self, value: str) -> Self:
+        """Sets the directory for checkpoints."""
+        return self._set(checkpointDir=value)
+
+    def getCheckpointDir(self) -> str:
+        """Returns the directory for checkpoints."""
+        return self.getOrDefault(self.checkpointDir)
+
+    def setCheckpointSeconds(self: Self, value: float) -> Self:
+        """Sets the seconds between two checkpoints."""
+        return self._set(checkpointSeconds=value)
+
+    def getCheckpointSeconds(self) -> float:
+        """Returns the seconds between two checkpoints."""
+        return self.getOrDefault(self.checkpointSeconds) if self.isDefined(self.checkpointSeconds) else 60.0
+
+    def setResumeFrom(self: Self, value: str) -> Self:
+        """Sets the checkpoint directory of an earlier fit to continue."""
+        return self._set(resumeFrom=value)
+
+    def getResumeFrom(self) -> str:
+        """Returns the checkpoint directory of an earlier fit to continue."""
+        return self.getOrDefault(self.resumeFrom)
 
     def setEpochs(self: Self, value: float) -> Self:
         """Sets the passes over the data."""

@@ -6,6 +6,7 @@ import dev.triptych.experiment.Mode;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.train.GossipSettings;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
+import dev.triptych.sync.SyncSettings;
 import java.util.List;
 import java.util.Map;
 import org.apache.commons.lang3.math.NumberUtils;
@@ -38,6 +39,11 @@ final class ResumedDefaults {
     Map<String, String> saved = restoreGossip(options, command, directory, conf);
     if (saved.isEmpty() && options.modes.contains(Mode.ASYNC)) {
       saved = CheckpointDirectory.newestFingerprint("--resume", directory, conf);
+    }
+    if (saved.isEmpty() && options.modes.contains(Mode.SYNC)) {
+      saved =
+          CheckpointDirectory.newestFingerprint(
+              "--resume", SyncSettings.checkpointFolder(directory), conf);
     }
     if (!isSet(command, "--workers")) {
       options.run.workers = NumberUtils.toInt(saved.get("workers"), options.run.workers);

@@ -20,6 +20,8 @@ import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.peer.MllibTrainer;
 import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.checkpoint.CheckpointDirectory;
+import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.sync.SyncSettings;
 import java.util.HashMap;
 import java.util.Map;
@@ -231,7 +233,34 @@ final class VariantTrainer {
   /** Synchronous weights come to the driver when they are few, or are there anyway. */
   private SyncSettings syncSettings(Variant variant, RunSettings settings, boolean keep) {
     SyncSettings all = experiment.sync().settings(settings, variant.aggregation());
+    all = withDurability(all, durability(keep));
     return checksWeights() || (keep && hasFewWeights()) ? all : all.withoutWeights();
+  }
+
+  private SyncSettings withDurability(SyncSettings settings, Durability durability) {
+    // A race has a second sync run, which must not write to the first one's folder.
+    boolean isFirst = settings.aggregation() == experiment.sync().aggregations(false).get(0);
+    String subfolder = isFirst ? "" : "/" + settings.aggregation().optionName();
+    Checkpoints saving = durability.checkpoints();
+    String from = durability.resumeFrom() == null ? null : durability.resumeFrom() + subfolder;
+    // Sync often ends before its first checkpoint, and must not keep other modes from resuming.
+    if (from != null && experiment.compares() && !hasSyncCheckpoint(from)) {
+      LOG.warn("--resume: sync has no checkpoint and starts from the beginning");
+      from = null;
+    }
+    return settings.withDurability(
+        saving == null
+            ? null
+            : new Checkpoints(saving.directory() + subfolder, saving.every(), saving.everyEpochs()),
+        from);
+  }
+
+  private boolean hasSyncCheckpoint(String directory) {
+    return !CheckpointDirectory.newestFingerprint(
+            "--resume",
+            SyncSettings.checkpointFolder(directory),
+            problem.data().blocks().context().hadoopConfiguration())
+        .isEmpty();
   }
 
   /** Asynchronous weights come to the driver when somebody wants them and they are few. */

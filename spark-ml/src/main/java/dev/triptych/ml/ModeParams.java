@@ -380,9 +380,54 @@ public interface ModeParams<E> extends Params {
     return new DoubleParam(
         this,
         "maxWait",
-        "timeout in seconds (> 0) for waits between workers; if not set, 300, or one day"
-            + " for the Spark jobs of sync mode",
+        "timeout in seconds (> 0) for waits between workers; if not set, three times"
+            + " spark.network.timeout",
         ParamValidators.gt(0));
+  }
+
+  /** Directory for checkpoints on any Hadoop file system; concurrent fits need one each. */
+  default E setCheckpointDir(String value) {
+    return with(checkpointDir(), value);
+  }
+
+  default String getCheckpointDir() {
+    return getOrDefault(checkpointDir());
+  }
+
+  default Param<String> checkpointDir() {
+    return new Param<>(
+        this, "checkpointDir", "directory for checkpoints; if not set, none are written");
+  }
+
+  /** Seconds between two checkpoints; if not set, 60. */
+  default E setCheckpointSeconds(double value) {
+    return with(checkpointSeconds(), value);
+  }
+
+  default double getCheckpointSeconds() {
+    return isDefined(checkpointSeconds()) ? (double) getOrDefault(checkpointSeconds()) : 60;
+  }
+
+  default DoubleParam checkpointSeconds() {
+    return new DoubleParam(
+        this,
+        "checkpointSeconds",
+        "seconds (> 0) between two checkpoints; if not set, 60",
+        ParamValidators.gt(0));
+  }
+
+  /** The {@code checkpointDir} of an earlier fit with the same data and params, to continue. */
+  default E setResumeFrom(String value) {
+    return with(resumeFrom(), value);
+  }
+
+  default String getResumeFrom() {
+    return getOrDefault(resumeFrom());
+  }
+
+  default Param<String> resumeFrom() {
+    return new Param<>(
+        this, "resumeFrom", "checkpointDir of an earlier fit to continue; if not set, fit anew");
   }
 
   /** Some of what MLlib can do only MLlib itself does. */

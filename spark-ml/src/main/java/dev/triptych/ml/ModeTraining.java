@@ -4,6 +4,7 @@ import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.AsyncTrainer;
 import dev.triptych.async.train.Deployment;
+import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.minimizer.StopRule;
@@ -29,24 +30,21 @@ import dev.triptych.ml.training.Stopping;
 import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.RequestedSteps;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.worker.Timeouts;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Trains in the mode that an estimator's params name. */
 record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data) {
   private static final Logger LOG = LoggerFactory.getLogger(ModeTraining.class);
-
-  /** Longest time that workers wait for each other before the run fails and says for whom. */
-  private static final Duration MAX_WAIT = Duration.ofMinutes(5);
-
-  /** Synchronous steps are Spark jobs; on a busy cluster these wait long, as MLlib's do. */
-  private static final Duration MAX_WAIT_FOR_JOBS = Duration.ofDays(1);
 
   /** More than an iteration ever takes: its line search is bounded too. */
   private static final double PASSES_PER_ITERATION = 50;
@@ -115,7 +113,10 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
         new SyncTrainer(),
         algorithm,
         params.getLocalPasses(),
-        run -> new SyncSettings(run, algorithm, stopping().lbfgs()).with(aggregation));
+        run ->
+            new SyncSettings(run, algorithm, stopping().lbfgs())
+                .with(aggregation)
+                .withDurability(checkpoints(), resumeFrom()));
   }
 
   private TrainingMethod async() {
@@ -126,8 +127,13 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
         new AsyncTrainer(),
         consistency,
         Transport.SOCKET,
-        null,
-        run -> AsyncSettings.of(run, params.getNumServers(), deployment, consistency));
+        resumeFrom(),
+        run -> {
+          AsyncSettings settings =
+              AsyncSettings.of(run, params.getNumServers(), deployment, consistency);
+          return settings.withDurability(
+              new Durability(settings.durability().replicas(), checkpoints(), resumeFrom()));
+        });
   }
 
   private Consistency consistency() {
@@ -156,8 +162,20 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
     return new TrainingMethod.Gossip(
         new GossipTrainer(),
         algorithm,
-        null,
-        run -> new GossipSettings(run, graph, algorithm, false));
+        resumeFrom(),
+        run -> new GossipSettings(run, graph, algorithm, false, checkpoints(), resumeFrom()));
+  }
+
+  private @Nullable Checkpoints checkpoints() {
+    if (!params.isDefined(params.checkpointDir())) {
+      return null;
+    }
+    Duration every = Duration.ofNanos((long) Math.ceil(1e9 * params.getCheckpointSeconds()));
+    return new Checkpoints(params.getCheckpointDir(), every, 0);
+  }
+
+  private @Nullable String resumeFrom() {
+    return params.isDefined(params.resumeFrom()) ? params.getResumeFrom() : null;
   }
 
   /** Steps as the params ask for them. */
@@ -188,6 +206,6 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
     if (params.isDefined(params.maxWait())) {
       return Duration.ofMillis((long) Math.ceil(1000 * params.getMaxWait()));
     }
-    return params.getMode().equals("sync") ? MAX_WAIT_FOR_JOBS : MAX_WAIT;
+    return Timeouts.defaultMaxWait(data.blocks().context().conf());
   }
 }
