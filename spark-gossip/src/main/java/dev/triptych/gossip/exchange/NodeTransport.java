@@ -7,6 +7,7 @@ import dev.triptych.gossip.exchange.NodeMessage.OfRound;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.ConnectionLostException;
 import dev.triptych.spark.transport.Endpoint;
+import dev.triptych.spark.transport.RemoteFailureException;
 import dev.triptych.spark.transport.Reply;
 import dev.triptych.spark.transport.RequestHandler;
 import dev.triptych.spark.transport.UploadSink;
@@ -165,6 +166,18 @@ public final class NodeTransport implements AutoCloseable {
     return endpoint.call(peer, what, NodeMessage.CODEC.encode(envelope), maxWait);
   }
 
+  /**
+   * Returns whether a node of this run refused a message. Any other refusal means that the receiver
+   * is gone and another endpoint has its port, which is likely in a pinned range.
+   */
+  boolean isFromThisRun(RemoteFailureException refusal) {
+    return String.valueOf(refusal.getMessage()).startsWith(refusalPrefix());
+  }
+
+  private String refusalPrefix() {
+    return "run " + runId + ": message refused: ";
+  }
+
   /** Ends the waits of this task's nodes, now and from now on; nobody else is told. */
   public void halt() {
     hosted.values().forEach(Mailbox::halt);
@@ -183,8 +196,19 @@ public final class NodeTransport implements AutoCloseable {
     @Override
     public void handle(ByteBuffer request, Reply reply) {
       Envelope envelope = NodeMessage.CODEC.decode(request);
-      mailboxFor(envelope)
-          .take(envelope.sender(), envelope.message(), () -> reply.success(ACCEPTED.duplicate()));
+      deliver(
+          mailboxFor(envelope),
+          envelope.sender(),
+          envelope.message(),
+          () -> reply.success(ACCEPTED.duplicate()));
+    }
+
+    private void deliver(Mailbox mailbox, int sender, NodeMessage message, Runnable accepted) {
+      try {
+        mailbox.take(sender, message, accepted);
+      } catch (RuntimeException e) {
+        throw new IllegalArgumentException(refusalPrefix() + e.getMessage(), e);
+      }
     }
 
     @Override
@@ -199,7 +223,7 @@ public final class NodeTransport implements AutoCloseable {
         @Override
         public void complete() {
           super.complete();
-          mailbox.take(envelope.sender(), new OfRound(announced.round(), content), () -> {});
+          deliver(mailbox, envelope.sender(), new OfRound(announced.round(), content), () -> {});
         }
       };
     }
@@ -219,7 +243,7 @@ public final class NodeTransport implements AutoCloseable {
       int length = announced.length();
       boolean isDouble = announced.valueBytes() == Double.BYTES;
       if (length < 0 || (long) length * announced.valueBytes() > Endpoint.MAX_BODY_BYTES) {
-        throw new IllegalArgumentException("upload of " + length + " values");
+        throw new IllegalArgumentException(refusalPrefix() + "upload of " + length + " values");
       }
       return new DenseMessage(
           isDouble ? new Values.Doubles(new double[length]) : new Values.Floats(new float[length]));

@@ -9,6 +9,7 @@ import dev.triptych.gossip.rounds.Neighbourhood;
 import dev.triptych.gossip.rounds.RoundInbox;
 import dev.triptych.spark.transport.CallTimeoutException;
 import dev.triptych.spark.transport.ConnectionLostException;
+import dev.triptych.spark.transport.RemoteFailureException;
 import dev.triptych.spark.worker.TaskWait;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -100,6 +101,10 @@ public final class RoundMailbox implements NodeTransport.Mailbox {
         TaskWait.forValue(message.accepted());
       } catch (ConnectionLostException | CallTimeoutException e) {
         // see above
+      } catch (RemoteFailureException e) {
+        if (transport.isFromThisRun(e)) {
+          throw e;
+        }
       } finally {
         underWay.remove(message);
       }

@@ -3,6 +3,7 @@ package dev.triptych.gossip.exchange;
 import static dev.triptych.gossip.exchange.Vectors.message;
 import static dev.triptych.gossip.exchange.Vectors.values;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.gossip.algorithm.DenseMessage;
@@ -36,6 +37,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Two exchanges that take each other for other processes, over real sockets: nodes 0 and 1 here,
@@ -188,16 +191,44 @@ class RoundExchangeIT {
         .hasMessageEndingWith("for its neighbors [3]");
   }
 
-  @Test
-  void aNeighbourThatIsGoneDoesNotKeepANodeFromFinishing() throws Exception {
-    Task here = open(WAIT, 0, 1);
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNeighbourThatIsGoneDoesNotKeepANodeFromFinishing(boolean portIsReused) throws Exception {
+    Task here = open(Duration.ofHours(1), 0, 1);
     Task there = open(WAIT, 2, 3);
     connect(here, there);
     there.transport.close();
+    if (portIsReused) {
+      RequestHandler stranger = (request, reply) -> reply.failure("this is another service");
+      int port = there.endpoint().address().port();
+      opened.add(Endpoint.open("stranger", 1, stranger, new SparkConf(false), "127.0.0.1", port));
+    }
 
-    here.send(0, 0, message(new double[1]));
+    here.send(0, 0, message(7));
 
-    here.drain();
+    assertThatCode(here::drain).doesNotThrowAnyException();
+    // The neighbor that is left still completes its round.
+    here.nodes.get(1).take(2, new NodeMessage.OfRound(0, message(2)), () -> {});
+    assertThat(values(here.receive(1))).isDeepEqualTo(new double[][] {{7}, {2}});
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 50_000})
+  void aRefusalByANodeOfTheSameRunFailsTheSender(int length) throws Exception {
+    Task here = open(WAIT, 0, 1);
+    Task there = open(WAIT, 2);
+    there.transport.host(
+        3,
+        (sender, message, accepted) -> {
+          throw new IllegalArgumentException("not a neighbor");
+        });
+    connect(here, there);
+
+    here.send(0, 0, message(new double[length]));
+
+    assertThatThrownBy(here::drain)
+        .isInstanceOf(RemoteFailureException.class)
+        .hasMessage("run gossip-it: message refused: not a neighbor");
   }
 
   @Test
