@@ -27,7 +27,7 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
   private final LongAdder bytesReceived;
   private final Function<ByteBuffer, T> reader;
   private final CompletableFuture<T> future = new CompletableFuture<>();
-  private volatile @Nullable TransportClient client;
+  private volatile @Nullable Connection connection;
   private volatile long requestId;
 
   Call(
@@ -71,23 +71,40 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
   }
 
   /** Sends the request, unless the call is over already. */
-  void transmit(TransportClient connected) {
+  void transmit(Connection over) {
     if (future.isDone()) {
       return;
     }
-    bytesSent.add(request.remaining());
-    if (body == null) {
-      requestId = connected.sendRpc(request, this);
-    } else {
-      bytesSent.add(body.numBytes());
-      requestId =
-          connected.uploadStream(
-              new NioManagedBuffer(request.duplicate()), new SourceBuffer(body), this);
+    bytesSent.add(request.remaining() + (body == null ? 0 : body.numBytes()));
+    over.ifOpen(() -> write(over), this::closed);
+  }
+
+  private void write(Connection over) {
+    if (future.isDone()) {
+      return;
     }
-    client = connected;
+    TransportClient client = over.client();
+    requestId =
+        body == null
+            ? client.sendRpc(request, this)
+            : client.uploadStream(
+                new NioManagedBuffer(request.duplicate()), new SourceBuffer(body), this);
+    connection = over;
     if (future.isDone()) {
       forget();
     }
+  }
+
+  /** Fails the call if it awaits its response on a connection that has closed. */
+  void failIfSentOver(Connection closed) {
+    if (connection == closed) {
+      forget();
+      closed();
+    }
+  }
+
+  private void closed() {
+    lost("lost the connection to " + peer + ": it was closed", null);
   }
 
   void lost(String reason, @Nullable Throwable cause) {
@@ -121,9 +138,9 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
 
   /** Drops what Spark keeps for a call that nobody waits for any more. */
   void forget() {
-    TransportClient sentOver = client;
+    Connection sentOver = connection;
     if (sentOver != null) {
-      sentOver.removeRpcRequest(requestId);
+      sentOver.client().removeRpcRequest(requestId);
     }
   }
 }

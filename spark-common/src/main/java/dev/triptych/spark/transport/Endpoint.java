@@ -1,9 +1,12 @@
 package dev.triptych.spark.transport;
 
 import io.netty.channel.epoll.Epoll;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -50,6 +53,7 @@ public final class Endpoint implements AutoCloseable {
       ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-call-timeouts");
 
   private final String role;
+  private final Duration closeTimeout;
   private final @Nullable Listener listener;
   private final TransportContext clientContext;
   private final TransportClientFactory clients;
@@ -68,6 +72,8 @@ public final class Endpoint implements AutoCloseable {
       SecurityManager security,
       Listener.@Nullable Settings serving) {
     this.role = role;
+    this.closeTimeout =
+        Duration.ofMillis(conf.getTimeAsMs("spark." + MODULE + ".io.closeTimeout", "1s"));
     this.bytesSent = new LongAdder();
     this.bytesReceived = new LongAdder();
     TransportConf transport =
@@ -90,7 +96,7 @@ public final class Endpoint implements AutoCloseable {
             : new Listener(
                 role,
                 serving,
-                new RequestServer(role, serving.handler(), bytesSent, bytesReceived),
+                new RequestServer(role, serving.handler(), closeTimeout, bytesSent, bytesReceived),
                 transport,
                 serverSide);
     // Peers answer on the connections that we make, they do not ask: hence no handler there.
@@ -248,18 +254,26 @@ public final class Endpoint implements AutoCloseable {
     CompletableFuture<T> unused =
         future.whenComplete(
             (response, failure) -> {
-              outstanding.remove(call);
               if (failure != null) {
                 call.forget();
               }
+              outstanding.remove(call);
             });
-    peers
-        .computeIfAbsent(peer, address -> new PeerConnection(address, clients, connector))
-        .send(call);
     if (closed) {
-      call.lost("this endpoint is closed", null);
+      call.lost(PeerConnection.CLOSED, null);
+    } else {
+      peers
+          .computeIfAbsent(peer, address -> new PeerConnection(address, this::connect, connector))
+          .send(call);
     }
     return future;
+  }
+
+  private Connection connect(Address peer) throws IOException, InterruptedException {
+    return Connection.of(
+        clients.createUnmanagedClient(peer.host(), peer.port()),
+        closeTimeout,
+        ended -> outstanding.forEach(call -> call.failIfSentOver(ended)));
   }
 
   private void expireOverdue() {
@@ -284,7 +298,9 @@ public final class Endpoint implements AutoCloseable {
   }
 
   /**
-   * Fails what is outstanding and closes all connections, those of peers too. Not on an event loop.
+   * Closes all connections in order, those of peers too, and fails the calls that have no response
+   * by then. Waits at most {@code spark.triptych.io.closeTimeout} (1 s) for unresponsive peers. Not
+   * on an event loop.
    */
   @Override
   public void close() {
@@ -292,19 +308,42 @@ public final class Endpoint implements AutoCloseable {
       return;
     }
     closed = true;
-    timeouts.cancel(false);
-    connector.shutdownNow();
-    for (PeerConnection peer : peers.values()) {
-      peer.close();
+    long deadline = System.nanoTime() + closeTimeout.toNanos();
+    finishConnecting(deadline);
+    List<Connection> connections = new ArrayList<>();
+    peers.values().stream()
+        .map(PeerConnection::detach)
+        .filter(Objects::nonNull)
+        .forEach(connections::add);
+    if (listener != null) {
+      connections.addAll(listener.connections());
     }
+    connections.forEach(Connection::beginClose);
+    connections.forEach(connection -> connection.awaitClosed(deadline));
+    timeouts.cancel(false);
     for (Call<?> call : outstanding) {
-      call.lost("this endpoint is closed", null);
+      call.lost(PeerConnection.CLOSED, null);
     }
     if (listener != null) {
       listener.close();
     }
     clients.close();
     clientContext.close();
+  }
+
+  /** Lets handshakes finish: interrupting one resets the connection. */
+  private void finishConnecting(long deadline) {
+    boolean interrupted = Thread.interrupted();
+    connector.shutdown();
+    try {
+      connector.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      interrupted = true;
+    }
+    connector.shutdownNow();
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.triptych.spark.transport;
 
+import java.util.Collection;
 import java.util.List;
 import org.apache.spark.network.TransportContext;
 import org.apache.spark.network.server.TransportServer;
@@ -54,10 +55,13 @@ final class Listener implements AutoCloseable {
     return address;
   }
 
+  Collection<Connection> connections() {
+    return requests.connections();
+  }
+
+  /** Closes the port, and all connections at once. */
   @Override
   public void close() {
-    // Waits until replies on their way are written, which the server, once it closes, does not.
-    requests.disconnectAll();
     server.close();
     context.close();
   }

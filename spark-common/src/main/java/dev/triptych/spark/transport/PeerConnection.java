@@ -1,11 +1,10 @@
 package dev.triptych.spark.transport;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import org.apache.spark.network.client.TransportClient;
-import org.apache.spark.network.client.TransportClientFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,27 +12,33 @@ import org.jspecify.annotations.Nullable;
  * lost. Calls that come while it is being made wait in order. Thread-safe; never blocks a caller.
  */
 final class PeerConnection {
-  private static final String CLOSED = "this endpoint is closed";
+  static final String CLOSED = "this endpoint is closed";
+
+  /** Connects to a peer, blocking. */
+  @FunctionalInterface
+  interface Dialer {
+    Connection connect(Address peer) throws IOException, InterruptedException;
+  }
 
   private final Address peer;
-  private final TransportClientFactory clients;
+  private final Dialer dialer;
   private final Executor connector;
 
   // Written under the lock.
-  private volatile @Nullable TransportClient client;
+  private volatile @Nullable Connection connection;
   // Read and written under the lock. "waiting" is there while a connection is being made.
   private @Nullable List<Call<?>> waiting;
   private boolean closed;
 
-  PeerConnection(Address peer, TransportClientFactory clients, Executor connector) {
+  PeerConnection(Address peer, Dialer dialer, Executor connector) {
     this.peer = peer;
-    this.clients = clients;
+    this.dialer = dialer;
     this.connector = connector;
   }
 
   void send(Call<?> call) {
-    TransportClient connected = client;
-    if (connected == null || !connected.isActive()) {
+    Connection connected = connection;
+    if (connected == null || !connected.isOpen()) {
       connected = connectedOrQueue(call);
     }
     // Outside the lock: a failing write completes futures, and their dependents may call us.
@@ -43,11 +48,11 @@ final class PeerConnection {
   }
 
   /** The live connection, or null if the call has to wait for one (or has failed for good). */
-  private @Nullable TransportClient connectedOrQueue(Call<?> call) {
+  private @Nullable Connection connectedOrQueue(Call<?> call) {
     boolean open;
     synchronized (this) {
-      TransportClient connected = client;
-      if (connected != null && connected.isActive()) {
+      Connection connected = connection;
+      if (connected != null && connected.isOpen()) {
         return connected;
       }
       if (waiting != null) {
@@ -56,7 +61,7 @@ final class PeerConnection {
       }
       open = !closed;
       if (open) {
-        client = null;
+        connection = null;
         waiting = new ArrayList<>(List.of(call));
       }
     }
@@ -73,9 +78,9 @@ final class PeerConnection {
   }
 
   private void connect() {
-    TransportClient connected;
+    Connection connected;
     try {
-      connected = clients.createUnmanagedClient(peer.host(), peer.port());
+      connected = dialer.connect(peer);
     } catch (Exception e) {
       if (e instanceof InterruptedException) {
         Thread.currentThread().interrupt();
@@ -94,7 +99,7 @@ final class PeerConnection {
   }
 
   /** The calls that queued meanwhile; when there are none, callers use the connection directly. */
-  private List<Call<?>> nextBatch(TransportClient connected) {
+  private List<Call<?>> nextBatch(Connection connected) {
     synchronized (this) {
       List<Call<?>> batch = waiting;
       if (batch != null && !batch.isEmpty()) {
@@ -103,25 +108,24 @@ final class PeerConnection {
       }
       waiting = null;
       if (!closed) {
-        client = connected;
+        connection = connected;
         return List.of();
       }
     }
-    connected.close();
+    connected.beginClose();
     return List.of();
   }
 
-  void close() {
-    TransportClient connected;
+  /** Fails the calls that wait for a connection, and returns the connection for closing. */
+  @Nullable Connection detach() {
+    Connection connected;
     synchronized (this) {
       closed = true;
-      connected = client;
-      client = null;
+      connected = connection;
+      connection = null;
     }
     failAll(takeWaiting(), CLOSED, null);
-    if (connected != null) {
-      connected.close();
-    }
+    return connected;
   }
 
   private synchronized List<Call<?>> takeWaiting() {

@@ -1,7 +1,9 @@
 package dev.triptych.spark.transport;
 
 import java.nio.ByteBuffer;
-import java.util.Set;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
@@ -20,22 +22,33 @@ final class RequestServer extends RpcHandler {
 
   private final String role;
   private final RequestHandler handler;
+  private final Duration closeTimeout;
   private final LongAdder bytesSent;
   private final LongAdder bytesReceived;
-  private final Set<TransportClient> connections = ConcurrentHashMap.newKeySet();
+  private final Map<TransportClient, Connection> connections = new ConcurrentHashMap<>();
   private final StreamManager noStreams = new OneForOneStreamManager();
 
-  RequestServer(String role, RequestHandler handler, LongAdder bytesSent, LongAdder bytesReceived) {
+  RequestServer(
+      String role,
+      RequestHandler handler,
+      Duration closeTimeout,
+      LongAdder bytesSent,
+      LongAdder bytesReceived) {
     this.role = role;
     this.handler = handler;
+    this.closeTimeout = closeTimeout;
     this.bytesSent = bytesSent;
     this.bytesReceived = bytesReceived;
   }
 
   @Override
   public void receive(TransportClient client, ByteBuffer request, RpcResponseCallback callback) {
+    Connection connection = connections.get(client);
+    if (connection == null || !connection.isOpen()) {
+      return; // It could not be answered.
+    }
     bytesReceived.add(request.remaining());
-    OnceReply reply = new OnceReply(callback);
+    OnceReply reply = new OnceReply(connection, callback);
     try {
       handler.handle(request, reply);
     } catch (Throwable t) {
@@ -66,7 +79,7 @@ final class RequestServer extends RpcHandler {
 
   @Override
   public void channelActive(TransportClient client) {
-    connections.add(client);
+    connections.put(client, Connection.of(client, closeTimeout, closed -> {}));
   }
 
   @Override
@@ -79,17 +92,18 @@ final class RequestServer extends RpcHandler {
     log.debug("{}: connection failed", role, cause);
   }
 
-  void disconnectAll() {
-    for (TransportClient client : connections) {
-      client.close();
-    }
+  /** Returns the connections that peers have made. */
+  Collection<Connection> connections() {
+    return connections.values();
   }
 
   private final class OnceReply implements Reply {
+    private final Connection connection;
     private final RpcResponseCallback callback;
     private final AtomicBoolean answered = new AtomicBoolean();
 
-    OnceReply(RpcResponseCallback callback) {
+    OnceReply(Connection connection, RpcResponseCallback callback) {
+      this.connection = connection;
       this.callback = callback;
     }
 
@@ -100,7 +114,7 @@ final class RequestServer extends RpcHandler {
         throw answeredBefore();
       }
       bytesSent.add(response.remaining());
-      callback.onSuccess(response);
+      connection.ifOpen(() -> callback.onSuccess(response), () -> {});
     }
 
     @Override
@@ -113,7 +127,7 @@ final class RequestServer extends RpcHandler {
     boolean tryFail(String message) {
       boolean first = answered.compareAndSet(false, true);
       if (first) {
-        callback.onFailure(new HandlerFailure(message));
+        connection.ifOpen(() -> callback.onFailure(new HandlerFailure(message)), () -> {});
       }
       return first;
     }

@@ -1,14 +1,16 @@
 package dev.triptych.spark.allreduce;
 
 import static dev.triptych.testing.EndpointConfs.plain;
-import static dev.triptych.testing.EndpointConfs.secured;
-import static dev.triptych.testing.EndpointConfs.withTls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Endpoint;
+import dev.triptych.spark.transport.Protection;
+import dev.triptych.spark.transport.Values;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +29,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Rings in one process, and rings of groups that take each other for other processes. */
 @Timeout(120)
@@ -136,13 +140,28 @@ class RingAllReduceIT {
         .hasMessageContaining("node 0 failed in all-reduce 1");
   }
 
-  @Test
-  void piecesTravelEncryptedWhenSparkIsConfiguredSo(@TempDir Path folder) throws Exception {
-    sumsAreExact(connect(open(secured("secret"), WAIT, 1, 1)), 2, new int[] {5, 100_001, 300_000});
-    closeAll();
-    opened.clear();
-    sumsAreExact(
-        connect(open(withTls(plain(), folder), WAIT, 1, 1)), 2, new int[] {5, 100_001, 300_000});
+  @ParameterizedTest
+  @EnumSource
+  void valuesAreReadableOnTheWireOnlyWithoutEncryption(Protection protection, @TempDir Path folder)
+      throws Exception {
+    List<RingAllReduce> ring = open(protection.conf(folder), WAIT, 1, 1);
+    int length = 100_001;
+    try (RecordingProxy wire = new RecordingProxy(ring.get(1).endpoint().address())) {
+      Map<Integer, Address> everybody =
+          Map.of(0, ring.get(0).endpoint().address(), 1, wire.address());
+      ring.forEach(node -> node.connect(everybody));
+
+      sumsAreExact(ring, 2, new int[] {length});
+
+      // Node 0 begins by sending its own first values.
+      ByteBuffer first = ByteBuffer.allocate(4 * Double.BYTES);
+      new Values.Doubles(values(0, length)).write(0, first);
+      String sent = wire.sent();
+      assertThat(sent.length()).isGreaterThan(length * Double.BYTES);
+      assertThat(sent.contains(new String(first.array(), StandardCharsets.ISO_8859_1)))
+          .as("plain text on the wire")
+          .isEqualTo(protection == Protection.NONE);
+    }
   }
 
   @Test
