@@ -9,6 +9,7 @@ import dev.triptych.async.protocol.ShardCut;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.protocol.SnapshotSummary;
+import dev.triptych.core.model.InitialWeights;
 import dev.triptych.spark.transport.Endpoint;
 import java.io.EOFException;
 import java.io.IOException;
@@ -55,15 +56,25 @@ public final class DriverClient {
   /**
    * Opens every shard.
    *
-   * @param settings by length of the slice, with the initial weights of all shards
+   * @param settings by length of the slice, with zero or drawn initial weights of all shards
    */
   public void open(IntFunction<ShardSettings> settings) throws InterruptedException {
+    open(settings.apply(partition.length(0)).initialWeights(), settings);
+  }
+
+  /**
+   * Opens every shard with its slice of the initial weights.
+   *
+   * @param settings by length of the slice; their initial weights are replaced
+   */
+  public void open(InitialWeights initial, IntFunction<ShardSettings> settings)
+      throws InterruptedException {
     all(
         shard -> {
           int length = partition.length(shard);
           ShardSettings own = settings.apply(length);
           return new Request.OpenRun(
-              own.withInitialWeights(own.initialWeights().slice(partition.start(shard), length)));
+              own.withInitialWeights(initial.slice(partition.start(shard), length)));
         },
         Answer.Done.class,
         "opening the run");

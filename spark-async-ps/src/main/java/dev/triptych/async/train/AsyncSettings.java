@@ -129,7 +129,7 @@ public record AsyncSettings(
    * What one shard has to know.
    *
    * @param length of its slice
-   * @param initial all weights at the start
+   * @param initial the slice's weights at the start
    * @param numRows n: examples in an epoch of the step size's schedule
    * @param budget in examples
    * @param snapshotInterval in updates

@@ -119,9 +119,15 @@ final class ServedParameters implements Parameters {
       int maxSnapshots = run.maxSnapshots(objective.model().numParameters());
       InitialWeights initial = objective.initialWeights(run.seed());
       client.open(
+          initial,
           length ->
               settings.ofShard(
-                  length, initial, data.numRows(), budget, snapshotInterval, maxSnapshots));
+                  length,
+                  InitialWeights.zero(),
+                  data.numRows(),
+                  budget,
+                  snapshotInterval,
+                  maxSnapshots));
     } else {
       resume(saved, budget);
     }

@@ -114,9 +114,15 @@ final class VirtualParameters implements Parameters {
     InitialWeights initial = objective.initialWeights(run.seed());
     int maxSnapshots = run.maxSnapshots(objective.model().numParameters());
     client.open(
+        initial,
         length ->
             settings.ofShard(
-                length, initial, data.numRows(), budget, snapshotInterval, maxSnapshots));
+                length,
+                InitialWeights.zero(),
+                data.numRows(),
+                budget,
+                snapshotInterval,
+                maxSnapshots));
   }
 
   @Override

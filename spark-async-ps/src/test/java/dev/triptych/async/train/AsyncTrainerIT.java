@@ -55,6 +55,20 @@ class AsyncTrainerIT {
   }
 
   @Test
+  void aWarmStartIsDividedAmongTheShards() {
+    List<ExampleBlock> blocks = Problems.logistic(1, 103);
+    double[] start = new double[LOGISTIC.model().numParameters()];
+    Arrays.setAll(start, j -> 0.1 * (j + 1));
+    Objective warm = LOGISTIC.startingFrom(start);
+    RunSettings run = Problems.settings(1, 1, 10, 0.3, new Sgd());
+    TrainingRun divided = train(warm, blocks, run, 3, Consistency.asp()).run();
+    assertThat(divided.trace().get(0).objective())
+        .isCloseTo(Problems.objective(LOGISTIC, blocks, start), within(1e-12));
+    assertThat(divided.weights())
+        .containsExactly(train(warm, blocks, run, 1, Consistency.asp()).run().weights());
+  }
+
+  @Test
   void bspAndSsp0AreTheAverageOfAllWorkersMiniBatches() {
     List<ExampleBlock> blocks = Problems.logistic(5, 40);
     RunSettings run = Problems.settings(5, 4, 8, 0.5, new Momentum(0.9));
