@@ -190,7 +190,7 @@ public final class DataLoader {
                 .map(transform::apply)
                 .setName("test set")
                 .persist(StorageLevel.MEMORY_AND_DISK());
-        test.count();
+        Caching.fill(test.rdd(), test::count);
         return data.withTest(test);
       }
     }

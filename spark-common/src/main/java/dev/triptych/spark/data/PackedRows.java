@@ -53,12 +53,8 @@ public final class PackedRows implements AutoCloseable {
       java.util.function.Function<JavaRDD<InputBlock>, InputIndex> scan,
       int aggregationDepth) {
     blocks.setName("input rows").persist(StorageLevel.MEMORY_AND_DISK());
-    try {
-      return new PackedRows(blocks, scan.apply(blocks), aggregationDepth, true);
-    } catch (Exception e) {
-      blocks.unpersist(false);
-      throw e;
-    }
+    InputIndex index = Caching.fill(blocks.rdd(), () -> scan.apply(blocks));
+    return new PackedRows(blocks, index, aggregationDepth, true);
   }
 
   /** Returns the same rows for one of several fits, which leaves the cache in place. */

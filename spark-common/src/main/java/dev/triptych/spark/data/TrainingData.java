@@ -71,8 +71,9 @@ public record TrainingData(
     long[] rowsPerWorker = blocks.layout.rowsPerWorker();
     long numStored = 0;
     double squaredNorms = 0;
+    JavaRDD<double[]> sums = blocks.workers().map(TrainingData::storedAndSquaredNorms);
     // In the order of the workers, so that the sum is the same each time.
-    for (double[] ofBlock : blocks.workers().map(TrainingData::storedAndSquaredNorms).collect()) {
+    for (double[] ofBlock : Caching.fill(blocks, sums::collect)) {
       numStored += (long) ofBlock[0];
       squaredNorms += ofBlock[1];
     }
@@ -180,7 +181,7 @@ public record TrainingData(
   /** Like {@link #inColumnOrder}, but keeps this cache for other algorithms; a Spark job. */
   public TrainingData copyInColumnOrder() {
     WorkerBlocks copy = transposed().copy(COLUMN_ORDER_BYTES * numStored);
-    copy.count();
+    Caching.fill(copy, copy::count);
     return of(copy.toJavaRDD(), numFeatures, rowsPerWorker, numStored, meanSquaredNorm)
         .with(test, featureStatistics());
   }

@@ -92,7 +92,7 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
       return copy(estimatedBytes, storage);
     }
     WorkerBlocks copy = copy(estimatedBytes);
-    copy.count();
+    Caching.fill(copy, copy::count);
     unpersist(false);
     return copy;
   }

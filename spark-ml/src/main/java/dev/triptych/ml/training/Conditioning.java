@@ -43,15 +43,18 @@ record Conditioning(Problem original, Problem conditioned) {
     }
     if (profile.hasHeavyTailedWeights()) {
       TrainingData whole = conditioned.data();
-      conditioned =
-          new Problem(
-              conditioned.objective(),
-              whole.withHeavyRowsSplit(),
-              conditioned.toOriginal(),
-              conditioned.labelUnit(),
-              change == null ? "heavy rows split" : "standardized, heavy rows split");
-      if (change != null) {
-        whole.blocks().unpersist(false);
+      try {
+        conditioned =
+            new Problem(
+                conditioned.objective(),
+                whole.withHeavyRowsSplit(),
+                conditioned.toOriginal(),
+                conditioned.labelUnit(),
+                change == null ? "heavy rows split" : "standardized, heavy rows split");
+      } finally {
+        if (change != null) {
+          whole.blocks().unpersist(false);
+        }
       }
     }
     return new Conditioning(original, conditioned);

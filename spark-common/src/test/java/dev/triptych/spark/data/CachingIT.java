@@ -1,0 +1,39 @@
+package dev.triptych.spark.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.testing.SparkSessions;
+import java.util.List;
+import java.util.Set;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.junit.jupiter.api.Test;
+
+class CachingIT {
+  @Test
+  void aCopyWhoseFirstJobFailsDoesNotStayCached() {
+    JavaSparkContext spark = SparkSessions.local2Context();
+    JavaRDD<ExampleBlock> unreadable =
+        spark
+            .parallelize(List.of(1), 1)
+            .map(
+                unused -> {
+                  throw new IllegalStateException("unreadable");
+                });
+    // So many stored values make materialized() fill its cache at once.
+    TrainingData data = TrainingData.of(unreadable, 3, new long[] {10}, 1L << 30, 1);
+    data.unpersist();
+    Set<Integer> before = Set.copyOf(spark.getPersistentRDDs().keySet());
+    for (Runnable copy :
+        List.<Runnable>of(
+            () -> data.copy(block -> block),
+            data::withHeavyRowsSplit,
+            data::copyInColumnOrder,
+            data::materialized)) {
+      assertThatThrownBy(copy::run).hasMessageContaining("unreadable");
+      assertThat(spark.getPersistentRDDs().keySet()).isSubsetOf(before);
+    }
+  }
+}
