@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib
 import os
 import subprocess
 import sys
@@ -9,16 +10,15 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from importlib.machinery import SourceFileLoader
 from pathlib import Path
-from types import ModuleType
 
 import pyspark
 
 HOME = Path(__file__).resolve().parents[2]
 JAR = HOME / "compare" / "target" / "triptych.jar"
 SPARK = Path(pyspark.__file__).parent
-NETWORK = "100Mbit,5ms"
+BITS_PER_SECOND = 100e6
+LATENCY_SECONDS = 0.005
 MASTERS = {"local": "local[2]", "local-cluster": "local-cluster[2,1,2048]"}
 TIMEOUT_SECONDS = 3600
 
@@ -60,10 +60,8 @@ def start(kind: str) -> Iterator[Cluster]:
         loopback = ["--conf", "spark.driver.host=127.0.0.1", "--conf", "spark.ui.enabled=false"]
         yield Cluster([str(SPARK / "bin" / "spark-submit"), "--master", MASTERS[kind], *options, *loopback])
         return
-    hosts = ModuleType("slow_network")
-    hosts.__file__ = str(HOME / "bin" / "slow-network")
-    SourceFileLoader(hosts.__name__, hosts.__file__).exec_module(hosts)
+    sys.path.insert(0, str(HOME / "bin" / "cluster-tests"))
+    hosts = importlib.import_module("network_hosts")
     os.environ["SPARK_HOME"] = str(SPARK)
-    hosts.close_hosts()
-    with hosts.Cluster(str(SPARK), NETWORK) as running:
+    with hosts.Cluster(SPARK, BITS_PER_SECOND, LATENCY_SECONDS) as running:
         yield Cluster(running.submit(4))

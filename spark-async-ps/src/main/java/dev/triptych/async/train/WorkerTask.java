@@ -28,6 +28,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import org.apache.spark.TaskContext;
 import org.apache.spark.TaskKilledException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What a Spark task does in an asynchronous run: one endpoint, one {@link WorkerLoop} per worker.
@@ -43,6 +45,9 @@ record WorkerTask(
     long numRows,
     boolean balanced)
     implements TaskBody<List<WorkerTally>> {
+  // bin/network-faults audits pushes from the trace level, which outlives a lost task.
+  private static final Logger LOG = LoggerFactory.getLogger(WorkerTask.class);
+
   /** The driver, which knows whom everybody waits for, speaks first when a run stands still. */
   private static final Duration SLACK = Duration.ofSeconds(5);
 
@@ -75,6 +80,7 @@ record WorkerTask(
             attempt,
             traffic.compressor(location.numParameters(), kktBound(run)));
     long firstStep = await(servers.hello(), tally);
+    LOG.trace("worker {}, attempt {}: starting at step {}", worker.index(), attempt, firstStep);
     WorkerLoop loop =
         new WorkerLoop(
             miniBatches(objective, run, traffic, numRows, worker, sampler),
@@ -100,7 +106,12 @@ record WorkerTask(
       prepareNanos = System.nanoTime() - pushed;
       tally.now(Activity.COMMUNICATING);
       phase = await(servers.answer(), tally);
+      if (LOG.isTraceEnabled()) {
+        long step = loop.step() - 1;
+        LOG.trace("worker {}, attempt {}: push {} acknowledged", worker.index(), attempt, step);
+      }
     }
+    LOG.trace("worker {}, attempt {}: finished", worker.index(), attempt);
     tally.end();
     return tally;
   }
