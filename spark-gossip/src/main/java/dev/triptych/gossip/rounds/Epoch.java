@@ -43,7 +43,7 @@ public record Epoch(int number, long firstRound, List<Integer> members, List<Han
    */
   public static int donor(MixingSequence mixing, int node, Set<Integer> candidates, long[] rounds) {
     if (candidates.isEmpty()) {
-      throw new IllegalStateException("all nodes are lost, and their weights with them");
+      throw new StatesLostException();
     }
     Topology union = mixing.union("all rounds");
     Set<Integer> near = new TreeSet<>(Set.of(node));

@@ -89,6 +89,10 @@ final class GossipRun {
     }
   }
 
+  boolean hasWrittenCheckpoint() {
+    return numCheckpoints > 0;
+  }
+
   private TrainingRun resumeAndRun() {
     long done = 0;
     if (settings.resumeFrom() != null) {

@@ -4,6 +4,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TracePoint;
+import dev.triptych.gossip.rounds.StatesLostException;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import java.util.ArrayList;
@@ -81,7 +82,7 @@ final class GossipTrace {
    */
   Snapshot latest() {
     if (latest == null) {
-      throw new IllegalStateException("all nodes are lost, and their weights with them");
+      throw new StatesLostException();
     }
     return latest;
   }

@@ -4,9 +4,13 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.TrainingConditions;
+import dev.triptych.gossip.rounds.StatesLostException;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
+import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.TrainingData;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decentralized training: every worker is a node with weights of its own and averages them with its
@@ -21,14 +25,34 @@ import dev.triptych.spark.data.TrainingData;
  * evaluated while the clock stands still. Large node states stay on the executors.
  */
 public final class GossipTrainer implements Trainer<GossipSettings> {
+  private static final Logger LOG = LoggerFactory.getLogger(GossipTrainer.class);
 
   @Override
   public TrainingRun train(
       Objective objective, TrainingData data, GossipSettings settings, ProgressListener progress) {
     check(data, settings);
-    return new GossipRun(
-            objective, data, settings, progress, new TaskNodes(data, settings, progress))
-        .run();
+    int maxFailures = data.blocks().context().conf().getInt("spark.task.maxFailures", 4);
+    GossipSettings next = settings;
+    for (int restarts = 0; ; restarts++) {
+      GossipRun run =
+          new GossipRun(objective, data, next, progress, new TaskNodes(data, next, progress));
+      try {
+        TrainingRun result = run.run();
+        return restarts == 0 ? result : result.withSetting("restarts", String.valueOf(restarts));
+      } catch (StatesLostException e) {
+        if (restarts + 1 >= maxFailures) {
+          throw e;
+        }
+        Checkpoints saving = settings.checkpoints();
+        if (saving != null && run.hasWrittenCheckpoint()) {
+          next = settings.withDurability(saving, saving.directory());
+        }
+        LOG.warn(
+            "{}; restarting from the {}",
+            e.getMessage(),
+            next.resumeFrom() == null ? "beginning" : "latest checkpoint");
+      }
+    }
   }
 
   static void check(TrainingData data, GossipSettings settings) {

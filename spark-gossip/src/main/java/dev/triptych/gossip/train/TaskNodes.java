@@ -9,11 +9,13 @@ import dev.triptych.gossip.exchange.Ticker;
 import dev.triptych.gossip.pairing.StepBudget;
 import dev.triptych.gossip.rounds.EpochSettings;
 import dev.triptych.gossip.rounds.MembershipEpochs;
+import dev.triptych.gossip.rounds.StatesLostException;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.worker.Gang;
+import dev.triptych.spark.worker.GangLaunch;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,11 +54,40 @@ final class TaskNodes implements Nodes {
 
   @Override
   public SegmentResult train(Segment segment, @Nullable StepBudget budget) {
+    int maxFailures = spark.conf().getInt("spark.task.maxFailures", 4);
     try {
-      return gang.run((workers, launch) -> train(workers, segment, budget));
+      for (int failures = 1; ; failures++) {
+        boolean mayRepeat = failures < maxFailures;
+        SegmentResult result =
+            gang.run((workers, launch) -> repeatable(workers, launch, segment, budget, mayRepeat));
+        if (result != null) {
+          return result;
+        }
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("run " + runId + " was interrupted", e);
+    }
+  }
+
+  /**
+   * Returns null if the segment has to be repeated, in the slots that are left, because the
+   * survivors of a lost task could not finish it. Steps without rounds cannot be handed out twice.
+   */
+  private @Nullable SegmentResult repeatable(
+      WorkerGroup workers,
+      GangLaunch launch,
+      Segment segment,
+      @Nullable StepBudget budget,
+      boolean mayRepeat) {
+    try {
+      return train(workers, segment, budget);
+    } catch (RunStoppedException e) {
+      if (!mayRepeat || budget != null || launch.lostTask() == null) {
+        throw e;
+      }
+      report("repeating from update %d: %s".formatted(segment.first(), e.getMessage()));
+      return null;
     }
   }
 
@@ -111,10 +142,7 @@ final class TaskNodes implements Nodes {
         (update, expected) -> {
           RoundSum sum = result.sums.get(update);
           if (sum == null && update == segment.end()) {
-            throw new IllegalStateException(
-                "run "
-                    + runId
-                    + " failed: the weights of all nodes were lost with their executors");
+            throw new StatesLostException();
           }
           if (sum == null || sum.numNodes() < expected) {
             incomplete.add(update);

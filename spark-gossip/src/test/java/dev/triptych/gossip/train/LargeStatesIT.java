@@ -1,7 +1,6 @@
 package dev.triptych.gossip.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.testing.SparkSessions;
@@ -9,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -116,12 +116,22 @@ class LargeStatesIT {
   }
 
   @Test
-  void losingAllStatesFailsTheRunAndWritesNoCheckpoint(@TempDir Path folder) {
-    GossipSettings settings = PROBLEM.savingHalfway(folder.toString());
-    assertThatThrownBy(
-            () -> PROBLEM.train(spark, settings, () -> storedBlocks().forEach(this::remove)))
-        .hasMessage("all nodes are lost, and their weights with them");
-    assertThat(folder.resolve("gossip-gradient-tracking")).isEmptyDirectory();
+  void aRunThatLosesAllStatesStartsAgain(@TempDir Path folder) {
+    TrainingRun whole = PROBLEM.train(spark, PROBLEM.inOneSegment());
+    AtomicBoolean lost = new AtomicBoolean();
+
+    TrainingRun run =
+        PROBLEM.train(
+            spark,
+            PROBLEM.savingHalfway(folder.toString()),
+            () -> {
+              if (!lost.getAndSet(true)) {
+                storedBlocks().forEach(this::remove);
+              }
+            });
+
+    assertThat(run.settings()).containsEntry("restarts", "1").containsEntry("checkpoints", "1");
+    assertThat(run.weights()).isEqualTo(whole.weights());
   }
 
   private void remove(BlockId block) {

@@ -5,7 +5,6 @@ import static dev.triptych.gossip.train.GossipProblems.logistic;
 import static dev.triptych.gossip.train.GossipProblems.on;
 import static dev.triptych.gossip.train.GossipProblems.settings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.LinearModel;
@@ -14,7 +13,6 @@ import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
@@ -66,23 +64,25 @@ class LostTaskIT {
   }
 
   @Test
-  void aGraphThatFallsApartForGoodStopsTheRunWithTheReason() {
+  void aSegmentIsRepeatedIfTheGraphFallsApartForGood() {
     // The tasks host nodes 0, 1 and 2, 3: whichever dies, the others' nodes are not neighbours.
     Topology graph = Topology.of("cycle", new int[][] {{2, 3}, {2, 3}, {0, 1}, {0, 1}});
     RunSettings run =
         new RunSettings(
             4,
-            Budget.of(2000, 20),
+            Budget.of(200, 20),
             new Steps(5, StepSize.constant(0.2), new Sgd()),
             SEED,
             Stragglers.none(),
             Duration.ofSeconds(2));
     DyingLoss.dieAfter(4 * 5 * 300);
 
-    assertThatThrownBy(() -> train(DYING, slowlyRetried(data(4)), on(run, graph, "dpsgd")))
-        .isInstanceOf(RunStoppedException.class)
-        .hasMessageContaining("the graph splits into [[")
-        .hasMessageContaining("this task dies on purpose");
+    TrainingRun trained = train(DYING, slowlyRetried(data(4)), on(run, graph, "dpsgd"));
+
+    assertThat(trained.stopReason()).isEqualTo(StopReason.COMPLETED);
+    assertThat(trained.settings().get("membership"))
+        .contains(
+            "repeating from update 0", "the graph splits into [[", "this task dies on purpose");
   }
 
   /** With a target the run is cut into segments; the first one to lose a task ends without it. */
