@@ -136,6 +136,17 @@ final class Notes {
           "During %s the nodes %s were temporarily unreachable; the others continued."
               .formatted(run.mode(), nodes));
     }
+    String absent = run.settings().get("underrepresented-workers");
+    if (absent != null) {
+      notes.add(
+          "During %s the workers %s were mostly absent, so their rows are underrepresented."
+              .formatted(run.mode(), absent));
+    }
+    if (run.settings().containsKey("restarts") || run.settings().containsKey("membership")) {
+      notes.add(
+          "The %s run recovered from lost tasks; its settings have the details."
+              .formatted(run.mode()));
+    }
     if (run.algorithm().equals("hogwild")) {
       notes.add("Hogwild updates weights without locks, so runs are not reproducible.");
     }
