@@ -6,6 +6,7 @@ import dev.triptych.async.train.AsyncTrainer;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
+import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.Objective;
@@ -75,6 +76,8 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
     TrainingRun run;
     try (TrainingSession session = new TrainingSession(objective, data, steps, params.getSeed())) {
       run = session.fit(method, settings, policy, ProgressListener.SILENT);
+    } catch (InvalidInputException e) {
+      throw withParamNames(e);
     }
     if (run.stopReason() == StopReason.DIVERGED) {
       throw new IllegalStateException(
@@ -84,6 +87,16 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
               + "; try a smaller stepSize");
     }
     return run;
+  }
+
+  /** The trainers name the command line's options. */
+  private static InvalidInputException withParamNames(InvalidInputException e) {
+    String message = String.valueOf(e.getMessage());
+    String renamed =
+        message
+            .replaceFirst("^--resume", "resumeFrom")
+            .replaceFirst("^--checkpoint-dir", "checkpointDir");
+    return renamed.equals(message) ? e : new InvalidInputException(renamed, e);
   }
 
   private Stopping stopping() {

@@ -16,6 +16,18 @@ class StopRuleTest {
   }
 
   @Test
+  void aShortFirstStepDoesNotEndARestartedRun() {
+    IntToDoubleFunction slowStart = k -> k < 3 ? 1 - 1e-9 * k : 0.5 + Math.pow(0.5, k);
+    StopRule.History restarted = new StopRule.History(new StopRule(100, 1e-6, false, true));
+    int k = 0;
+    while (restarted.ending(k, slowStart.applyAsDouble(k), 1) == null) {
+      k++;
+    }
+    assertThat(iterations(false, slowStart)).isEqualTo(1);
+    assertThat(slowStart.applyAsDouble(k)).isLessThan(0.5 + 1e-6);
+  }
+
+  @Test
   void geometricConvergenceIsRecognizedAfterFiveIterationsInsteadOfTwenty() {
     IntToDoubleFunction withinToleranceAtSeven = k -> 1 + 0.5 * Math.pow(0.14, k);
     assertThat(iterations(true, withinToleranceAtSeven)).isEqualTo(12);

@@ -79,6 +79,13 @@ class SilentWorkersTest {
     assertThat(silent.missing(shard.status())).containsExactly(2);
   }
 
+  @Test
+  void onlyInterruptedWorkersFarBehindTheMedianAreUnderrepresented() {
+    long[] pushes = {100, 49, 50, 3, 120, 110, 130};
+
+    assertThat(SilentWorkers.underrepresented(List.of(0, 1, 2), pushes)).containsExactly(1);
+  }
+
   private Set<Integer> next(long now) {
     List<ShardStatus> shards = List.of(shard.status());
     return silent.stillFor(shards, now) > MAX ? silent.giveUp(shards) : Set.of();

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.FutureTask;
@@ -15,7 +17,10 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.spark.SparkConf;
 import org.apache.spark.TaskContext;
+import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.sql.SparkSession;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -77,6 +82,26 @@ class WatchedJobIT {
           .isInstanceOf(TimeoutException.class);
     }
     assertThat(queued.get()).isEqualTo(1);
+  }
+
+  @Test
+  @Tag("drill")
+  void aLongTaskThatKeepsReadingIsNoTimeout() throws Exception {
+    try (SparkSession session =
+        SparkSessions.local2(Map.of("spark.executor.heartbeatInterval", "100ms"))) {
+      JavaSparkContext context = JavaSparkContext.fromSparkContext(session.sparkContext());
+      JavaRDD<Integer> cached = context.parallelize(Collections.nCopies(80, 1), 1).cache();
+      assertThat(cached.count()).isEqualTo(80);
+      JavaRDD<Integer> slow =
+          cached.map(
+              x -> {
+                TimeUnit.MILLISECONDS.sleep(100);
+                return x;
+              });
+
+      assertThat(WatchedJob.run(context, "a pass", Duration.ofSeconds(4), slow::count))
+          .isEqualTo(80);
+    }
   }
 
   @Test
