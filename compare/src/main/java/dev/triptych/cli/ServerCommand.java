@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.async.server.HealthServer;
 import dev.triptych.async.server.ParameterServer;
 import dev.triptych.async.server.ServerSettings;
+import dev.triptych.core.InvalidInputException;
 import dev.triptych.spark.transport.Address;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -95,21 +96,26 @@ final class ServerCommand extends Subcommand {
     if (health != null) {
       requirePort("--health-port", health);
     }
+    ServerSettings serverSettings = new ServerSettings(conf, host, port, maxShardBytes, threads);
     try (ParameterServer server =
-        ParameterServer.start(new ServerSettings(conf, host, port, maxShardBytes, threads))) {
-      if (snapshotDir != null) {
-        int left = server.takeUp(snapshotDir);
-        if (left > 0) {
-          out().println("restored %d shards from %s".formatted(left, snapshotDir));
-        }
-      }
+        ParameterServer.start(serverSettings, snapshotDir, this::restored)) {
       try (HealthServer healthServer =
           health == null ? null : HealthServer.start(server, host, health)) {
         if (healthServer != null) {
           out().println("health at http://" + new Address(host, healthServer.port()) + "/healthz");
         }
         return serve(server);
+      } catch (InvalidInputException e) {
+        // Restoring has deleted the files, which the next attempt to start needs.
+        boolean unused = server.stop(snapshotDir, MAX_STOP);
+        throw e;
       }
+    }
+  }
+
+  private void restored(int numShards) {
+    if (numShards > 0) {
+      out().println("restored %d shards from %s".formatted(numShards, snapshotDir));
     }
   }
 
@@ -128,6 +134,7 @@ final class ServerCommand extends Subcommand {
   }
 
   private void stop(ParameterServer server, CountDownLatch ended) {
+    int status = ExitStatus.OK;
     try {
       out().println("stopping");
       long deadline = System.nanoTime() + MAX_STOP.toNanos();
@@ -140,6 +147,12 @@ final class ServerCommand extends Subcommand {
       Duration rest = Duration.ofNanos(Math.max(MIN_STOP_NANOS, deadline - System.nanoTime()));
       if (server.stop(snapshotDir, rest)) {
         out().println("stopped");
+      } else if (snapshotDir != null) {
+        status = ExitStatus.INTERNAL_ERROR;
+        Triptych.complain(
+            err(),
+            "not every shard was saved to %s: writing failed or took over %d s"
+                .formatted(snapshotDir, MAX_STOP.toSeconds()));
       } else {
         out().println("stopped, but a shard was still busy after " + MAX_STOP.toSeconds() + " s");
       }
@@ -149,7 +162,7 @@ final class ServerCommand extends Subcommand {
       server.close();
       ended.countDown();
       // What the signal would make it 143 otherwise.
-      Runtime.getRuntime().halt(ExitStatus.OK);
+      Runtime.getRuntime().halt(status);
     }
   }
 }

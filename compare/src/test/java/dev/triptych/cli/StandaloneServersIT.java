@@ -199,7 +199,7 @@ class StandaloneServersIT {
     assertThat(run.status()).isEqualTo(ExitStatus.BAD_INPUT);
   }
 
-  private static ShardSettings twoWorkers(int length) {
+  static ShardSettings twoWorkers(int length) {
     return new ShardSettings(
         2,
         length,

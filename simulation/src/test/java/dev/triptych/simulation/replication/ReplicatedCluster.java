@@ -13,6 +13,7 @@ import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.replica.Command;
 import dev.triptych.async.replica.Coordinator;
 import dev.triptych.async.replica.Replica;
+import dev.triptych.async.replica.Timeouts;
 import dev.triptych.async.shard.ShardMachine;
 import dev.triptych.async.shard.ShardReply;
 import dev.triptych.core.model.InitialWeights;
@@ -28,6 +29,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -44,8 +46,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicatedCluster {
   private static final long TICK = 50;
-  private static final long SILENCE = 1000;
-  private static final long REFUSED = 400;
+  // The coordinator reads the simulation's milliseconds as nanoseconds.
+  private static final Timeouts TIMEOUTS =
+      new Timeouts(Duration.ofNanos(1000), Duration.ofNanos(400), Duration.ofNanos(6000));
   private static final long RETRY = 300;
 
   /** So many events are kept for a follower that does not have the state yet. */
@@ -114,7 +117,7 @@ final class ReplicatedCluster {
           .shards
           .put(shard, new Hosted(new ShardMachine<>(settings), Replica.primary(MAX_LOG)));
     }
-    coordinator = new Coordinator(primaries, replicas, SILENCE, REFUSED, 0);
+    coordinator = new Coordinator(primaries, replicas, TIMEOUTS, 0);
     nodes.keySet().forEach(name -> coordinator.join(name, 0));
     for (int worker = 0; worker < numWorkers; worker++) {
       workers.add(new Worker(worker));

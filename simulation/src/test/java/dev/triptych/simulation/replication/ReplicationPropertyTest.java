@@ -135,6 +135,24 @@ class ReplicationPropertyTest {
   }
 
   @Test
+  void aPauseOfAPrimaryAndItsBackupLosesNothingWhicheverComesBackFirst() {
+    for (long seed = 0; seed < seeds(400); seed++) {
+      ReplicatedCluster cluster = new ReplicatedCluster(seed, 2, 3, 2, 2, 4 * BUDGET);
+      cluster.lossRate = cluster.random.nextInt(3) * 0.03;
+      cluster.begin();
+      assertThat(cluster.runUntil(60_000, cluster::isSafe)).as("seed %d", seed).isTrue();
+      for (String server : List.of("s0", "s1")) {
+        long length = cluster.random.nextInt(2000, 2400);
+        cluster.after(cluster.random.nextInt(1, 300), () -> cluster.hang(server, length));
+      }
+      boolean done = cluster.runUntilDone(400_000);
+      assertThat(cluster.coordinator.failures()).as("seed %d", seed).isEmpty();
+      assertThat(done).as("seed %d: %s", seed, cluster).isTrue();
+      assertNothingLost(cluster, seed);
+    }
+  }
+
+  @Test
   void withoutABackupTheLossOfAServerIsSaidInOneLineThatNamesIt() {
     for (long seed = 0; seed < seeds(50); seed++) {
       ReplicatedCluster cluster = new ReplicatedCluster(seed, 2, 2, 2, 1, BUDGET);

@@ -9,6 +9,7 @@ import dev.triptych.async.protocol.ShardId;
 import dev.triptych.async.protocol.ShardRequest;
 import dev.triptych.async.replica.Command;
 import dev.triptych.async.replica.Coordinator;
+import dev.triptych.async.replica.Timeouts;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.ConnectionLostException;
@@ -67,8 +68,6 @@ public final class RunCoordinator implements RequestHandler {
    * @param run whose shards are where it says
    * @param others servers that have answered and may have nothing of the run yet
    * @param servers those that are there now, asked several times a second; new ones join
-   * @param maxSilence a server that does not answer for longer is lost
-   * @param maxRefused a server that refuses connections for longer is lost
    */
   public RunCoordinator(
       Endpoint endpoint,
@@ -76,8 +75,7 @@ public final class RunCoordinator implements RequestHandler {
       int replicas,
       List<Address> others,
       Supplier<List<Address>> servers,
-      Duration maxSilence,
-      Duration maxRefused) {
+      Timeouts timeouts) {
     this.endpoint = endpoint;
     this.run = run.run();
     this.replicas = replicas;
@@ -85,11 +83,7 @@ public final class RunCoordinator implements RequestHandler {
     long now = System.nanoTime();
     coordinator =
         new Coordinator(
-            run.servers().stream().map(Address::toString).toList(),
-            replicas,
-            maxSilence.toNanos(),
-            maxRefused.toNanos(),
-            now);
+            run.servers().stream().map(Address::toString).toList(), replicas, timeouts, now);
     others.forEach(other -> coordinator.join(other.toString(), now));
     ticks.scheduleWithFixedDelay(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
@@ -177,7 +171,7 @@ public final class RunCoordinator implements RequestHandler {
     for (String server : listed) {
       if (!current.contains(server)) {
         // Spark says that the executor is gone; one that is decommissioned may still hand over.
-        coordinator.refused(server, now);
+        coordinator.removed(server, now);
       }
     }
     listed.clear();

@@ -37,6 +37,7 @@ public final class Coordinator {
   private final int replicas;
   private final long maxSilenceNanos;
   private final long maxRefusedNanos;
+  private final long maxOutageNanos;
   private final Map<String, Server> servers = new LinkedHashMap<>();
   private final List<ShardPlan> shards = new ArrayList<>();
   private final List<Failover> failovers = new ArrayList<>();
@@ -47,14 +48,12 @@ public final class Coordinator {
   /**
    * @param primaries by shard; each has the shard at epoch 0, or is promoted at epoch 1
    * @param replicas 1 or 2 in all
-   * @param maxSilenceNanos a server that has not answered for longer is lost
-   * @param maxRefusedNanos a server that refuses connections for longer is lost
    */
-  public Coordinator(
-      List<String> primaries, int replicas, long maxSilenceNanos, long maxRefusedNanos, long now) {
+  public Coordinator(List<String> primaries, int replicas, Timeouts timeouts, long now) {
     this.replicas = replicas;
-    this.maxSilenceNanos = maxSilenceNanos;
-    this.maxRefusedNanos = maxRefusedNanos;
+    maxSilenceNanos = timeouts.silence().toNanos();
+    maxRefusedNanos = timeouts.refusal().toNanos();
+    maxOutageNanos = timeouts.outage().toNanos();
     for (String primary : primaries) {
       join(primary, now);
       shards.add(new ShardPlan(shards.size(), find(primary)));
@@ -70,6 +69,7 @@ public final class Coordinator {
   /** A server is there; known ones stay as they are. */
   public void join(String name, long now) {
     Server server = servers.computeIfAbsent(name, Server::new);
+    server.removed = false;
     if (server.lost) {
       server.lost = false; // it may only have been paused, and have to forget what it had to
       server.leaving = false;
@@ -114,6 +114,8 @@ public final class Coordinator {
         deposed(shard, server);
       } else if (server == shard.primary && state.epoch() == shard.epoch) {
         followed(shard, state);
+      } else if (server == shard.primary && state.epoch() == 0) {
+        restarted(shard);
       }
     }
     return server.leaving && !wasLeaving;
@@ -125,6 +127,15 @@ public final class Coordinator {
     if (server.refusedSince == null) {
       server.refusedSince = now;
     }
+  }
+
+  /**
+   * Records that a server's process is ending and will not be restarted, so no shard waits for it.
+   * Until it ends it may still hand its shards over.
+   */
+  public void removed(String name, long now) {
+    find(name).removed = true;
+    refused(name, now);
   }
 
   /** A server has carried out a command. */
@@ -218,8 +229,16 @@ public final class Coordinator {
   /** A server answers, but does not have (any more) the shard that it should have. */
   private static void missing(ShardPlan shard, Server server) {
     if (server == shard.primary || server == shard.backup) {
-      shard.gone |= server == shard.primary;
+      shard.emptied.add(server);
       server.lose(server.lastAnswer);
+    }
+  }
+
+  /** A primary that was restored from its snapshot has forgotten the follower it was copying to. */
+  private static void restarted(ShardPlan shard) {
+    Server candidate = shard.candidate;
+    if (candidate != null && shard.command == null) {
+      give(shard, shard.primary, epoch -> new Request.Follow(epoch, candidate.name));
     }
   }
 
@@ -261,19 +280,21 @@ public final class Coordinator {
 
   private void decide(ShardPlan shard, long now) {
     Command given = shard.command;
-    if (shard.primary.lost) {
-      if (shard.isPromoting() && given != null && !find(given.server()).lost) {
+    if (shard.lacks(shard.primary)) {
+      if (shard.isPromoting() && given != null && !shard.lacks(find(given.server()))) {
         return;
       }
-      Server heir = shard.backup != null && shard.backup.lost ? shard.replaced : shard.backup;
-      if (heir != null && !heir.lost) {
+      Server heir =
+          shard.backup != null && shard.lacks(shard.backup) ? shard.replaced : shard.backup;
+      if (heir != null && !shard.lacks(heir)) {
         give(shard, heir, Request.Promote::new);
-      } else if (shard.gone || now - shard.primary.lostAt > maxRefusedNanos) {
-        // Until then a server that was only slow may come back, since nobody has replaced it.
+      } else if (!mayReturn(shard, shard.primary, now)
+          && !mayReturn(shard, shard.backup, now)
+          && !mayReturn(shard, shard.replaced, now)) {
         fail(shard);
       }
     } else if (given != null) {
-      if (shard.isPromoting() && find(given.server()).lost) {
+      if (shard.isPromoting() && shard.lacks(find(given.server()))) {
         // It may have taken over before it was lost; then the old primary will say so.
         shard.abandoned = find(given.server());
         shard.command = null;
@@ -284,6 +305,17 @@ public final class Coordinator {
     } else {
       improve(shard);
     }
+  }
+
+  /** Whether a server may only be paused or restarting, and come back with its replica. */
+  private boolean mayReturn(ShardPlan shard, @Nullable Server server, long now) {
+    if (server == null || shard.emptied.contains(server)) {
+      return false;
+    }
+    // A server that was lost just now gets a chance to answer: the driver may have been paused.
+    return !server.lost
+        || now - server.lostAt <= maxRefusedNanos
+        || (!server.removed && now - server.lastAnswer <= maxOutageNanos);
   }
 
   /**
@@ -303,7 +335,7 @@ public final class Coordinator {
   /** Removes a follower that is lost, was replaced or does not take the state; null if none is. */
   private static @Nullable Server removeUseless(ShardPlan shard) {
     Server useless = null;
-    if (shard.backup != null && shard.backup.lost) {
+    if (shard.backup != null && shard.lacks(shard.backup)) {
       useless = shard.backup;
       shard.backup = shard.replaced;
       shard.replaced = null;
@@ -347,6 +379,7 @@ public final class Coordinator {
       // An old backup is given up when the new one is in sync.
       shard.moving = moves;
       shard.candidate = target;
+      shard.emptied.remove(target);
       target.toForget.remove(shard.index);
       give(shard, shard.primary, epoch -> new Request.Follow(epoch, target.name));
     } else if (!moves && backup != null && backup.leaving && others(shard).findAny().isEmpty()) {
@@ -375,7 +408,7 @@ public final class Coordinator {
     }
     server.toForget.remove(shard.index);
     shard.primary = server;
-    shard.gone = false;
+    shard.emptied.clear();
     shard.abandoned = null;
     shard.replaced = null;
     shard.backup = null;
@@ -391,7 +424,7 @@ public final class Coordinator {
   }
 
   private static void give(ShardPlan shard, Server server, LongFunction<Request> request) {
-    shard.silentSince = shard.primary.lost ? shard.primary.lastAnswer : null;
+    shard.silentSince = shard.lacks(shard.primary) ? shard.primary.lastAnswer : null;
     shard.epoch++;
     shard.command = new Command(shard.index, shard.epoch, server.name, request.apply(shard.epoch));
   }
@@ -434,6 +467,7 @@ public final class Coordinator {
     long lastAnswer;
     @Nullable Long refusedSince;
     boolean leaving;
+    boolean removed;
     boolean lost = true; // until it joins
     long lostAt;
 
@@ -468,8 +502,8 @@ public final class Coordinator {
     // whether the candidate is to be the primary as soon as it is the backup
     boolean moving;
     boolean failed;
-    // the primary lives, but has lost the shard
-    boolean gone;
+    // servers that answer, but have lost their replica
+    final Set<Server> emptied = new HashSet<>();
     // when the lost primary that is being replaced last answered; null in a planned move
     @Nullable Long silentSince;
     // a server whose promotion was given up because it was lost
@@ -480,6 +514,11 @@ public final class Coordinator {
     ShardPlan(int index, Server primary) {
       this.index = index;
       this.primary = primary;
+    }
+
+    /** Whether the server's replica is unavailable, for now or for good. */
+    boolean lacks(Server server) {
+      return server.lost || emptied.contains(server);
     }
 
     boolean isPromoting() {

@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.util.ThreadUtils;
@@ -103,21 +104,49 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
    *     without a secret
    */
   public static ParameterServer start(ServerSettings settings) {
+    return start(settings, null, numShards -> {});
+  }
+
+  /**
+   * Starts a server outside Spark that restores the shards in a directory before it answers any
+   * request: a driver takes an answer without the shard for its loss.
+   *
+   * @param snapshotFolder null to restore nothing
+   * @param restored receives the number of restored shards
+   * @throws InvalidInputException also if the directory is not writable or has a damaged file
+   */
+  public static ParameterServer start(
+      ServerSettings settings, @Nullable Path snapshotFolder, IntConsumer restored) {
+    if (snapshotFolder != null) {
+      ShardFiles.requireWritable(snapshotFolder);
+    }
     SparkConf conf = ListenAddress.withSecretFromFile(settings.conf());
     ListenAddress.check(settings.host(), conf);
     ParameterServer server =
         new ParameterServer(settings.maxShardBytes(), new ServerMetrics(new MetricRegistry()));
-    String host = settings.host();
-    int port = settings.port();
     try {
-      server.endpoint =
-          Endpoint.open("parameter server", settings.threads(), server, conf, host, port);
-    } catch (Exception e) { // Netty throws its IOException past the compiler
-      throw ListenAddress.cannotListen(host, port, e);
+      // Requests wait for this lock. Restoring deletes the files, so the port must be ours first.
+      synchronized (server) {
+        server.listen(settings, conf);
+        restored.accept(snapshotFolder == null ? 0 : server.takeUp(snapshotFolder));
+      }
+    } catch (RuntimeException e) {
+      server.close();
+      throw e;
     }
     long round = Lease.ROUND.toSeconds();
     server.leases.scheduleWithFixedDelay(server::closeAbandoned, round, round, TimeUnit.SECONDS);
     return server;
+  }
+
+  private void listen(ServerSettings settings, SparkConf conf) {
+    String host = settings.host();
+    int port = settings.port();
+    try {
+      endpoint = Endpoint.open("parameter server", settings.threads(), this, conf, host, port);
+    } catch (Exception e) { // Netty throws its IOException past the compiler
+      throw ListenAddress.cannotListen(host, port, e);
+    }
   }
 
   private Endpoint endpoint() {
@@ -338,7 +367,7 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
    * #close} is still to be called.
    *
    * @param snapshotFolder or null
-   * @return false if a shard is not done within {@code maxWait}
+   * @return false if a shard is not done within {@code maxWait}, or could not be saved
    */
   public boolean stop(@Nullable Path snapshotFolder, Duration maxWait) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + maxWait.toNanos();

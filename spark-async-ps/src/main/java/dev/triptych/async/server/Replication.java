@@ -106,8 +106,9 @@ final class Replication {
     return replica.role() == Role.PRIMARY;
   }
 
-  boolean hasFollowers() {
-    return !replica.followers().isEmpty();
+  /** Whether a follower could take over. */
+  boolean hasBackup() {
+    return replica.followers().stream().anyMatch(replica::isInSync);
   }
 
   /** As {@link ServedShard#serve}, but that followers know an event before whoever has asked. */

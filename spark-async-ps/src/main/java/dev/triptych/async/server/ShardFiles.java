@@ -25,17 +25,42 @@ final class ShardFiles {
 
   private ShardFiles() {}
 
+  /**
+   * Creates the directory if necessary, and writes and deletes a file in it.
+   *
+   * @throws InvalidInputException if that fails
+   */
+  static void requireWritable(Path folder) {
+    try {
+      Path probe = Files.createTempFile(Files.createDirectories(folder), "probe-", ".tmp");
+      try {
+        Files.write(probe, new byte[1]);
+      } finally {
+        Files.delete(probe);
+      }
+    } catch (IOException e) {
+      throw new InvalidInputException(
+          "--snapshot-dir: cannot write to %s (%s); expected a directory that this user can write (on Kubernetes, set fsGroup)"
+              .formatted(folder, e),
+          e);
+    }
+  }
+
   /** Writes a shard's file. */
   static void write(Path folder, ShardId id, ShardState.Parts state) throws IOException {
     Files.createDirectories(folder);
     Path file = folder.resolve("run-%016x-shard-%d.state".formatted(id.run(), id.shard()));
     Path unfinished = Files.createTempFile(folder, "unfinished-", ".tmp");
-    try (OutputStream out = Files.newOutputStream(unfinished)) {
-      for (byte[] part : state.all()) {
-        out.write(part);
+    try {
+      try (OutputStream out = Files.newOutputStream(unfinished)) {
+        for (byte[] part : state.all()) {
+          out.write(part);
+        }
       }
+      Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(unfinished);
     }
-    Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
   }
 
   /**

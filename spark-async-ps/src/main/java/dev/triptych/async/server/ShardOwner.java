@@ -55,6 +55,7 @@ final class ShardOwner implements Runnable {
   private volatile @Nullable Replication replication;
   private volatile boolean stopped;
   private volatile @Nullable Path leaveIn;
+  private volatile boolean saveFailed;
   private volatile Rejected refusal;
 
   private record Delivery(Request request, int numBytes, Reply reply, @Nullable Runnable task) {}
@@ -160,8 +161,7 @@ final class ShardOwner implements Runnable {
   /**
    * Ends the owner soon; any thread. Without a folder whoever waits is answered. With one the shard
    * is left there in a file, and whoever waits is not answered: when the connection is cut, it asks
-   * again, and finds the server that takes the file. A shard with followers needs no file, one of
-   * them takes over.
+   * again, and finds the server that takes the file. A shard with a backup needs no file.
    */
   void stop(@Nullable Path snapshotFolder) {
     leaveIn = snapshotFolder;
@@ -172,12 +172,12 @@ final class ShardOwner implements Runnable {
   /**
    * Waits until the owner has ended.
    *
-   * @return false if it has not by then
+   * @return false if it has not by then, or could not save its shard
    */
   boolean awaitEnd(long deadlineNanos) throws InterruptedException {
     long millis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
     thread.join(Math.max(1, millis));
-    return !thread.isAlive();
+    return !thread.isAlive() && !saveFailed;
   }
 
   @Override
@@ -294,7 +294,7 @@ final class ShardOwner implements Runnable {
     ServedShard served = shard;
     Replication others = replication;
     Path folder = leaveIn;
-    boolean isOnlyOne = others == null || (others.isPrimary() && !others.hasFollowers());
+    boolean isOnlyOne = others == null || (others.isPrimary() && !others.hasBackup());
     if (folder != null && served != null && isOnlyOne && leave(served, folder)) {
       queue.clear();
       return;
@@ -315,8 +315,9 @@ final class ShardOwner implements Runnable {
       ShardFiles.write(folder, id, served.copy(0));
       LOG.info("{} was saved to {}", id, folder);
       return true;
-    } catch (IOException | RuntimeException e) {
-      LOG.error("{} could not be saved to {}", id, folder, e);
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+      saveFailed = true;
+      LOG.error("{} could not be saved to {}: {}", id, folder, e.toString());
       return false;
     }
   }

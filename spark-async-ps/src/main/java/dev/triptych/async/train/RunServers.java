@@ -7,6 +7,7 @@ import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.client.RunCoordinator;
 import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.plugin.ServerDirectory;
+import dev.triptych.async.replica.Timeouts;
 import dev.triptych.async.server.ParameterServer;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.spark.transport.Address;
@@ -31,9 +32,6 @@ public final class RunServers implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RunServers.class);
   private static final int SERVER_EVENT_LOOPS = 2;
   private static final Duration MAX_CLOSE = Duration.ofSeconds(3);
-  private static final Duration MAX_SILENCE = Duration.ofMillis(1500);
-  private static final Duration MAX_REFUSED = Duration.ofMillis(500);
-  private static final Duration MAX_REFUSED_ALONE = Duration.ofSeconds(3);
 
   private final ShardPlacement placement;
   private final Durability durability;
@@ -132,8 +130,6 @@ public final class RunServers implements AutoCloseable {
     if (ownServer != null) {
       return;
     }
-    // Without a backup there is nothing to win by giving a slow server up early.
-    boolean replicated = durability.replicas() > 1;
     RunCoordinator started =
         new RunCoordinator(
             endpoint,
@@ -141,8 +137,7 @@ public final class RunServers implements AutoCloseable {
             durability.replicas(),
             servers,
             this::present,
-            replicated ? MAX_SILENCE : maxWait,
-            replicated ? MAX_REFUSED : MAX_REFUSED_ALONE);
+            Timeouts.of(durability.replicas(), maxWait));
     coordinator = started;
     started.awaitSettled(maxWait);
   }

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Notices that a run stands still, and finds the workers that say nothing while others wait for
@@ -15,7 +16,11 @@ import java.util.TreeSet;
  * is found again. Time comes in as a number.
  */
 final class SilentWorkers {
+  /** The driver looks twice a second, unless it is paused or a server does not answer. */
+  private static final long MAX_GAP_NANOS = TimeUnit.SECONDS.toNanos(3);
+
   private long lastMove;
+  private long lastLook;
   private long gradients = -1;
   private int arrived;
   // The first shard's clocks of the workers that the others went on without.
@@ -23,15 +28,19 @@ final class SilentWorkers {
 
   SilentWorkers(long now) {
     lastMove = now;
+    lastLook = now;
   }
 
   /**
    * For how long nothing has moved: no gradient was taken, and no further worker arrived. Retried
-   * tasks that arrive again do not count as a move.
+   * tasks that arrive again do not count as a move. The time in which the shards could not be
+   * observed is left out: the workers could not reach a restarting server either.
    *
    * @param shards as they stand now
    */
   long stillFor(List<ShardStatus> shards, long now) {
+    lastMove += Math.max(0, now - lastLook - MAX_GAP_NANOS);
+    lastLook = now;
     long taken = shards.stream().flatMapToLong(shard -> Arrays.stream(shard.clocks())).sum();
     int parked = shards.stream().mapToInt(ShardStatus::numParked).sum();
     if (taken != gradients || parked > arrived) {

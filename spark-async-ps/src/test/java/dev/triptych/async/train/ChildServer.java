@@ -1,9 +1,15 @@
 package dev.triptych.async.train;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.triptych.spark.transport.Address;
 import dev.triptych.testing.JavaProcess;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A {@link ServerMain} that runs. Closing it is {@code kill -9}. */
 record ChildServer(JavaProcess process, Address address) implements AutoCloseable {
@@ -22,6 +28,21 @@ record ChildServer(JavaProcess process, Address address) implements AutoCloseabl
     } catch (Throwable t) {
       process.close();
       throw t;
+    }
+  }
+
+  /** Suspends the servers together, and blocks until they run again. */
+  static void pause(Duration length, ChildServer... servers) {
+    String pids =
+        Stream.of(servers).map(server -> " " + server.process.pid()).collect(Collectors.joining());
+    String script =
+        "kill -STOP%s && sleep %d && kill -CONT%1$s".formatted(pids, length.toSeconds());
+    try {
+      assertThat(new ProcessBuilder("sh", "-c", script).start().onExit())
+          .succeedsWithin(length.plus(START_WAIT))
+          .returns(0, Process::exitValue);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -23,6 +23,7 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.testing.DatasetMirror;
 import dev.triptych.testing.SparkSessions;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -67,6 +68,29 @@ class LostServerIT {
           .as("seed %d: as if nothing had happened", Problems.SEED)
           .containsExactly(
               Problems.serial(LOGISTIC, blocks, run, outcome.run().updates()), within(1e-12));
+    }
+  }
+
+  @Test
+  void aPauseOfBothAPrimaryAndItsBackupLosesNothing() {
+    List<ExampleBlock> blocks = Problems.logistic(WORKERS, 200);
+    RunSettings run =
+        Problems.settings(WORKERS, 12, 10, 0.05, new Adam(0.9, 0.999), null, paced(4_000_000));
+    try (ChildServer first = ChildServer.start(0);
+        ChildServer second = ChildServer.start(0)) {
+      AsyncTrainer.Outcome outcome =
+          train(
+              blocks,
+              run,
+              List.of(first.address(), second.address()),
+              Durability.none().withReplicas(2),
+              Consistency.bsp(),
+              () -> ChildServer.pause(Duration.ofSeconds(4), first, second));
+      for (ShardStatus shard : outcome.shards()) {
+        assertThat(shard.clocks()).containsExactly(outcome.acknowledged());
+      }
+      assertThat(outcome.run().weights())
+          .containsExactly(Problems.serial(LOGISTIC, blocks, run, 12 * 20), within(1e-12));
     }
   }
 
@@ -138,7 +162,8 @@ class LostServerIT {
   void withoutReplicasTheRunEndsWithALineThatNamesTheLostServer() {
     List<ExampleBlock> blocks = Problems.logistic(2, 200);
     RunSettings run =
-        Problems.settings(2, 200, 10, 0.05, new Adam(0.9, 0.999), null, paced(4_000_000));
+        Problems.settings(
+            2, 40, 10, 0.05, new Adam(0.9, 0.999), null, paced(4_000_000), Duration.ofSeconds(10));
     try (ChildServer first = ChildServer.start(0)) {
       List<Address> servers = List.of(first.address());
       assertThatThrownBy(

@@ -86,6 +86,16 @@ class SilentWorkersTest {
     assertThat(SilentWorkers.underrepresented(List.of(0, 1, 2), pushes)).containsExactly(1);
   }
 
+  @Test
+  void theOutageOfAServerDoesNotCountAgainstTheWorkers() {
+    List<ShardStatus> shards = List.of(shard.status());
+    long second = 1_000_000_000L;
+    assertThat(silent.stillFor(shards, 0)).isZero();
+    assertThat(silent.stillFor(shards, second)).isEqualTo(second);
+    assertThat(silent.stillFor(shards, 50 * second)).isEqualTo(4 * second);
+    assertThat(silent.stillFor(shards, 51 * second)).isEqualTo(5 * second);
+  }
+
   private Set<Integer> next(long now) {
     List<ShardStatus> shards = List.of(shard.status());
     return silent.stillFor(shards, now) > MAX ? silent.giveUp(shards) : Set.of();
