@@ -109,8 +109,8 @@ final class AsyncOptions {
       paramLabel = "R",
       description =
           "Replicas of each shard, on different servers: 1, or 2 to survive the loss of a server"
-              + " (default: ${DEFAULT-VALUE}).")
-  int replicas = 1;
+              + " (default: 2 with --deployment executors and several executors, otherwise 1).")
+  @Nullable Integer replicas;
 
   @Option(
       names = "--checkpoint-dir",
@@ -177,7 +177,7 @@ final class AsyncOptions {
           !addresses().contains(spare), "--spare-servers: %s is one of --servers already", spare);
     }
     require(
-        overSockets || durability().equals(Durability.none()),
+        overSockets || (replicas == 1 && checkpointDir == null && resume == null),
         "--replicas, --checkpoint-dir and --resume need --transport socket");
     require(
         traffic().pushEvery() == 1 || overSockets,
@@ -254,12 +254,16 @@ final class AsyncOptions {
    * @throws InvalidInputException if they do not go together
    */
   Durability durability() {
-    require(replicas == 1 || replicas == 2, "--replicas: expected 1 or 2, got %d", replicas);
+    int required = replicas == null ? 1 : replicas;
+    require(required == 1 || required == 2, "--replicas: expected 1 or 2, got %d", required);
     require(
         checkpointDir != null || checkpointEvery == null,
         "--checkpoint-every: needs --checkpoint-dir");
     return new Durability(
-        replicas, checkpointDir == null ? null : checkpoints(checkpointDir), resume);
+        required,
+        checkpointDir == null ? null : checkpoints(checkpointDir),
+        resume,
+        replicas == null && onExecutors());
   }
 
   private Checkpoints checkpoints(String directory) {

@@ -286,6 +286,6 @@ final class VariantTrainer {
   /** Warm-ups and control runs are neither saved nor resumed. */
   private Durability durability(boolean keep) {
     Durability all = experiment.async().durability();
-    return keep ? all : Durability.none().withReplicas(all.replicas());
+    return keep ? all : all.withoutCheckpoints();
   }
 }

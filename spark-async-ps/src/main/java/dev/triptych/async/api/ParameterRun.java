@@ -71,8 +71,7 @@ public final class ParameterRun implements AutoCloseable {
     return await(
         () -> {
           RunServers servers =
-              new RunServers(
-                  spark, settings.placement(), Durability.none(), run.maxWait(), numParameters);
+              new RunServers(spark, settings.withDurability(Durability.none()), numParameters);
           try {
             servers.client().open(length -> ofShard(settings, length));
             servers.start();

@@ -57,6 +57,7 @@ public final class RunCoordinator implements RequestHandler {
   private final Set<String> asked = new HashSet<>();
   private final Set<Command> underWay = new HashSet<>();
   private final Set<String> listed = new HashSet<>();
+  private boolean wasReplicated;
   private int numFailovers;
   private int numRefusals;
   private long numTicks;
@@ -99,8 +100,11 @@ public final class RunCoordinator implements RequestHandler {
     return coordinator.numMoves() > 0 || !coordinator.failovers().isEmpty();
   }
 
-  /** Adds servers that were lost and shards that moved to the settings of a finished run. */
+  /** Adds the replicas, lost servers and moved shards to the settings of a finished run. */
   public synchronized void describe(Map<String, String> words) {
+    if (wasReplicated) {
+      words.put("replicas", String.valueOf(replicas));
+    }
     if (coordinator.numMoves() > 0) {
       words.put("shards-moved", String.valueOf(coordinator.numMoves()));
     }
@@ -117,9 +121,12 @@ public final class RunCoordinator implements RequestHandler {
   /**
    * Waits until every shard has its backup, as far as there are servers.
    *
-   * @throws InvalidInputException if there are servers, but one does not take a backup
+   * @param requireBackups whether a server that does not take a backup is an error
+   * @throws InvalidInputException if it is, and one does not
+   * @throws IllegalStateException if a shard is lost meanwhile
    */
-  public synchronized void awaitSettled(Duration maxWait) throws InterruptedException {
+  public synchronized void awaitSettled(Duration maxWait, boolean requireBackups)
+      throws InterruptedException {
     long deadline = System.nanoTime() + maxWait.toNanos();
     while (!coordinator.isSettled() && coordinator.failures().isEmpty()) {
       long left = deadline - System.nanoTime();
@@ -130,8 +137,12 @@ public final class RunCoordinator implements RequestHandler {
       }
       TimeUnit.NANOSECONDS.timedWait(this, left);
     }
+    String failure = failure();
+    if (failure != null) {
+      throw new IllegalStateException(failure);
+    }
     List<String> refusals = coordinator.refusals();
-    if (replicas > 1
+    if (requireBackups
         && !refusals.isEmpty()
         && coordinator.places().stream().anyMatch(place -> place.backup() == null)) {
       throw new InvalidInputException("--replicas " + replicas + ": " + refusals.get(0));
@@ -210,6 +221,8 @@ public final class RunCoordinator implements RequestHandler {
     for (; numRefusals < refusals.size(); numRefusals++) {
       LOG.warn("{}", refusals.get(numRefusals));
     }
+    wasReplicated |=
+        replicas > 1 && coordinator.places().stream().allMatch(place -> place.backup() != null);
     notifyAll();
   }
 

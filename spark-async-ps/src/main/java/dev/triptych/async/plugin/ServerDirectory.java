@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import org.apache.spark.ExecutorAllocationManager;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.plugin.DriverPlugin;
@@ -92,11 +93,12 @@ public final class ServerDirectory implements DriverPlugin {
    */
   public List<Address> await(SparkContext spark, int wanted, int required, Duration maxWait)
       throws InterruptedException {
-    int processes = spark.statusTracker().getExecutorInfos().length; // with the driver's
+    // Counted again while it waits, because one may be lost. The driver is among them.
+    IntSupplier executors = () -> Math.max(1, spark.statusTracker().getExecutorInfos().length - 1);
     return spark.isLocal()
-        ? await(1, maxWait, () -> {})
+        ? await(() -> 1, maxWait, () -> {})
         : await(
-            enough(Math.max(1, processes - 1), wanted, required),
+            () -> enough(executors.getAsInt(), wanted, required),
             maxWait,
             () -> request(spark, required));
   }
@@ -132,15 +134,15 @@ public final class ServerDirectory implements DriverPlugin {
    * @param everySecond done while it waits
    * @throws IllegalStateException if there are fewer after {@code maxWait}
    */
-  synchronized List<Address> await(int enough, Duration maxWait, Runnable everySecond)
+  synchronized List<Address> await(IntSupplier enough, Duration maxWait, Runnable everySecond)
       throws InterruptedException {
     long deadline = System.nanoTime() + maxWait.toNanos();
-    while (servers.size() < enough) {
+    while (servers.size() < enough.getAsInt()) {
       long left = deadline - System.nanoTime();
       if (left <= 0) {
         throw new IllegalStateException(
             "waited %d s for %d executors with a parameter server, only %d registered: %s"
-                .formatted(maxWait.toSeconds(), enough, servers.size(), servers));
+                .formatted(maxWait.toSeconds(), enough.getAsInt(), servers.size(), servers));
       }
       everySecond.run();
       TimeUnit.NANOSECONDS.timedWait(this, Math.min(left, SECOND_NANOS));

@@ -120,7 +120,7 @@ public record AsyncSettings(
         consistency,
         Traffic.plain(),
         DelayRules.none(),
-        Durability.none(),
+        Durability.of(null, null),
         Transport.SOCKET,
         null);
   }

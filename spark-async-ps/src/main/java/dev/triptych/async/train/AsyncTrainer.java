@@ -2,6 +2,7 @@ package dev.triptych.async.train;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.model.Objective;
@@ -13,6 +14,8 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.worker.TaskSlots;
 import java.util.List;
 import org.apache.spark.SparkContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Asynchronous training through a parameter server (Li et al., Scaling Distributed Machine Learning
@@ -27,6 +30,8 @@ import org.apache.spark.SparkContext;
  * servers say, and no gradient is applied twice.
  */
 public final class AsyncTrainer implements Trainer<AsyncSettings> {
+  private static final Logger LOG = LoggerFactory.getLogger(AsyncTrainer.class);
+  private static final int MAX_OPEN_ATTEMPTS = 4;
 
   /**
    * @throws InvalidInputException if settings and data do not fit together, or the executors run
@@ -65,16 +70,18 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
           return new AsyncRun(data, settings, progress, format, memory).train();
         }
       }
-      try (RunServers servers =
-              new RunServers(
-                  spark,
-                  settings.placement(),
-                  settings.durability(),
-                  run.maxWait(),
-                  objective.model().numParameters());
-          ServedParameters served =
-              new ServedParameters(objective, data, settings, format, servers)) {
-        return new AsyncRun(data, settings, progress, format, served).train();
+      for (int attempt = 1; ; attempt++) {
+        RunServers servers = new RunServers(spark, settings, objective.model().numParameters());
+        try (servers;
+            ServedParameters served =
+                new ServedParameters(objective, data, settings, format, servers)) {
+          return new AsyncRun(data, settings, progress, format, served).train();
+        } catch (ParameterServerException | IllegalStateException e) {
+          if (attempt == MAX_OPEN_ATTEMPTS || !servers.wasLostBeforeTraining()) {
+            throw e;
+          }
+          LOG.warn("opening the run again: {}", e.getMessage());
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

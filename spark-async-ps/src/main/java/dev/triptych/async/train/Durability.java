@@ -11,11 +11,26 @@ import org.jspecify.annotations.Nullable;
  * @param replicas of each shard, on different servers: 1 or 2
  * @param checkpoints where and how often the run is saved, or null
  * @param resumeFrom directory of a run that was saved and goes on here, or null
+ * @param automaticBackups whether shards on executors get a second replica beyond {@code replicas}
+ *     whenever there is a second executor, provided that the model fits
  */
 public record Durability(
-    int replicas, @Nullable Checkpoints checkpoints, @Nullable String resumeFrom) {
+    int replicas,
+    @Nullable Checkpoints checkpoints,
+    @Nullable String resumeFrom,
+    boolean automaticBackups) {
   public Durability {
     require(replicas == 1 || replicas == 2, "1 or 2 replicas, got %d", replicas);
+  }
+
+  /** Creates a durability with exactly this number of replicas. */
+  public Durability(int replicas, @Nullable Checkpoints checkpoints, @Nullable String resumeFrom) {
+    this(replicas, checkpoints, resumeFrom, false);
+  }
+
+  /** Returns a durability with the default replicas: one, and automatic backups on executors. */
+  public static Durability of(@Nullable Checkpoints checkpoints, @Nullable String resumeFrom) {
+    return new Durability(1, checkpoints, resumeFrom, true);
   }
 
   /** Nothing but worker tasks and connections. */
@@ -23,8 +38,13 @@ public record Durability(
     return new Durability(1, null, null);
   }
 
-  /** The same with another number of replicas. */
+  /** The same with exactly this number of replicas. */
   public Durability withReplicas(int other) {
     return new Durability(other, checkpoints, resumeFrom);
+  }
+
+  /** Returns the same replicas for a run that is neither saved nor resumed. */
+  public Durability withoutCheckpoints() {
+    return new Durability(replicas, null, null, automaticBackups);
   }
 }

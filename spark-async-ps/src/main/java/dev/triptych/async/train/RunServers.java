@@ -7,6 +7,9 @@ import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.client.RunCoordinator;
 import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.plugin.ServerDirectory;
+import dev.triptych.async.protocol.Answer.Reason;
+import dev.triptych.async.protocol.Answer.Rejected;
+import dev.triptych.async.protocol.Message;
 import dev.triptych.async.replica.Timeouts;
 import dev.triptych.async.server.ParameterServer;
 import dev.triptych.core.InvalidInputException;
@@ -36,6 +39,8 @@ public final class RunServers implements AutoCloseable {
   private final ShardPlacement placement;
   private final Durability durability;
   private final Duration maxWait;
+  // Of each shard, as far as there are servers.
+  private final int replicas;
   // All that there were at the beginning; more than one for each shard where there are many.
   private final List<Address> servers;
   private final @Nullable ParameterServer ownServer;
@@ -44,23 +49,18 @@ public final class RunServers implements AutoCloseable {
   private final DriverClient client;
   // Null before the shards are open, and where they never move, as in this process.
   private volatile @Nullable RunCoordinator coordinator;
+  private boolean isTraining;
 
   /**
    * Finds the servers, or starts one here; no shard is opened yet.
    *
-   * @param maxWait bound of every wait
    * @param numParameters d
    */
-  public RunServers(
-      SparkContext spark,
-      ShardPlacement placement,
-      Durability durability,
-      Duration maxWait,
-      int numParameters)
+  public RunServers(SparkContext spark, AsyncSettings settings, int numParameters)
       throws InterruptedException {
-    this.placement = placement;
-    this.durability = durability;
-    this.maxWait = maxWait;
+    placement = settings.placement();
+    durability = settings.durability();
+    maxWait = settings.run().maxWait();
     boolean here = placement.deployment() == Deployment.DRIVER;
     List<Address> others = here ? List.of() : others(spark);
     int numServers = here ? 1 : others.size();
@@ -70,6 +70,14 @@ public final class RunServers implements AutoCloseable {
         durability.replicas(),
         placement.deployment().optionName(),
         numServers);
+    boolean backsUp =
+        wantsBackups() && backupsFit(settings, numParameters, numServers, spark.executorMemory());
+    if (wantsBackups() && !backsUp) {
+      LOG.warn(
+          "the shards have no backups, which might not fit in the executors' memory, so losing an"
+              + " executor can end the run; raise spark.executor.memory or set --replicas");
+    }
+    replicas = backsUp ? 2 : durability.replicas();
     ownServer = here ? ParameterServer.start("parameter server", SERVER_EVENT_LOOPS) : null;
     servers = ownServer == null ? others : List.of(ownServer.address());
     endpoint = Endpoint.open("driver of an asynchronous run", 1, this::locate);
@@ -84,6 +92,24 @@ public final class RunServers implements AutoCloseable {
     client = new DriverClient(endpoint, location, maxWait);
   }
 
+  private boolean wantsBackups() {
+    return durability.automaticBackups() && placement.deployment() == Deployment.EXECUTORS;
+  }
+
+  /**
+   * Returns false if backups could take a server beyond its memory limit, which would fail a run
+   * that works without them. Assumes the largest optimizer state and no untouched pages.
+   */
+  static boolean backupsFit(
+      AsyncSettings settings, int numParameters, int numServers, long heapMebibytes) {
+    int shards = settings.placement().shards();
+    double shardBytes =
+        8.0 * numParameters / shards * (3 + settings.run().maxSnapshots(numParameters));
+    double primaries = Math.ceil((double) shards / numServers);
+    double withBackups = Math.min(shards, Math.ceil(2.0 * shards / numServers));
+    return withBackups == primaries || withBackups * shardBytes <= (heapMebibytes << 20) / 2.0;
+  }
+
   /** The servers outside this process, once as many have come as the run needs. */
   private List<Address> others(SparkContext spark) throws InterruptedException {
     if (placement.deployment() == Deployment.STANDALONE) {
@@ -95,16 +121,33 @@ public final class RunServers implements AutoCloseable {
       throw new InvalidInputException(
           "--deployment executors needs spark.plugins=dev.triptych.async.plugin.TriptychPlugin");
     }
-    return directory.await(spark, placement.shards(), durability.replicas(), maxWait);
+    int wanted = Math.max(placement.shards(), wantsBackups() ? 2 : 1);
+    return directory.await(spark, wanted, durability.replicas(), maxWait);
   }
 
   private void locate(ByteBuffer question, Reply reply) {
     RunCoordinator started = coordinator;
-    if (started == null) {
-      reply.failure("the shards are where they were opened");
-    } else {
+    if (started != null) {
       started.handle(question, reply);
+    } else if (hasLostExecutor()) {
+      String why = "an executor with a shard was lost while the run was being opened";
+      reply.success(Message.encode(new Rejected(Reason.UNKNOWN_RUN, why)));
+    } else {
+      reply.failure("the shards are where they were opened");
     }
+  }
+
+  private boolean hasLostExecutor() {
+    RunCoordinator started = coordinator;
+    return placement.deployment() == Deployment.EXECUTORS
+        && (started == null
+            ? !present().containsAll(location.servers())
+            : started.failure() != null);
+  }
+
+  /** Whether an executor with a shard was lost before training, so the run can be opened anew. */
+  boolean wasLostBeforeTraining() {
+    return !isTraining && hasLostExecutor();
   }
 
   /** The servers that a run may use now; executors come and go. */
@@ -132,14 +175,10 @@ public final class RunServers implements AutoCloseable {
     }
     RunCoordinator started =
         new RunCoordinator(
-            endpoint,
-            location,
-            durability.replicas(),
-            servers,
-            this::present,
-            Timeouts.of(durability.replicas(), maxWait));
+            endpoint, location, replicas, servers, this::present, Timeouts.of(replicas, maxWait));
     coordinator = started;
-    started.awaitSettled(maxWait);
+    started.awaitSettled(maxWait, durability.replicas() > 1);
+    isTraining = true;
   }
 
   /** What has become of the servers; null where shards never move. */

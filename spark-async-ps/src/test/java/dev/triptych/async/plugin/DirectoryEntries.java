@@ -15,7 +15,7 @@ public final class DirectoryEntries {
     if (directory == null) {
       throw new IllegalStateException("Spark runs without the plugin");
     }
-    List<Address> servers = directory.await(count, Duration.ofMinutes(2), () -> {});
+    List<Address> servers = directory.await(() -> count, Duration.ofMinutes(2), () -> {});
     for (int executor = 0; executor < count; executor++) {
       Address other = replacement.apply(servers.get(executor));
       Object unused = directory.receive(ServerDirectory.entry(String.valueOf(executor), other));

@@ -20,7 +20,7 @@ class ServerDirectoryTest {
   void theWaitHasABoundAndNamesWhoCame() {
     ServerDirectory directory = new ServerDirectory();
     assertThat(directory.receive("0 host-a:7171")).isEqualTo("registered");
-    assertThatThrownBy(() -> directory.await(2, Duration.ofMillis(1), () -> {}))
+    assertThatThrownBy(() -> directory.await(() -> 2, Duration.ofMillis(1), () -> {}))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining(
             "for 2 executors with a parameter server, only 1 registered: {0=host-a");
