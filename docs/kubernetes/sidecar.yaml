@@ -1,5 +1,5 @@
 # One training job with its parameter server as a sidecar: the driver and the server share a pod and end together.
-# Needs Kubernetes 1.29 (native sidecars), the Secret of statefulset.yaml and a service account "spark" that may create pods.
+# Needs Kubernetes 1.29 (native sidecars), rbac.yaml and the two Secrets of ../kubernetes.md.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -64,6 +64,17 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+          envFrom:
+            - secretRef:
+                name: triptych-s3
           command:
             - /opt/spark/bin/spark-submit
           args:
@@ -71,12 +82,17 @@ spec:
             - --deploy-mode=client
             - --class=dev.triptych.cli.Triptych
             - --conf=spark.driver.host=$(POD_IP)
+            - --conf=spark.kubernetes.namespace=$(POD_NAMESPACE)
+            - --conf=spark.kubernetes.driver.pod.name=$(POD_NAME) # owns the executors, which are deleted with it
             - --conf=spark.executor.instances=4
+            - --conf=spark.executor.cores=2
             - --conf=spark.kubernetes.container.image=triptych:0.1.0
             - --conf=spark.authenticate=true
             - --conf=spark.authenticate.secret.file=/etc/triptych/secret
             - --conf=spark.network.crypto.enabled=true
             - --conf=spark.kubernetes.executor.secrets.triptych-secret=/etc/triptych
+            - --conf=spark.kubernetes.executor.secretKeyRef.AWS_ACCESS_KEY_ID=triptych-s3:AWS_ACCESS_KEY_ID
+            - --conf=spark.kubernetes.executor.secretKeyRef.AWS_SECRET_ACCESS_KEY=triptych-s3:AWS_SECRET_ACCESS_KEY
             - /opt/triptych/triptych.jar
             - train
             - --modes=async
@@ -84,8 +100,11 @@ spec:
             - --servers=$(POD_IP):7171
             - --workers=8
             - --data=synthetic:clicklog,rows=200000,features=100000,nonzeros=50
-            - --no-weights
-            - --out=/tmp/report
+            - --out=s3a://bucket/models/$(POD_NAME) # replace the bucket; the pod's own files are deleted with it
+          resources:
+            requests:
+              cpu: "1"
+              memory: 2Gi
           volumeMounts:
             - name: secret
               mountPath: /etc/triptych

@@ -1,21 +1,11 @@
-# Two parameter servers of their own: a Secret, a headless Service that gives each pod a name, a StatefulSet.
-# Then: … train --modes async --deployment standalone \
-#   --servers triptych-ps-0.triptych-ps:7171,triptych-ps-1.triptych-ps:7171
-apiVersion: v1
-kind: Secret
-metadata:
-  name: triptych-secret
-type: Opaque
-stringData:
-  secret: replace-me # for example the output of: openssl rand -hex 32
----
+# Two parameter servers that outlive jobs, and a headless Service that names them. See ../kubernetes.md.
 apiVersion: v1
 kind: Service
 metadata:
   name: triptych-ps
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # a server listens on its own name, which must be known before it is ready
+  publishNotReadyAddresses: true # publishes the new address of a restarted server without delay
   selector:
     app: triptych-ps
   ports:
@@ -32,6 +22,7 @@ spec:
   serviceName: triptych-ps
   replicas: 2
   podManagementPolicy: Parallel
+  minReadySeconds: 60 # in a rolling update, time for runs to find one server again before the next stops
   selector:
     matchLabels:
       app: triptych-ps
@@ -45,19 +36,22 @@ spec:
         prometheus.io/path: /metrics
     spec:
       terminationGracePeriodSeconds: 30 # a server takes up to 20 s to stop
+      automountServiceAccountToken: false
+      securityContext:
+        fsGroup: 185 # the group of the image's user, which cannot write the volume otherwise
       containers:
         - name: server
           image: triptych:0.1.0 # docs/kubernetes/Dockerfile
           env:
-            - name: POD_NAME
+            - name: POD_IP
               valueFrom:
                 fieldRef:
-                  fieldPath: metadata.name
+                  fieldPath: status.podIP
             - name: TRIPTYCH_JAVA_OPTS
               value: -XX:MaxRAMPercentage=75
           args:
             - server
-            - --host=$(POD_NAME).triptych-ps
+            - --host=$(POD_IP)
             - --port=7171
             - --health-port=8080
             - --conf=spark.authenticate=true
@@ -69,11 +63,16 @@ spec:
               containerPort: 7171
             - name: health
               containerPort: 8080
+          startupProbe: # the health port opens after the shards are restored
+            httpGet:
+              path: /healthz
+              port: health
+            periodSeconds: 2
+            failureThreshold: 150
           livenessProbe:
             httpGet:
               path: /healthz
               port: health
-            initialDelaySeconds: 10
             periodSeconds: 10
           readinessProbe:
             httpGet:

@@ -26,7 +26,7 @@ class KubernetesManifestsTest {
     JsonNode pod = podOf(file);
     JsonNode server = container(pod, "server");
     ParseResult parsed = parse(server);
-    assertThat(parsed.matchedOptionValue("--host", "")).startsWith("$(POD_");
+    assertThat(parsed.matchedOptionValue("--host", "")).isEqualTo("$(POD_IP)");
     int port = parsed.matchedOptionValue("--port", 0);
     int health = parsed.matchedOptionValue("--health-port", 0);
     assertThat(port(server, "parameters")).isEqualTo(port);
@@ -39,7 +39,7 @@ class KubernetesManifestsTest {
         paths.add(get.path("path").asText());
       }
     }
-    assertThat(paths).containsExactlyInAnyOrder("/healthz", "/readyz");
+    assertThat(paths).containsOnly("/healthz", "/readyz");
     // Beyond ServerCommand's bound for a graceful stop.
     assertThat(pod.path("terminationGracePeriodSeconds").asInt()).isGreaterThan(20);
   }
@@ -48,17 +48,16 @@ class KubernetesManifestsTest {
   @ValueSource(strings = {"statefulset.yaml", "sidecar.yaml"})
   void theSecretIsAMountedFileAndOnNoCommandLine(String file) throws IOException {
     JsonNode pod = podOf(file);
-    JsonNode secret = object("statefulset.yaml", "Secret");
-    String name = secret.path("metadata").path("name").asText();
-    assertThat(pod.path("volumes").get(0).path("secret").path("secretName").asText())
-        .isEqualTo(name);
+    String name = pod.path("volumes").get(0).path("secret").path("secretName").asText();
+    assertThat(FOLDER.resolveSibling("kubernetes.md"))
+        .content()
+        .contains("create secret generic " + name + " --from-file=secret=");
     for (JsonNode container : containers(pod)) {
       List<String> arguments = arguments(container);
       assertThat(arguments).contains("--conf=spark.authenticate=true");
       String mount = container.path("volumeMounts").get(0).path("mountPath").asText();
-      String key = secret.path("stringData").fieldNames().next();
       assertThat(arguments)
-          .contains("--conf=spark.authenticate.secret.file=" + mount + "/" + key)
+          .contains("--conf=spark.authenticate.secret.file=" + mount + "/secret")
           .noneMatch(argument -> argument.contains("spark.authenticate.secret="));
     }
   }
@@ -76,6 +75,8 @@ class KubernetesManifestsTest {
     assertThat(parsed.matchedOptionValue("--servers", "")).isEqualTo("$(POD_IP):" + port);
     assertThat(parsed.<Deployment>matchedOptionValue("--deployment", null))
         .isEqualTo(Deployment.STANDALONE);
+    assertThat(parsed.hasMatchedOption("--no-weights")).isFalse();
+    assertThat(parsed.matchedOption("--out").stringValues().get(0)).startsWith("s3a://");
   }
 
   @Test
@@ -87,7 +88,6 @@ class KubernetesManifestsTest {
     assertThat(service.path("spec").path("selector"))
         .isEqualTo(set.path("spec").path("template").path("metadata").path("labels"));
     JsonNode server = container(podOf("statefulset.yaml"), "server");
-    assertThat(parse(server).matchedOptionValue("--host", "")).isEqualTo("$(POD_NAME)." + name);
     for (JsonNode port : service.path("spec").path("ports")) {
       assertThat(port.path("port").asInt()).isEqualTo(port(server, port.path("name").asText()));
     }
@@ -102,6 +102,7 @@ class KubernetesManifestsTest {
     JsonNode claim =
         object("statefulset.yaml", "StatefulSet").path("spec").path("volumeClaimTemplates").get(0);
     assertThat(claim.path("metadata").path("name")).isEqualTo(mount.path("name"));
+    assertThat(podOf("statefulset.yaml").at("/securityContext/fsGroup").asInt()).isEqualTo(185);
   }
 
   private static ParseResult parse(JsonNode container) {
