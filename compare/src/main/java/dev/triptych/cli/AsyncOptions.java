@@ -116,8 +116,8 @@ final class AsyncOptions {
       names = "--checkpoint-dir",
       paramLabel = "DIR",
       description =
-          "Checkpoint directory for async and gossip, on any Hadoop file system. Gossip"
-              + " uses the subdirectory gossip-ALGORITHM. The latest two checkpoints are kept.")
+          "Checkpoint directory on any Hadoop file system. Sync uses the subdirectory sync,"
+              + " gossip gossip-ALGORITHM. The latest two checkpoints are kept.")
   @Nullable String checkpointDir;
 
   @Option(

@@ -141,12 +141,9 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
         consistency,
         Transport.SOCKET,
         resumeFrom(),
-        run -> {
-          AsyncSettings settings =
-              AsyncSettings.of(run, params.getNumServers(), deployment, consistency);
-          return settings.withDurability(
-              new Durability(settings.durability().replicas(), checkpoints(), resumeFrom()));
-        });
+        run ->
+            AsyncSettings.of(run, params.getNumServers(), deployment, consistency)
+                .withDurability(Durability.of(checkpoints(), resumeFrom())));
   }
 
   private Consistency consistency() {
