@@ -31,15 +31,11 @@ record JobActivity(SparkContext spark, List<StageData> stages) {
   }
 
   /** Returns a number that changes when a task ends or, with each heartbeat, has read more. */
-  long progress() {
+  long progress(TaskReads reads) {
     return stages.stream()
         .mapToLong(
             stage ->
-                stage.numCompleteTasks()
-                    + stage.numFailedTasks()
-                    + stage.inputRecords()
-                    + stage.inputBytes()
-                    + stage.shuffleReadRecords())
+                stage.numCompleteTasks() + stage.numFailedTasks() + reads.advances(stage.stageId()))
         .sum();
   }
 

@@ -69,13 +69,14 @@ public final class WatchedJob {
     Thread thread = new Thread(task, "triptych-job");
     thread.setDaemon(true);
     thread.start();
-    Watchdog watchdog = new Watchdog(spark.sc(), what, maxSilence);
-    try {
+    try (TaskReads reads = new TaskReads(spark.sc())) {
+      Watchdog watchdog = new Watchdog(spark.sc(), what, maxSilence);
       while (true) {
         try {
           return task.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-          watchdog.check(JobActivity.of(spark.sc(), tag), progress.getAsLong());
+          JobActivity activity = JobActivity.of(spark.sc(), tag);
+          watchdog.check(activity, activity.progress(reads) + progress.getAsLong());
         }
       }
     } catch (ExecutionException e) {
@@ -108,9 +109,9 @@ public final class WatchedJob {
       this.maxSilence = maxSilence;
     }
 
-    void check(JobActivity jobs, long reported) {
+    void check(JobActivity jobs, long progress) {
       Duration timeout = timeout(jobs);
-      List<Object> latest = List.of(jobs.progress(), reported, timeout);
+      List<Object> latest = List.of(progress, timeout);
       if (!latest.equals(state)) {
         state = latest;
         since = System.nanoTime();

@@ -88,7 +88,7 @@ class WatchedJobIT {
   @Tag("drill")
   void aLongTaskThatKeepsReadingIsNoTimeout() throws Exception {
     try (SparkSession session =
-        SparkSessions.local2(Map.of("spark.executor.heartbeatInterval", "100ms"))) {
+        SparkSessions.local2(Map.of("spark.executor.heartbeatInterval", "500ms"))) {
       JavaSparkContext context = JavaSparkContext.fromSparkContext(session.sparkContext());
       JavaRDD<Integer> cached = context.parallelize(Collections.nCopies(80, 1), 1).cache();
       assertThat(cached.count()).isEqualTo(80);
