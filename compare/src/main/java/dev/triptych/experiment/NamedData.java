@@ -19,9 +19,9 @@ import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.RatingsLoader;
 import dev.triptych.spark.table.InputSchema;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.stream.Stream;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.Path;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.jspecify.annotations.Nullable;
 
@@ -45,16 +45,18 @@ record NamedData(
    *
    * @throws InvalidInputException if nothing is called so
    */
-  static NamedData of(String data, Progress progress) {
+  static NamedData of(String data, Configuration hadoop, Progress progress) {
     if (data.startsWith(SyntheticSpec.PREFIX)) {
       return new NamedData(data, SyntheticSpec.parse(data), null, progress);
     }
+    // A user's own data of that name, on the default file system, comes first.
+    if (!data.matches("[A-Za-z0-9_-]+") || isThere(data, hadoop)) {
+      return new NamedData(data, null, null, progress);
+    }
     Catalogue catalogue = Catalogue.load();
-    // A user's own data of that name comes first.
-    boolean isThere = isThere(Path.of(data));
-    Dataset catalogued = isThere ? null : catalogue.find(data).orElse(null);
+    Dataset catalogued = catalogue.find(data).orElse(null);
     require(
-        isThere || catalogued != null || !data.matches("[A-Za-z0-9_-]+"),
+        catalogued != null,
         "--data: no file or dataset is named \"%s\"%s",
         data,
         Suggestion.of(data, catalogue.datasets().stream().map(Dataset::name).toList()));
@@ -62,14 +64,14 @@ record NamedData(
   }
 
   /** Whether a user's own data is there. An empty folder, such as a new --out, hides no set. */
-  static boolean isThere(Path path) {
-    if (!Files.isDirectory(path)) {
-      return Files.exists(path);
-    }
-    try (Stream<Path> entries = Files.list(path)) {
-      return entries.findAny().isPresent();
+  static boolean isThere(String name, Configuration hadoop) {
+    Path path = new Path(name);
+    try {
+      FileSystem files = path.getFileSystem(hadoop);
+      return files.exists(path)
+          && (files.getFileStatus(path).isFile() || files.listStatusIterator(path).hasNext());
     } catch (IOException e) {
-      return true;
+      return true; // Reading it reports the failure.
     }
   }
 
@@ -105,13 +107,13 @@ record NamedData(
       return loader.generate(generated.generator(), generated.rows(), generated.testRows());
     }
     if (catalogued == null) {
-      DataSource testSource = test == null ? null : testSource(test);
+      DataSource testSource = test == null ? null : testSource(test, loader);
       return loader.load(DataSource.of(data), testSource);
     }
     Fetch.Fetched train = progress.fetch(catalogued, "train");
     DataSource testSource =
         test != null
-            ? testSource(test)
+            ? testSource(test, loader)
             : loader.holdout() == null ? ownTestSource(catalogued, loader) : null;
     LoadOptions options = loader.options();
     LoadOptions ofSet =
@@ -119,7 +121,7 @@ record NamedData(
     return loader
         .withOptions(
             options.numFeatures() == null ? ofSet.withNumFeatures(catalogued.features()) : ofSet)
-        .load(DataSource.of(train.path().toString()), testSource);
+        .load(source(train, loader), testSource);
   }
 
   /**
@@ -153,8 +155,11 @@ record NamedData(
               loader.options());
       return LoadedInput.of(ratings, InputSchema.ofRatings());
     }
-    String path = catalogued == null ? data : progress.fetch(catalogued, "all").path().toString();
-    return loader.loadRatings(DataSource.of(path), testShare);
+    return loader.loadRatings(
+        catalogued == null
+            ? DataSource.of(data)
+            : source(progress.fetch(catalogued, "all"), loader),
+        testShare);
   }
 
   /** F* of a problem on this data, where it is known. */
@@ -191,7 +196,7 @@ record NamedData(
   private @Nullable DataSource ownTestSource(Dataset dataset, InputLoader loader) {
     try {
       return dataset.file("test").isPresent()
-          ? DataSource.of(progress.fetch(dataset, "test").path().toString())
+          ? source(progress.fetch(dataset, "test"), loader)
           : null;
     } catch (InvalidInputException e) {
       loader.notes().warn("training without a test set: " + e.getMessage());
@@ -200,12 +205,15 @@ record NamedData(
   }
 
   /** The test set's files: a path, or a split of a catalogue set such as {@code a9a:test}. */
-  private DataSource testSource(String test) {
+  private DataSource testSource(String test, InputLoader loader) {
     int colon = Math.max(0, test.lastIndexOf(':'));
-    return DataSource.of(
-        Catalogue.load()
-            .find(test.substring(0, colon))
-            .map(dataset -> progress.fetch(dataset, test.substring(colon + 1)).path().toString())
-            .orElse(test));
+    return Catalogue.load()
+        .find(test.substring(0, colon))
+        .map(dataset -> source(progress.fetch(dataset, test.substring(colon + 1)), loader))
+        .orElseGet(() -> DataSource.of(test));
+  }
+
+  private static DataSource source(Fetch.Fetched file, InputLoader loader) {
+    return DataSource.of(SharedCopies.of(file.path(), loader.spark().sparkContext()));
   }
 }

@@ -80,10 +80,20 @@ public record Fetch(Path folder, @Nullable String mirror, Duration maxSilence, P
     String dir = environment.get(FOLDER_VARIABLE);
     Path folder =
         dir == null || dir.isBlank()
-            ? Path.of(System.getProperty("user.home"), ".triptych", "datasets")
+            ? defaultFolder(Path.of(System.getProperty("user.home")))
             : Path.of(dir);
     String named = mirror == null ? environment.get(MIRROR_VARIABLE) : mirror;
     return new Fetch(folder, named == null || named.isBlank() ? null : named, SILENCE);
+  }
+
+  /** Falls back to the temporary folder in containers, whose users often have no home. */
+  static Path defaultFolder(Path home) {
+    Path folder = home.resolve(".triptych").resolve("datasets");
+    return Files.isWritable(home) || Files.isDirectory(folder)
+        ? folder
+        : Path.of(
+            System.getProperty("java.io.tmpdir"),
+            "triptych-datasets-" + System.getProperty("user.name"));
   }
 
   /**

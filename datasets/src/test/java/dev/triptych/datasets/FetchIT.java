@@ -286,6 +286,15 @@ class FetchIT {
   }
 
   @Test
+  void aUserWithoutAHomeDownloadsToTheTemporaryFolder() throws IOException {
+    Path home = cache().resolve("home");
+    assertThat(Fetch.defaultFolder(home))
+        .hasParentRaw(Path.of(System.getProperty("java.io.tmpdir")));
+    Files.createDirectories(home);
+    assertThat(Fetch.defaultFolder(home)).isEqualTo(home.resolve(".triptych/datasets"));
+  }
+
+  @Test
   void theRealMirrorHoldsWhatTheCatalogueSays() {
     Path mirror = DatasetMirror.assumePresent();
     Fetch fetch = fetch(mirror.toString());
