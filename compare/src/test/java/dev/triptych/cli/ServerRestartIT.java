@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("drill")
 @Timeout(300)
 class ServerRestartIT {
-  private static final Duration LONG = Duration.ofSeconds(120);
+  private static final Duration LONG = Duration.ofMinutes(2);
   private static final Duration OUTAGE = Duration.ofSeconds(7);
   private static final String TRAIN =
       "train --modes async --data synthetic:clicklog,rows=800,features=40,nonzeros=5,seed=3"
