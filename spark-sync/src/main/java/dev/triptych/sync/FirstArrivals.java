@@ -25,6 +25,12 @@ final class FirstArrivals {
    * @param numUsed K, from 1 to N
    */
   FirstArrivals(int numWorkers, int numUsed) {
+    this(numWorkers, numUsed, 0);
+  }
+
+  /** Begins at a later step, for a run that resumes. */
+  FirstArrivals(int numWorkers, int numUsed, long firstStep) {
+    this.current = firstStep;
     check(numUsed >= 1 && numUsed <= numWorkers, "the first %s of %s", numUsed, numWorkers);
     this.numWorkers = numWorkers;
     this.numUsed = numUsed;

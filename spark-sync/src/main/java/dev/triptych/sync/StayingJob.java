@@ -40,7 +40,8 @@ final class StayingJob implements AutoCloseable {
       JavaSparkContext spark,
       TrainingPlan plan,
       WorkerGroup workers,
-      GangLaunch launch) {
+      GangLaunch launch,
+      long firstStep) {
     RunSettings run = plan.settings().run();
     Desk desk = Desk.open(jobId);
     this.spark = spark;
@@ -51,7 +52,7 @@ final class StayingJob implements AutoCloseable {
     this.reports = new TaskReports(desk);
     if (plan.settings().backupWorkers() > 0) {
       int numUsed = run.numWorkers() - plan.settings().backupWorkers();
-      new Arrivals(desk, new FirstArrivals(run.numWorkers(), numUsed), plan.maxWait());
+      new Arrivals(desk, new FirstArrivals(run.numWorkers(), numUsed, firstStep), plan.maxWait());
     }
   }
 
@@ -102,14 +103,17 @@ final class StayingJob implements AutoCloseable {
   }
 
   private void throwIfFailed(long graceNanos) {
+    if (launch.isAborted()) {
+      return; // The job is about to throw Spark's reason, and must not restart.
+    }
     TaskReports.Failed failed = reports.failure();
     String run = "run " + address().runId();
-    if (failed != null && failed.kind() == FailureKind.ERROR) {
-      throw new IllegalStateException(run + " failed: " + failed.message());
-    }
     String lost = launch.lostTask();
     if (lost != null || (failed != null && failed.kind() == FailureKind.LOSS)) {
       throw new LostTaskException(lost != null ? lost : Objects.requireNonNull(failed).message());
+    }
+    if (failed != null && failed.kind() == FailureKind.ERROR) {
+      throw new IllegalStateException(run + " failed: " + failed.message());
     }
     if (failed != null && reports.nanosSinceFailure() >= graceNanos) {
       List<String> silent = graceNanos == 0 ? List.of() : launch.runningTasks();

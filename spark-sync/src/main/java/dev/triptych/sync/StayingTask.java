@@ -78,6 +78,9 @@ record StayingTask(
           ring.fail(cause);
           throw new TaskKilledException("killed by Spark");
         }
+        if (TaskContext.get().fetchFailed().isDefined()) {
+          throw e; // Spark has to learn which shuffle output is gone; the driver then restarts.
+        }
         List<Integer> indices = workers.stream().map(Worker::index).toList();
         result.failure = "workers %s: %s".formatted(indices, cause);
         result.failureKind = FailureKind.of(cause);

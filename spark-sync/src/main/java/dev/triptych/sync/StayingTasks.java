@@ -133,7 +133,7 @@ final class StayingTasks {
     String jobId = numJobs == 0 ? runId : runId + "-" + numJobs;
     numJobs++;
     Broadcast<byte[]> from = point == null ? null : spark.broadcast(point);
-    try (StayingJob job = new StayingJob(jobId, spark, plan, workers, launch)) {
+    try (StayingJob job = new StayingJob(jobId, spark, plan, workers, launch, start.updates())) {
       TaskReports reports = job.reports();
       try {
         return job.run(

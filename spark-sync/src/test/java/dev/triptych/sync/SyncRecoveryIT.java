@@ -23,6 +23,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
@@ -32,6 +33,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongPredicate;
 import org.apache.spark.TaskContext;
 import org.apache.spark.TaskKilledException;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -92,6 +95,39 @@ class SyncRecoveryIT {
 
     assertThat(run.settings()).containsEntry("restarts", "1");
     assertThat(run.finalObjective()).isCloseTo(undisturbed.finalObjective(), within(1e-10));
+  }
+
+  @Test
+  void aRunWithBackupWorkersResumes() {
+    SyncSettings settings = sgd(Aggregation.ALL_REDUCE).withBackupWorkers(1);
+    TrainingRun whole = train(settings.withDurability(every(5), null));
+
+    TrainingRun resumed = train(settings.withDurability(null, folder.toString()));
+
+    assertThat(resumed.updates()).isEqualTo(whole.updates());
+    assertThat(resumed.batches()).isEqualTo(whole.batches() * 2 / EPOCHS);
+  }
+
+  @Test
+  void aCancelledRunDoesNotRestart() {
+    JavaSparkContext spark = SparkSessions.local2Context();
+    RunSettings endless = run(WORKERS, 1e9);
+    // The driver is still busy in the listener when it learns that the tasks were killed.
+    ProgressListener cancels =
+        (epochs, of) -> {
+          if (epochs > 0) {
+            spark.cancelAllJobs();
+            Awaitility.await()
+                .until(() -> TaskSlots.awaitFree(spark.sc(), 2, endless.maxWait()) == 2);
+          }
+        };
+    SyncSettings settings =
+        new SyncSettings(endless, SyncSettings.Algorithm.SGD).with(Aggregation.ALL_REDUCE);
+
+    assertThatThrownBy(() -> train(settings, BLOCKS, cancels))
+        .isInstanceOf(RunStoppedException.class)
+        .hasMessageContaining("cancelled")
+        .hasMessageNotContaining("losses");
   }
 
   @Test
@@ -180,6 +216,11 @@ class SyncRecoveryIT {
   }
 
   private static TrainingRun train(SyncSettings settings, List<ExampleBlock> blocks) {
+    return train(settings, blocks, ProgressListener.SILENT);
+  }
+
+  private static TrainingRun train(
+      SyncSettings settings, List<ExampleBlock> blocks, ProgressListener progress) {
     long[] rows = blocks.stream().mapToLong(ExampleBlock::numRows).toArray();
     TrainingData data =
         TrainingData.of(
@@ -189,7 +230,7 @@ class SyncRecoveryIT {
             (long) WORKERS * ROWS * FEATURES,
             1);
     Objective objective = new Objective(new LinearModel(new KillingLoss(), FEATURES, true), 1e-2);
-    return new SyncTrainer().train(objective, data, settings, ProgressListener.SILENT);
+    return new SyncTrainer().train(objective, data, settings, progress);
   }
 
   /** The logistic loss, which has Spark kill its task at a chosen call. */

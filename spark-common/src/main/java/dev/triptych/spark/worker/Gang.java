@@ -67,11 +67,9 @@ public final class Gang {
         return job.run(grouping.apply(1), launch);
       }
     }
-    long deadline = System.nanoTime() + Timeouts.QUEUE.toNanos();
     int maxTasks = numWorkers;
     while (true) {
-      long left = deadline - System.nanoTime();
-      if (left <= 0 || !ADMISSION.tryAcquire(left, TimeUnit.NANOSECONDS)) {
+      if (!ADMISSION.tryAcquire(Timeouts.QUEUE.toNanos(), TimeUnit.NANOSECONDS)) {
         throw new IllegalStateException("other jobs have taken all task slots for a day");
       }
       try (GangLaunch launch = new GangLaunch(spark, ADMISSION::release)) {
@@ -84,9 +82,8 @@ public final class Gang {
           if (!launch.isStalled() || Thread.currentThread().isInterrupted()) {
             throw e;
           }
-          int started = launch.numStarted();
-          LOG.warn("only {} of {} tasks got a slot; resubmitting", started, group.numTasks());
-          maxTasks = started > 0 ? started : maxTasks;
+          maxTasks = launch.numStarted();
+          LOG.warn("only {} of {} tasks got a slot; resubmitting", maxTasks, group.numTasks());
         }
       }
     }

@@ -2,9 +2,11 @@ package dev.triptych.spark.worker;
 
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
@@ -13,7 +15,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.spark.SparkContext;
 import org.apache.spark.TaskFailedReason;
+import org.apache.spark.scheduler.JobFailed;
 import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerJobEnd;
+import org.apache.spark.scheduler.SparkListenerJobStart;
 import org.apache.spark.scheduler.SparkListenerStageSubmitted;
 import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.apache.spark.scheduler.SparkListenerTaskStart;
@@ -26,9 +31,8 @@ import org.jspecify.annotations.Nullable;
  * It tags the jobs of the thread that creates it, which must also close it. Thread-safe.
  */
 public final class GangLaunch implements AutoCloseable {
-  /** Longer than Spark's default delay scheduling, three levels of 3 s. */
-  private static final Duration MAX_START = Duration.ofSeconds(15);
-
+  private static final Duration START_WITHOUT_DELAY = Duration.ofSeconds(6);
+  private static final int LOCALITY_LEVELS = 3;
   private static final AtomicLong NEXT_TAG = new AtomicLong();
   private static final ScheduledExecutorService TIMER =
       ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-gang-timer");
@@ -36,6 +40,7 @@ public final class GangLaunch implements AutoCloseable {
   private final SparkContext spark;
   private final String tag = "triptych-gang-" + NEXT_TAG.incrementAndGet();
   private final Listener listener = new Listener();
+  private final Set<Integer> jobs = new HashSet<>();
   private final Set<Integer> stages = new HashSet<>();
   private final Set<Integer> started = new HashSet<>();
   private final Map<Integer, String> running = new TreeMap<>();
@@ -43,8 +48,9 @@ public final class GangLaunch implements AutoCloseable {
   private @Nullable Future<?> timer;
   private @Nullable String lostTask;
   private int numTasks;
-  private Duration maxStart = MAX_START;
+  private Duration maxStart = START_WITHOUT_DELAY;
   private boolean stalled;
+  private boolean aborted;
 
   /**
    * Runs {@code admitNext} once: when all tasks have started, or else on closing. Without it, the
@@ -57,13 +63,28 @@ public final class GangLaunch implements AutoCloseable {
 
   /** Begins to listen. A stalled job is cancelled well before its tasks would time out. */
   void expect(int expectedTasks, Duration maxWait) {
+    long localityWait = spark.conf().getTimeAsMs("spark.locality.wait", "3s");
+    Duration delayed = START_WITHOUT_DELAY.plusMillis(LOCALITY_LEVELS * localityWait);
     synchronized (this) {
       numTasks = expectedTasks;
-      maxStart = Duration.ofNanos(Math.min(MAX_START.toNanos(), maxWait.toNanos() / 3));
+      maxStart = Collections.min(List.of(delayed, maxWait.dividedBy(3)));
     }
     spark.addJobTag(tag);
-    // On the shared queue, a slow listener of the application would look like a stalled job.
-    spark.listenerBus().addToQueue(listener, "triptych");
+    listen(spark, listener);
+  }
+
+  /**
+   * Adds a listener to the queue that Spark manages executors with. The application's listeners
+   * cannot delay it, and removing a listener never stops it, which an interrupted thread would
+   * leave half done in Spark 4.0.
+   */
+  public static void listen(SparkContext spark, SparkListener listener) {
+    spark.listenerBus().addToManagementQueue(listener);
+  }
+
+  /** Returns true once Spark has cancelled or aborted a job, whose tasks then fail as a result. */
+  public synchronized boolean isAborted() {
+    return aborted;
   }
 
   /** Describes the first task that Spark has lost or killed, or returns null. */
@@ -122,22 +143,34 @@ public final class GangLaunch implements AutoCloseable {
 
   private final class Listener extends SparkListener {
     @Override
-    public void onStageSubmitted(SparkListenerStageSubmitted event) {
-      String tags =
-          event.properties() == null ? "" : event.properties().getProperty("spark.job.tags", "");
-      // Map stages that recompute lost data are ordinary tasks.
-      if (!Arrays.asList(tags.split(",")).contains(tag)
-          || event.stageInfo().shuffleDepId().isDefined()) {
-        return;
-      }
+    public void onJobStart(SparkListenerJobStart event) {
       synchronized (GangLaunch.this) {
-        stages.add(event.stageInfo().stageId());
-        if (timer == null && admitNext != null) {
-          timer =
-              TIMER.schedule(
-                  GangLaunch.this::cancelUnlessStarted, maxStart.toNanos(), TimeUnit.NANOSECONDS);
+        if (isTagged(event.properties())) {
+          jobs.add(event.jobId());
         }
       }
+    }
+
+    @Override
+    public void onJobEnd(SparkListenerJobEnd event) {
+      synchronized (GangLaunch.this) {
+        aborted |= jobs.contains(event.jobId()) && event.jobResult() instanceof JobFailed;
+      }
+    }
+
+    @Override
+    public void onStageSubmitted(SparkListenerStageSubmitted event) {
+      synchronized (GangLaunch.this) {
+        // Map stages that recompute lost data are ordinary tasks.
+        if (isTagged(event.properties()) && event.stageInfo().shuffleDepId().isEmpty()) {
+          stages.add(event.stageInfo().stageId());
+        }
+      }
+    }
+
+    private boolean isTagged(@Nullable Properties properties) {
+      return properties != null
+          && Arrays.asList(properties.getProperty("spark.job.tags", "").split(",")).contains(tag);
     }
 
     @Override
@@ -145,10 +178,17 @@ public final class GangLaunch implements AutoCloseable {
       TaskInfo task = event.taskInfo();
       synchronized (GangLaunch.this) {
         if (stages.contains(event.stageId()) && !task.speculative()) {
-          started.add(task.partitionId());
+          if (!stalled) {
+            started.add(task.partitionId());
+          }
           running.put(task.partitionId(), name(task.partitionId(), task.executorId(), task.host()));
-          if (started.size() == numTasks && !stalled) {
+          if (started.size() == numTasks) {
             admit();
+          } else if (timer == null && admitNext != null) {
+            // Until now no task has waited, so the job has kept its place in Spark's queue.
+            timer =
+                TIMER.schedule(
+                    GangLaunch.this::cancelUnlessStarted, maxStart.toNanos(), TimeUnit.NANOSECONDS);
           }
         }
       }
@@ -160,7 +200,10 @@ public final class GangLaunch implements AutoCloseable {
       synchronized (GangLaunch.this) {
         if (stages.contains(event.stageId()) && !task.speculative()) {
           running.remove(task.partitionId());
-          if (lostTask == null && !stalled && event.reason() instanceof TaskFailedReason reason) {
+          if (lostTask == null
+              && !stalled
+              && !aborted
+              && event.reason() instanceof TaskFailedReason reason) {
             lostTask =
                 "%s was lost: %s"
                     .formatted(

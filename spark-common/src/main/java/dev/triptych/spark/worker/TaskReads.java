@@ -28,7 +28,7 @@ final class TaskReads extends SparkListener implements AutoCloseable {
   /** Counts the heartbeats in which a task of the stage had read more, since the first call. */
   synchronized long advances(int stage) {
     if (!isListening) {
-      spark.addSparkListener(this); // Short jobs never get here.
+      GangLaunch.listen(spark, this); // Short jobs never get here.
       isListening = true;
     }
     return advancesByStage.getOrDefault(stage, 0L);
