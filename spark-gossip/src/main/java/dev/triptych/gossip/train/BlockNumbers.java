@@ -19,9 +19,8 @@ final class BlockNumbers {
 
   record Reserved(int first) {}
 
-  /** Answers reservations on the driver. */
-  static void serve(Desk desk) {
-    AtomicInteger next = new AtomicInteger();
+  /** Answers reservations on the driver; all jobs that write to one store share {@code next}. */
+  static void serve(Desk desk, AtomicInteger next) {
     desk.answer(
         Reserve.class,
         request ->

@@ -57,6 +57,8 @@ final class GossipRun {
   private final List<NodeTally> tallies = new ArrayList<>();
   private double clockSeconds;
   private int numCheckpoints;
+  private int numRestarts;
+  private boolean isResumed;
 
   GossipRun(
       Objective objective,
@@ -71,6 +73,7 @@ final class GossipRun {
     this.progress = progress;
     this.spark = JavaSparkContext.fromSparkContext(data.blocks().context());
     this.nodes = nodes;
+    this.isResumed = settings.resumeFrom() != null;
     boolean inRounds = settings.algorithm() instanceof RoundAlgorithm;
     this.budget = inRounds ? null : new StepBudget(run.numWorkers());
     this.epochsPerUpdate = data.epochsPerStep(run.batchSize()) / (inRounds ? 1 : run.numWorkers());
@@ -89,8 +92,24 @@ final class GossipRun {
     }
   }
 
-  boolean hasWrittenCheckpoint() {
-    return numCheckpoints > 0;
+  /**
+   * Returns a run from the latest checkpoint or the beginning, whose clock continues this one's.
+   */
+  GossipRun restarted() {
+    Checkpoints saving = settings.checkpoints();
+    GossipSettings next =
+        saving != null && numCheckpoints > 0
+            ? settings.withDurability(saving, saving.directory())
+            : settings;
+    log.warn(
+        "all node states are lost; restarting from the {}",
+        next.resumeFrom() == null ? "beginning" : "latest checkpoint");
+    GossipRun restarted = new GossipRun(objective, data, next, progress, nodes);
+    restarted.clockSeconds = clockSeconds + nodes.takeLostSeconds();
+    restarted.numCheckpoints = numCheckpoints;
+    restarted.numRestarts = numRestarts + 1;
+    restarted.isResumed = isResumed;
+    return restarted;
   }
 
   private TrainingRun resumeAndRun() {
@@ -98,7 +117,7 @@ final class GossipRun {
     if (settings.resumeFrom() != null) {
       RunCheckpoints.Progress saved = checkpoints("--resume", settings.resumeFrom()).read();
       done = saved.round();
-      clockSeconds = saved.seconds();
+      clockSeconds = Math.max(clockSeconds, saved.seconds());
       trace.goOnFrom(saved.trace());
       log.info("resuming from {} after {} rounds", settings.resumeFrom(), done);
     }
@@ -156,6 +175,7 @@ final class GossipRun {
   /** Trains from one update to another and evaluates; true if a snapshot reaches the target. */
   private boolean segment(long first, long end) {
     SegmentResult result = train(first, end);
+    clockSeconds += nodes.takeLostSeconds();
     List<Snapshot> snapshots = snapshots(result);
     double secondsBefore = clockSeconds;
     for (NodeTally node : result.nodes.values()) {
@@ -263,7 +283,7 @@ final class GossipRun {
             inPairs ? Map.of("averages", sum(node -> node.averages)) : Map.of()),
         new TrainingRun.Participants(
             tallies.stream().map(NodeTally::activity).toList(),
-            settings.resumeFrom() == null ? timeline() : null,
+            !isResumed && numRestarts == 0 ? timeline() : null,
             List.of()));
   }
 
@@ -287,7 +307,8 @@ final class GossipRun {
     if (settings.checkpoints() != null) {
       words.put("checkpoints", String.valueOf(numCheckpoints));
     }
-    putUnlessEmpty(words, "resumed", settings.resumeFrom() == null ? "" : "yes");
+    putUnlessEmpty(words, "resumed", isResumed ? "yes" : "");
+    putUnlessEmpty(words, "restarts", numRestarts == 0 ? "" : String.valueOf(numRestarts));
     putUnlessEmpty(words, "membership", String.join("; ", nodes.membership()));
     putUnlessEmpty(words, "missed-nodes", nodes(tallies.stream().flatMap(n -> n.missed.stream())));
     putUnlessEmpty(

@@ -7,10 +7,7 @@ import dev.triptych.gossip.algorithm.TrainingConditions;
 import dev.triptych.gossip.rounds.StatesLostException;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
-import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.TrainingData;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Decentralized training: every worker is a node with weights of its own and averages them with its
@@ -25,32 +22,22 @@ import org.slf4j.LoggerFactory;
  * evaluated while the clock stands still. Large node states stay on the executors.
  */
 public final class GossipTrainer implements Trainer<GossipSettings> {
-  private static final Logger LOG = LoggerFactory.getLogger(GossipTrainer.class);
 
   @Override
   public TrainingRun train(
       Objective objective, TrainingData data, GossipSettings settings, ProgressListener progress) {
     check(data, settings);
     int maxFailures = data.blocks().context().conf().getInt("spark.task.maxFailures", 4);
-    GossipSettings next = settings;
-    for (int restarts = 0; ; restarts++) {
-      GossipRun run =
-          new GossipRun(objective, data, next, progress, new TaskNodes(data, next, progress));
+    GossipRun run =
+        new GossipRun(objective, data, settings, progress, new TaskNodes(data, settings, progress));
+    for (int failures = 1; ; failures++) {
       try {
-        TrainingRun result = run.run();
-        return restarts == 0 ? result : result.withSetting("restarts", String.valueOf(restarts));
+        return run.run();
       } catch (StatesLostException e) {
-        if (restarts + 1 >= maxFailures) {
+        if (failures >= maxFailures) {
           throw e;
         }
-        Checkpoints saving = settings.checkpoints();
-        if (saving != null && run.hasWrittenCheckpoint()) {
-          next = settings.withDurability(saving, saving.directory());
-        }
-        LOG.warn(
-            "{}; restarting from the {}",
-            e.getMessage(),
-            next.resumeFrom() == null ? "beginning" : "latest checkpoint");
+        run = run.restarted();
       }
     }
   }

@@ -15,6 +15,11 @@ interface Nodes {
 
   int numTasks();
 
+  /** Returns the time spent in abandoned jobs since the previous call. */
+  default double takeLostSeconds() {
+    return 0;
+  }
+
   /** Who was lost and came back, in words. */
   default List<String> membership() {
     return List.of();

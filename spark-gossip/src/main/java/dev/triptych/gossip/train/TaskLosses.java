@@ -1,6 +1,7 @@
 package dev.triptych.gossip.train;
 
 import dev.triptych.gossip.exchange.EpochControl;
+import dev.triptych.spark.worker.GangLaunch;
 import org.apache.spark.SparkContext;
 import org.apache.spark.TaskFailedReason;
 import org.apache.spark.scheduler.SparkListener;
@@ -14,7 +15,7 @@ final class TaskLosses extends SparkListener implements AutoCloseable {
   TaskLosses(SparkContext spark, EpochControl control) {
     this.spark = spark;
     this.control = control;
-    spark.addSparkListener(this);
+    GangLaunch.listen(spark, this);
   }
 
   @Override

@@ -20,6 +20,7 @@ import dev.triptych.spark.worker.WorkerGroup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +42,9 @@ final class TaskNodes implements Nodes {
   private final Gang gang;
   private final String runId = "gossip-" + UUID.randomUUID().toString().substring(0, 8);
   private final List<String> membership = new ArrayList<>();
+  private final AtomicInteger nextBlock = new AtomicInteger();
   private int numJobs;
+  private long lostNanos;
 
   TaskNodes(TrainingData data, GossipSettings settings, ProgressListener progress) {
     this.settings = settings;
@@ -80,9 +83,14 @@ final class TaskNodes implements Nodes {
       Segment segment,
       @Nullable StepBudget budget,
       boolean mayRepeat) {
+    long start = System.nanoTime();
     try {
       return train(workers, segment, budget);
+    } catch (StatesLostException e) {
+      lostNanos += System.nanoTime() - start;
+      throw e;
     } catch (RunStoppedException e) {
+      lostNanos += System.nanoTime() - start;
       if (!mayRepeat || budget != null || launch.lostTask() == null) {
         throw e;
       }
@@ -113,7 +121,7 @@ final class TaskNodes implements Nodes {
       if (budget != null) {
         desk.answer(StepClaims.Claim.class, claim -> completedFuture(grant(budget, claim)));
       }
-      BlockNumbers.serve(desk);
+      BlockNumbers.serve(desk, nextBlock);
       SegmentResult result = runTasks(workers, segment, desk.address());
       membership.addAll(control.read(MembershipEpochs::notes));
       if (result.failure != null) {
@@ -197,6 +205,13 @@ final class TaskNodes implements Nodes {
       throw new IllegalStateException("run " + runId + " failed: " + message, e);
     }
     return all;
+  }
+
+  @Override
+  public double takeLostSeconds() {
+    double seconds = lostNanos / 1e9;
+    lostNanos = 0;
+    return seconds;
   }
 
   @Override

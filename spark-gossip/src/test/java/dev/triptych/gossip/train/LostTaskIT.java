@@ -16,6 +16,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
+import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.topology.Topology;
 import dev.triptych.spark.ProgressListener;
@@ -24,6 +25,8 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -83,6 +86,47 @@ class LostTaskIT {
     assertThat(trained.settings().get("membership"))
         .contains(
             "repeating from update 0", "the graph splits into [[", "this task dies on purpose");
+  }
+
+  @Test
+  void aRepeatedSegmentIgnoresTheBlocksAndCountsTheTimeOfItsFirstAttempt() {
+    int features = 600_000; // States and sums of this size stay in the executors' block stores.
+    List<ExampleBlock> blocks = new ArrayList<>();
+    for (int node = 0; node < 4; node++) {
+      blocks.add(
+          ExampleBlock.sparse(
+              features, new double[] {-1, 1}, new int[] {0, 1, 2}, new int[] {node, 9}, null));
+    }
+    TrainingData wide =
+        TrainingData.of(
+            SparkSessions.local2Context()
+                .parallelize(blocks, 4)
+                .map(LostTaskIT::slowlyInARetry)
+                .map(LostTaskIT::slowlyInARetry),
+            features,
+            new long[] {2, 2, 2, 2},
+            8,
+            1);
+    Topology graph = Topology.of("cycle", new int[][] {{2, 3}, {2, 3}, {0, 1}, {0, 1}});
+    RunSettings run =
+        new RunSettings(
+            4,
+            Budget.of(20, 4),
+            new Steps(2, StepSize.constant(0.2), new Sgd()),
+            SEED,
+            Stragglers.none(),
+            Duration.ofSeconds(4));
+    Objective dying = new Objective(new LinearModel(new DyingLoss(), features, true), 1e-3);
+    DyingLoss.dieAfter(4 * 2 * 12);
+
+    TrainingRun repeated = train(dying, wide, on(run, graph, "dpsgd"));
+    TrainingRun calm = train(logistic(features), wide, on(run, graph, "dpsgd"));
+
+    assertThat(repeated.settings().get("membership")).contains("repeating from update 0");
+    assertThat(repeated.weights()).isEqualTo(calm.weights());
+    assertThat(repeated.trace().stream().map(TracePoint::objective).toList())
+        .isEqualTo(calm.trace().stream().map(TracePoint::objective).toList());
+    assertThat(repeated.trainSeconds()).isGreaterThan(4);
   }
 
   /** With a target the run is cut into segments; the first one to lose a task ends without it. */
