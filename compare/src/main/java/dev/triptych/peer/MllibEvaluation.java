@@ -4,6 +4,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.Model;
 import dev.triptych.spark.model.MllibModels;
+import dev.triptych.spark.rdd.Broadcasts;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,26 +36,26 @@ public final class MllibEvaluation {
     Map<String, Double> metrics = new LinkedHashMap<>();
     Broadcast<double[]> shared =
         JavaSparkContext.fromSparkContext(test.context()).broadcast(weights);
-    try {
-      if (MllibModels.of(model, weights).orElse(null)
-          instanceof ProbabilisticClassificationModel<?, ?>) {
-        double lossSum =
-            test.map(block -> model.lossSum(block.withWeights(null), shared.value()))
-                .reduce(Double::sum);
-        double numRows = test.map(block -> (double) block.numRows()).reduce(Double::sum);
-        metrics.put("logLoss", lossSum / numRows);
-      }
-      if (model.labelKind() == LabelKind.BINARY) {
-        JavaRDD<Tuple2<Object, Object>> scored =
-            test.flatMap(block -> scores(model, block, shared.value()).iterator());
-        BinaryClassificationMetrics curve = new BinaryClassificationMetrics(scored.rdd(), BINS);
-        metrics.put("areaUnderROC", curve.areaUnderROC());
-        curve.unpersist();
-      }
-      return metrics;
-    } finally {
-      shared.destroy();
-    }
+    return Broadcasts.destroyAfter(
+        shared,
+        () -> {
+          if (MllibModels.of(model, weights).orElse(null)
+              instanceof ProbabilisticClassificationModel<?, ?>) {
+            double lossSum =
+                test.map(block -> model.lossSum(block.withWeights(null), shared.value()))
+                    .reduce(Double::sum);
+            double numRows = test.map(block -> (double) block.numRows()).reduce(Double::sum);
+            metrics.put("logLoss", lossSum / numRows);
+          }
+          if (model.labelKind() == LabelKind.BINARY) {
+            JavaRDD<Tuple2<Object, Object>> scored =
+                test.flatMap(block -> scores(model, block, shared.value()).iterator());
+            BinaryClassificationMetrics curve = new BinaryClassificationMetrics(scored.rdd(), BINS);
+            metrics.put("areaUnderROC", curve.areaUnderROC());
+            curve.unpersist();
+          }
+          return metrics;
+        });
   }
 
   /** Score and label, 0 or 1, of each example. */

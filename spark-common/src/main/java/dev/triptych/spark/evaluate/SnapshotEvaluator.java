@@ -6,6 +6,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.rdd.Broadcasts;
 import dev.triptych.spark.worker.WatchedJob;
 import java.io.Serializable;
 import java.util.ArrayList;
@@ -116,20 +117,20 @@ public final class SnapshotEvaluator {
     Broadcast<double[][]> shared =
         JavaSparkContext.fromSparkContext(blocks.context())
             .broadcast(weights.toArray(new double[0][]));
-    try {
-      return total(
-          blocks.mapPartitions(
-              partition -> {
-                double[][] vectors = shared.value();
-                double[] sums = new double[vectors.length];
-                partition.forEachRemaining(
-                    block -> Arrays.setAll(sums, i -> sums[i] + blockSum.of(block, vectors[i])));
-                return List.of(sums).iterator();
-              }),
-          weights.size());
-    } finally {
-      shared.destroy();
-    }
+    return Broadcasts.destroyAfter(
+        shared,
+        () ->
+            total(
+                blocks.mapPartitions(
+                    partition -> {
+                      double[][] vectors = shared.value();
+                      double[] sums = new double[vectors.length];
+                      partition.forEachRemaining(
+                          block ->
+                              Arrays.setAll(sums, i -> sums[i] + blockSum.of(block, vectors[i])));
+                      return List.of(sums).iterator();
+                    }),
+                weights.size()));
   }
 
   /**

@@ -6,6 +6,7 @@ import dev.triptych.gossip.rounds.EpochReply;
 import dev.triptych.gossip.rounds.EpochReply.Answer;
 import dev.triptych.gossip.rounds.EpochRequest;
 import dev.triptych.spark.transport.Address;
+import dev.triptych.spark.transport.ConnectionLostException;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.worker.TaskWait;
@@ -117,7 +118,13 @@ public final class EpochClient implements AutoCloseable {
 
   private void tellAlive() throws InterruptedException {
     int current = epoch;
-    EpochReply told = tell(new EpochRequest.Alive(life, current, sentRounds.get()));
+    EpochReply told;
+    try {
+      told = tell(new EpochRequest.Alive(life, current, sentRounds.get()));
+    } catch (ConnectionLostException e) {
+      // The driver closes its desk when a run is cancelled. Any other loss fails the next arrival.
+      return;
+    }
     Runnable halting = halt;
     if (told.answer() != Answer.GO && halting != null && current == epoch) {
       halting.run();

@@ -4,6 +4,7 @@ import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.SharedParts;
 import dev.triptych.spark.checkpoint.StagedPart;
+import dev.triptych.spark.rdd.Broadcasts;
 import dev.triptych.spark.worker.TaskBody;
 import dev.triptych.spark.worker.WatchedJob;
 import dev.triptych.spark.worker.Worker;
@@ -71,19 +72,18 @@ record NodeParts(JavaSparkContext spark, WorkerGroup workers, NodePartFormat for
 
   private StateHandle sendToExecutor(NodeState state, BlockStore store) {
     Broadcast<NodeState> shared = spark.broadcast(state);
-    try {
-      return WatchedJob.run(
-          spark,
-          "restoring gossip node " + state.node(),
-          () -> {
-            spark
-                .parallelize(List.of(state.node()), 1)
-                .foreach(node -> store.put(node, shared.value()));
-            return new StateHandle.Stored(store, state.node());
-          });
-    } finally {
-      shared.destroy();
-    }
+    return Broadcasts.destroyAfter(
+        shared,
+        () ->
+            WatchedJob.run(
+                spark,
+                "restoring gossip node " + state.node(),
+                () -> {
+                  spark
+                      .parallelize(List.of(state.node()), 1)
+                      .foreach(node -> store.put(node, shared.value()));
+                  return new StateHandle.Stored(store, state.node());
+                }));
   }
 
   private <R> List<R> inTasks(String what, TaskBody<List<R>> body) {
