@@ -71,7 +71,8 @@ record RingPlan(int numNodes, int length, int pieceLength) {
 
   /** Whether there is such a piece, on its way by such a hop. */
   boolean has(PieceHeader at) {
-    return at.chunk() >= 0
+    return at.sequence() >= 0
+        && at.chunk() >= 0
         && at.chunk() < numNodes
         && at.hop() >= 1
         && at.hop() <= numHops()

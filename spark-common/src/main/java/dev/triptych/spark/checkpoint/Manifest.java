@@ -1,5 +1,7 @@
 package dev.triptych.spark.checkpoint;
 
+import static dev.triptych.core.Arguments.check;
+
 import dev.triptych.core.state.DamagedStateException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -47,22 +49,41 @@ public record Manifest(long examples, Map<String, String> fingerprint, List<Part
     if (!text.equals(facts + lastLine(facts))) {
       throw new DamagedStateException("its checksum is wrong");
     }
-    String[] lines = facts.split("\n");
+    String[] lines = facts.split("\n", -1);
     if (!lines[0].equals(FIRST_LINE)) {
       throw new DamagedStateException("unsupported version: " + lines[0]);
     }
+    try {
+      return parse(lines);
+    } catch (IllegalArgumentException e) {
+      throw new DamagedStateException("it has an invalid line: " + e.getMessage());
+    }
+  }
+
+  private static Manifest parse(String[] lines) {
     long examples = 0;
     Map<String, String> fingerprint = new HashMap<>();
     List<Part> parts = new ArrayList<>();
     for (String line : lines) {
       String[] words = line.split(" ", 3);
       switch (words[0]) {
-        case "examples" -> examples = Long.parseLong(words[1]);
-        case "setting" -> fingerprint.put(words[1], words[2]);
-        case "part" -> parts.add(new Part(Long.parseLong(words[1]), Long.parseLong(words[2], 16)));
+        case "examples" -> examples = count(word(words, 1), 10);
+        case "setting" -> fingerprint.put(word(words, 1), word(words, 2));
+        case "part" -> parts.add(new Part(count(word(words, 1), 10), count(word(words, 2), 16)));
         default -> {} // the first line, and the run's id that earlier versions wrote
       }
     }
     return new Manifest(examples, LegacyFingerprint.migrate(fingerprint), parts);
+  }
+
+  private static String word(String[] words, int index) {
+    check(index < words.length, "'%s' ends too early", String.join(" ", words));
+    return words[index];
+  }
+
+  private static long count(String word, int radix) {
+    long count = Long.parseLong(word, radix);
+    check(count >= 0, "%s is negative", word);
+    return count;
   }
 }

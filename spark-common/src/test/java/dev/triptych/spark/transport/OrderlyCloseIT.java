@@ -3,7 +3,7 @@ package dev.triptych.spark.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.triptych.testing.SparkNetworkLog;
+import dev.triptych.testing.ProblemLog;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +28,7 @@ class OrderlyCloseIT {
       (request, reply) ->
           reply.success(ByteBuffer.allocate(request.remaining()).put(request).flip());
 
-  private final SparkNetworkLog log = new SparkNetworkLog();
+  private final ProblemLog log = new ProblemLog();
   private final List<Endpoint> opened = new ArrayList<>();
 
   @AfterEach

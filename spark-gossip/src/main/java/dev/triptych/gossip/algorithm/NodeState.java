@@ -2,6 +2,7 @@ package dev.triptych.gossip.algorithm;
 
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.OptimizerState;
+import dev.triptych.core.state.DamagedStateException;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import java.io.IOException;
@@ -155,6 +156,13 @@ public final class NodeState implements Serializable {
     NodeState state = new NodeState(node, optimizer, optimizerState, weights);
     double[] average = in.isLegacy() ? new double[0] : in.readVector(numParameters);
     state.average = average.length == 0 ? null : average;
+    int numVectors = optimizer.numStateVectors();
+    if (weights.length != numParameters
+        || (average.length != 0 && average.length != numParameters)
+        || (numVectors > 0 && optimizerState.first().length != numParameters)
+        || (numVectors > 1 && optimizerState.second().length != numParameters)) {
+      throw new DamagedStateException("expected vectors of " + numParameters + " values");
+    }
     state.round = round;
     int numKept = in.readCount(MAX_KEPT);
     for (int k = 0; k < numKept; k++) {

@@ -10,7 +10,14 @@ sealed interface NodeMessage {
   record OfRound(long round, Message content) implements NodeMessage {}
 
   /** The same, whose values follow as the body of an upload. */
-  record Announced(long round, int valueBytes, int length) implements NodeMessage {}
+  record Announced(long round, int valueBytes, int length) implements NodeMessage {
+    public Announced {
+      if (length < 0 || (valueBytes != Float.BYTES && valueBytes != Double.BYTES)) {
+        throw new IllegalArgumentException(
+            "upload of %d values of %d bytes".formatted(length, valueBytes));
+      }
+    }
+  }
 
   /** Accepted once the receiver is near a round. */
   record AreYouNear(long round) implements NodeMessage {}

@@ -242,7 +242,7 @@ public final class NodeTransport implements AutoCloseable {
     private DenseMessage room(Announced announced) {
       int length = announced.length();
       boolean isDouble = announced.valueBytes() == Double.BYTES;
-      if (length < 0 || (long) length * announced.valueBytes() > Endpoint.MAX_BODY_BYTES) {
+      if ((long) length * announced.valueBytes() > Endpoint.MAX_BODY_BYTES) {
         throw new IllegalArgumentException(refusalPrefix() + "upload of " + length + " values");
       }
       return new DenseMessage(

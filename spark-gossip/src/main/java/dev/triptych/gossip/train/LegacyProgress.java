@@ -1,5 +1,6 @@
 package dev.triptych.gossip.train;
 
+import dev.triptych.core.state.DamagedStateException;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.TracePoint;
@@ -7,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the last part of a checkpoint in state format 2, which also holds the nodes' tallies. */
@@ -20,6 +22,10 @@ final class LegacyProgress {
     long[] batches = in.readLongs(tallies.size());
     double[] computeSeconds = in.readVector(tallies.size());
     double[] waitSeconds = in.readVector(tallies.size());
+    if (IntStream.of(batches.length, computeSeconds.length, waitSeconds.length)
+        .anyMatch(length -> length != tallies.size())) {
+      throw new DamagedStateException("expected the counters of " + tallies.size() + " nodes");
+    }
     for (NodeTally tally : tallies) {
       tally.batches = batches[tally.node];
       tally.computeSeconds = computeSeconds[tally.node];

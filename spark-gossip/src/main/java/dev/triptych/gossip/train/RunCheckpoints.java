@@ -87,13 +87,28 @@ record RunCheckpoints(
   private void writePart(int part, Progress progress, OutputStream to) throws IOException {
     if (part < tallies.size()) {
       parts.format().write(states.handles().get(part), tallies.get(part), to);
-      return;
+    } else {
+      writeProgress(progress, to);
     }
+  }
+
+  static void writeProgress(Progress progress, OutputStream to) throws IOException {
     OutputStream buffered = new BufferedOutputStream(to);
     StateWriter out = new StateWriter(buffered);
     out.putBytes(CODEC.encode(progress).array());
     out.finish();
     buffered.flush();
+  }
+
+  /** Reads the last part. In state format 2 it also fills in the tallies. */
+  static Progress readProgress(InputStream from, List<NodeTally> tallies) throws IOException {
+    StateReader in = new StateReader(from);
+    Progress progress =
+        in.isLegacy()
+            ? LegacyProgress.read(in, tallies)
+            : CODEC.decode(ByteBuffer.wrap(in.readBytes(MAX_PROGRESS_BYTES)));
+    in.finish();
+    return progress;
   }
 
   /**
@@ -106,12 +121,7 @@ record RunCheckpoints(
     try {
       Map<Integer, StateHandle> restored = parts.read(saved, states.newStore(), tallies);
       try (InputStream in = new BufferedInputStream(saved.open(tallies.size()))) {
-        StateReader state = new StateReader(in);
-        Progress progress =
-            state.isLegacy()
-                ? LegacyProgress.read(state, tallies)
-                : CODEC.decode(ByteBuffer.wrap(state.readBytes(MAX_PROGRESS_BYTES)));
-        state.finish();
+        Progress progress = readProgress(in, tallies);
         states.advance(restored, node -> progress.round());
         return progress;
       }

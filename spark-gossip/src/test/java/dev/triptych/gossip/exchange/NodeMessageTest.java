@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class NodeMessageTest {
   private static final double[] VALUES = {1.5, -0.0, Double.MIN_VALUE, Double.NaN};
-  private static final List<NodeMessage> SAMPLES =
+  static final List<NodeMessage> SAMPLES =
       List.of(
           new OfRound(Long.MAX_VALUE, Vectors.message(VALUES)),
           new OfRound(0, DenseMessage.rounded(VALUES)),

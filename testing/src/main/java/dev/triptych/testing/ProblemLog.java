@@ -10,19 +10,23 @@ import org.apache.logging.log4j.core.appender.AbstractAppender;
 import org.apache.logging.log4j.core.config.LoggerConfig;
 import org.apache.logging.log4j.core.config.Property;
 
-/** Collects the warnings and errors of Spark's network library, which tests normally turn off. */
-public final class SparkNetworkLog extends AbstractAppender implements AutoCloseable {
+/**
+ * Collects all errors, and the warnings of Triptych and of Spark's network library, which tests
+ * normally turn off.
+ */
+public final class ProblemLog extends AbstractAppender implements AutoCloseable {
   private final LoggerContext context = (LoggerContext) LogManager.getContext(false);
-  private final LoggerConfig logger =
+  private final LoggerConfig network =
       context.getConfiguration().getLoggerConfig("org.apache.spark.network");
-  private final Level previous = logger.getLevel();
+  private final LoggerConfig root = context.getConfiguration().getRootLogger();
+  private final Level previous = network.getLevel();
   private final List<String> lines = new CopyOnWriteArrayList<>();
 
-  public SparkNetworkLog() {
-    super("spark-network-log", null, null, true, Property.EMPTY_ARRAY);
+  public ProblemLog() {
+    super("problem-log", null, null, true, Property.EMPTY_ARRAY);
     start();
-    logger.addAppender(this, Level.WARN, null);
-    logger.setLevel(Level.WARN);
+    root.addAppender(this, Level.WARN, null);
+    network.setLevel(Level.WARN);
     context.updateLoggers();
   }
 
@@ -38,8 +42,8 @@ public final class SparkNetworkLog extends AbstractAppender implements AutoClose
 
   @Override
   public void close() {
-    logger.removeAppender(getName());
-    logger.setLevel(previous);
+    root.removeAppender(getName());
+    network.setLevel(previous);
     context.updateLoggers();
     stop();
   }
