@@ -16,7 +16,7 @@ import org.apache.spark.api.java.JavaSparkContext;
 
 /** One Spark job of long-running tasks, seen from the driver. It ends at the first failure. */
 final class StayingJob implements AutoCloseable {
-  /** The peers of a silent task time out at about the same time; whoever still runs is missing. */
+  /** Most peers of a silent task time out together, which leaves few suspects running. */
   private static final long PEERS_TIME_OUT_NANOS = 3_000_000_000L;
 
   private final JavaSparkContext spark;
@@ -120,8 +120,10 @@ final class StayingJob implements AutoCloseable {
       throw new RunStoppedException(
           run
               + " stops: "
-              + (silent.isEmpty() ? "" : "no answer from " + String.join(", ", silent) + "; ")
-              + failed.message());
+              + failed.message()
+              + (silent.isEmpty()
+                  ? ""
+                  : "; tasks that have not ended: " + String.join(", ", silent)));
     }
   }
 

@@ -246,8 +246,15 @@ public final class RingAllReduce implements AutoCloseable {
             : "its successor, node %d, to read".formatted((node + 1) % numNodes);
     AllReduceException late =
         new AllReduceException(
-            "%s: node %d waited %d ms in all-reduce %d for %s"
-                .formatted(this, node, maxWait.toMillis(), begun.sequence, whom),
+            "%s: node %d waited %d ms in all-reduce %d for %s; check the link between %s and %s"
+                .formatted(
+                    this,
+                    node,
+                    maxWait.toMillis(),
+                    begun.sequence,
+                    whom,
+                    addresses.get(node),
+                    addresses.get(Math.floorMod(missing > 0 ? node - 1 : node + 1, numNodes))),
             null);
     begun.fail(late);
     return late;
