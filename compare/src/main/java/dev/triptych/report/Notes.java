@@ -139,7 +139,7 @@ final class Notes {
     String absent = run.settings().get("underrepresented-workers");
     if (absent != null) {
       notes.add(
-          "During %s the workers %s were mostly absent, so their rows are underrepresented."
+          "During %s the workers %s were lost for too long, so their rows are underrepresented."
               .formatted(run.mode(), absent));
     }
     if (run.settings().containsKey("restarts") || run.settings().containsKey("membership")) {

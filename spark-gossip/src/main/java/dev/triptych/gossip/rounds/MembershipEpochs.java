@@ -198,6 +198,15 @@ public final class MembershipEpochs {
     }
   }
 
+  /** Returns the nodes that are not members of the latest view. */
+  public List<Integer> nonMembers() {
+    Epoch latest = epoch;
+    return IntStream.range(0, nodes.length)
+        .filter(node -> latest != null && !latest.members().contains(node))
+        .boxed()
+        .toList();
+  }
+
   /** What a task is told now about what it said. */
   public EpochReply answer(EpochRequest news) {
     Task task = tasks.get(news.life());

@@ -259,6 +259,11 @@ final class GossipRun {
     Long divergedAt = divergedAt();
     long updates = divergedAt == null ? done : divergedAt;
     Snapshot last = trace.latest();
+    if (!nodes.absent().isEmpty()) {
+      log.warn(
+          "the run ended without nodes {}; their rows are underrepresented in the model",
+          nodes.absent());
+    }
     progress.progressed(Math.min(run.epochs(), updates * epochsPerUpdate), run.epochs());
     StalenessHistogram staleness = new StalenessHistogram();
     tallies.forEach(node -> staleness.addAll(node.staleness));
@@ -310,6 +315,7 @@ final class GossipRun {
     putUnlessEmpty(words, "resumed", isResumed ? "yes" : "");
     putUnlessEmpty(words, "restarts", numRestarts == 0 ? "" : String.valueOf(numRestarts));
     putUnlessEmpty(words, "membership", String.join("; ", nodes.membership()));
+    putUnlessEmpty(words, "underrepresented-workers", nodes(nodes.absent().stream()));
     putUnlessEmpty(words, "missed-nodes", nodes(tallies.stream().flatMap(n -> n.missed.stream())));
     putUnlessEmpty(
         words,

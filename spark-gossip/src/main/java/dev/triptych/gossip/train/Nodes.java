@@ -20,6 +20,11 @@ interface Nodes {
     return 0;
   }
 
+  /** Returns the nodes without which the latest segment ended. */
+  default List<Integer> absent() {
+    return List.of();
+  }
+
   /** Who was lost and came back, in words. */
   default List<String> membership() {
     return List.of();

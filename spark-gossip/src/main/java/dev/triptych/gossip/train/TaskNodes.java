@@ -43,6 +43,7 @@ final class TaskNodes implements Nodes {
   private final String runId = "gossip-" + UUID.randomUUID().toString().substring(0, 8);
   private final List<String> membership = new ArrayList<>();
   private final AtomicInteger nextBlock = new AtomicInteger();
+  private List<Integer> absent = List.of();
   private int numJobs;
   private long lostNanos;
 
@@ -124,6 +125,7 @@ final class TaskNodes implements Nodes {
       BlockNumbers.serve(desk, nextBlock);
       SegmentResult result = runTasks(workers, segment, desk.address());
       membership.addAll(control.read(MembershipEpochs::notes));
+      absent = control.read(MembershipEpochs::nonMembers);
       if (result.failure != null) {
         throw new IllegalStateException("run " + runId + " failed at " + result.failure);
       }
@@ -212,6 +214,11 @@ final class TaskNodes implements Nodes {
     double seconds = lostNanos / 1e9;
     lostNanos = 0;
     return seconds;
+  }
+
+  @Override
+  public List<Integer> absent() {
+    return absent;
   }
 
   @Override

@@ -23,6 +23,7 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.testing.GeneratedData;
+import dev.triptych.testing.LoggedWarnings;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,6 +61,7 @@ class LostTaskIT {
         .startsWith("epoch 2 from round ")
         .contains(" back with the weights of node ");
     assertThat(calm.settings()).doesNotContainKey("membership");
+    assertThat(disturbed.settings()).doesNotContainKey("underrepresented-workers");
     double start = calm.trace().get(0).objective();
     assertThat(disturbed.finalObjective())
         .as("seed %d", SEED)
@@ -127,6 +129,18 @@ class LostTaskIT {
     assertThat(repeated.trace().stream().map(TracePoint::objective).toList())
         .isEqualTo(calm.trace().stream().map(TracePoint::objective).toList());
     assertThat(repeated.trainSeconds()).isGreaterThan(4);
+  }
+
+  @Test
+  void aRunThatEndsWithoutSomeNodesSaysSo() {
+    RunSettings run = settings(4, 30, 5, 0.2, new Sgd(), null);
+    DyingLoss.dieAfter(4 * 5 * 330);
+    try (LoggedWarnings warnings = new LoggedWarnings(GossipRun.class)) {
+      TrainingRun trained = train(DYING, slowlyRetried(data(4)), on(run, "ring", "dpsgd"));
+
+      assertThat(trained.settings().get("underrepresented-workers")).isIn("[0, 1]", "[2, 3]");
+      assertThat(warnings.lines()).singleElement().asString().contains("underrepresented");
+    }
   }
 
   /** With a target the run is cut into segments; the first one to lose a task ends without it. */
