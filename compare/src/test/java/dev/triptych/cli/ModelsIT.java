@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Models beyond linear ones, from the command line, in all three modes. */
 @Tag("drill")
+@Tag("extended")
 @Timeout(900)
 class ModelsIT {
   private static final String[] HERE = {"--workers", "2", "--master", "local[2]"};

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * on.
  */
 @Tag("drill")
+@Tag("extended")
 @Timeout(900)
 class StandaloneIT {
   private static final String SECRET = "a secret of this test";

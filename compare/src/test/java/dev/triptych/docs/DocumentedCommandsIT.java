@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * free ones instead of those written down.
  */
 @Tag("drill")
+@Tag("extended")
 @Timeout(900)
 class DocumentedCommandsIT {
   private static final Duration MAX_WAIT = Duration.ofMinutes(12);

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** Spark's own tests of its estimators, with ours in their place. */
 @Tag("drill")
+@Tag("extended")
 class SparksOwnTestsIT {
   @Test
   void passOnTheOldestAndTheNewestSpark() throws Exception {

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Every note of this folder does what it says; a broken one is red. */
 @Timeout(180)
 @Tag("drill")
+@Tag("extended")
 class NotesIT {
   private static final String ID = "2TESTNOTE";
 

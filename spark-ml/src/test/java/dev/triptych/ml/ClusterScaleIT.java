@@ -57,6 +57,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Tag("drill")
+@Tag("extended")
 class ClusterScaleIT {
   // 2 GB as doubles, over four times an executor's heap.
   private static final int ROWS = 250_000;

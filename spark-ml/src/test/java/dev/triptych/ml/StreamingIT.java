@@ -66,6 +66,7 @@ class StreamingIT {
 
   @Test
   @Tag("drill")
+  @Tag("extended")
   void sortedInputConvergesAndOnlyMiniBatchesShuffleIt() throws Exception {
     Dataset<Row> rows = sortedByLabel();
     SparkContext spark = rows.sparkSession().sparkContext();
@@ -93,6 +94,7 @@ class StreamingIT {
 
   @Test
   @Tag("drill")
+  @Tag("extended")
   void shuffledRowsAreCachedOnceAndCompactly() {
     Dataset<Row> table = sortedByLabel();
     SparkContext spark = table.sparkSession().sparkContext();

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("drill")
+@Tag("extended")
 class LargeStoreIT {
   @Test
   void aHundredMillionFeaturesWithAdaGradStateTrainOnTwoServersWithin2500MegabytesOfHeap()

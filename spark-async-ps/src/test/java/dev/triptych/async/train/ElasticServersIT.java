@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Server processes join a run and leave it, while four workers train. */
 @Tag("drill")
+@Tag("extended")
 @Timeout(400)
 class ElasticServersIT {
   private static final int WORKERS = 4;

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Loading and training with the servers on executors: what the driver sees of the features. */
 @Tag("drill")
+@Tag("extended")
 @Timeout(240)
 class LargeModelIT {
   private static final int WORKERS = 2;
