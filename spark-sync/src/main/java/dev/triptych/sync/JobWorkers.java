@@ -3,6 +3,7 @@ package dev.triptych.sync;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.rdd.Broadcasts;
 import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.TaskBody;
@@ -50,30 +51,29 @@ final class JobWorkers extends CountedWorkers {
     long began = HostClock.nanos();
     Broadcast<double[]> broadcast = spark.broadcast(shared);
     long submitted = HostClock.nanos();
-    try {
-      SumTask task = new SumTask(round, plan.settings().run().stragglers(), broadcast);
-      PartialSum total =
-          WatchedJob.run(
-              spark,
-              "synchronous step " + sums,
-              plan.maxWait(round.numBatches()),
-              () -> reduce(task, round.length()));
-      bytes += (long) workers.numTasks() * shared.length * Double.BYTES + resultBytes;
-      WorkerTimes times = total.times();
-      PartialSum.addTo(busySeconds, times.busySeconds);
-      long ended = HostClock.nanos();
-      timeline.addJob(times, began, ended);
-      long firstTask = Arrays.stream(times.arrived).min().orElse(submitted);
-      schedulingNanos += Math.max(0, Math.min(firstTask, ended) - submitted);
-      sumNanos += ended - began;
-      sums++;
-      batches += round.numBatches();
-      double[] sum = total.toArray();
-      update.apply(sum, 0, sum.length);
-      return sum;
-    } finally {
-      broadcast.destroy();
-    }
+    SumTask task = new SumTask(round, plan.settings().run().stragglers(), broadcast);
+    PartialSum total =
+        Broadcasts.destroyAfter(
+            broadcast,
+            () ->
+                WatchedJob.run(
+                    spark,
+                    "synchronous step " + sums,
+                    plan.maxWait(round.numBatches()),
+                    () -> reduce(task, round.length())));
+    bytes += (long) workers.numTasks() * shared.length * Double.BYTES + resultBytes;
+    WorkerTimes times = total.times();
+    PartialSum.addTo(busySeconds, times.busySeconds);
+    long ended = HostClock.nanos();
+    timeline.addJob(times, began, ended);
+    long firstTask = Arrays.stream(times.arrived).min().orElse(submitted);
+    schedulingNanos += Math.max(0, Math.min(firstTask, ended) - submitted);
+    sumNanos += ended - began;
+    sums++;
+    batches += round.numBatches();
+    double[] sum = total.toArray();
+    update.apply(sum, 0, sum.length);
+    return sum;
   }
 
   /**

@@ -13,7 +13,7 @@ import scala.reflect.ClassTag;
  * Ships a segment once for all tasks. Each task is a separate job, so a closure would be broadcast
  * once per task, including any vectors in the objective. Uses Java serialization, as closures do.
  */
-record SegmentBroadcast(Broadcast<byte[]> bytes) implements Serializable, AutoCloseable {
+record SegmentBroadcast(Broadcast<byte[]> bytes) implements Serializable {
   private static final ClassTag<Segment> TAG = ClassTag.apply(Segment.class);
 
   static SegmentBroadcast of(JavaSparkContext spark, Segment segment) {
@@ -36,8 +36,8 @@ record SegmentBroadcast(Broadcast<byte[]> bytes) implements Serializable, AutoCl
         .deserialize(ByteBuffer.wrap(bytes.value()), loader, TAG);
   }
 
-  @Override
-  public void close() {
+  /** Only after all tasks have succeeded, as in {@link dev.triptych.spark.rdd.Broadcasts}. */
+  void destroy() {
     bytes.destroy();
   }
 }

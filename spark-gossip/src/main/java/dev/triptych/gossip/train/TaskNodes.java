@@ -190,8 +190,9 @@ final class TaskNodes implements Nodes {
    */
   private SegmentResult runTasks(WorkerGroup workers, Segment segment, DeskAddress driver) {
     SegmentResult all = new SegmentResult();
-    try (SegmentBroadcast shared =
-        SegmentBroadcast.of(JavaSparkContext.fromSparkContext(spark), segment)) {
+    try {
+      SegmentBroadcast shared =
+          SegmentBroadcast.of(JavaSparkContext.fromSparkContext(spark), segment);
       List<Boolean> unused =
           workers.runApart(
               shared.task(driver),
@@ -199,6 +200,7 @@ final class TaskNodes implements Nodes {
                 all.add(result);
                 return true;
               });
+      shared.destroy();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("run " + runId + " was interrupted", e);
