@@ -207,6 +207,11 @@ public final class MembershipEpochs {
         .toList();
   }
 
+  /** Returns the round at which the latest view began. */
+  public long firstRoundOfView() {
+    return epoch == null ? settings.firstRound() : epoch.firstRound();
+  }
+
   /** What a task is told now about what it said. */
   public EpochReply answer(EpochRequest news) {
     Task task = tasks.get(news.life());

@@ -19,8 +19,10 @@ import dev.triptych.spark.worker.GangLaunch;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,9 @@ final class TaskNodes implements Nodes {
   // The driver hears of a death within milliseconds, unless a machine is cut off.
   private static final long GRACE_NANOS = 1_000_000_000L;
 
+  /** The share of a run's rounds that may pass without nodes that do not return in a segment. */
+  private static final double MAX_MISSED = 0.1;
+
   private final GossipSettings settings;
   private final RunSettings run;
   private final ProgressListener progress;
@@ -44,6 +49,7 @@ final class TaskNodes implements Nodes {
   private final List<String> membership = new ArrayList<>();
   private final AtomicInteger nextBlock = new AtomicInteger();
   private List<Integer> absent = List.of();
+  private long absentSince;
   private int numJobs;
   private long lostNanos;
 
@@ -62,10 +68,10 @@ final class TaskNodes implements Nodes {
     try {
       for (int failures = 1; ; failures++) {
         boolean mayRepeat = failures < maxFailures;
-        SegmentResult result =
+        Optional<SegmentResult> result =
             gang.run((workers, launch) -> repeatable(workers, launch, segment, budget, mayRepeat));
-        if (result != null) {
-          return result;
+        if (result.isPresent()) {
+          return result.get();
         }
       }
     } catch (InterruptedException e) {
@@ -75,29 +81,41 @@ final class TaskNodes implements Nodes {
   }
 
   /**
-   * Returns null if the segment has to be repeated, in the slots that are left, because the
-   * survivors of a lost task could not finish it. Steps without rounds cannot be handed out twice.
+   * Returns nothing if the segment has to be repeated in the slots that are left, because the
+   * survivors of a lost task could not finish it or trained too long without its rows.
    */
-  private @Nullable SegmentResult repeatable(
+  private Optional<SegmentResult> repeatable(
       WorkerGroup workers,
       GangLaunch launch,
       Segment segment,
       @Nullable StepBudget budget,
       boolean mayRepeat) {
+    // Steps without rounds cannot be handed out twice.
+    BooleanSupplier canRepeat = () -> mayRepeat && budget == null && launch.lostTask() != null;
     long start = System.nanoTime();
+    String reason;
     try {
-      return train(workers, segment, budget);
+      SegmentResult result = train(workers, segment, budget);
+      double missed = (segment.end() - absentSince) * segment.epochsPerUpdate() / run.epochs();
+      if (result.mustRepeat
+          || absent.isEmpty()
+          || missed <= MAX_MISSED
+          || !canRepeat.getAsBoolean()) {
+        return Optional.of(result);
+      }
+      reason = "nodes %s did not return after round %d".formatted(absent, absentSince);
     } catch (StatesLostException e) {
       lostNanos += System.nanoTime() - start;
       throw e;
     } catch (RunStoppedException e) {
-      lostNanos += System.nanoTime() - start;
-      if (!mayRepeat || budget != null || launch.lostTask() == null) {
+      if (!canRepeat.getAsBoolean()) {
         throw e;
       }
-      report("repeating from update %d: %s".formatted(segment.first(), e.getMessage()));
-      return null;
+      reason = e.getMessage();
     }
+    lostNanos += System.nanoTime() - start;
+    report("repeating from update %d: %s".formatted(segment.first(), reason));
+    return Optional.empty();
   }
 
   private SegmentResult train(WorkerGroup workers, Segment segment, @Nullable StepBudget budget) {
@@ -126,6 +144,7 @@ final class TaskNodes implements Nodes {
       SegmentResult result = runTasks(workers, segment, desk.address());
       membership.addAll(control.read(MembershipEpochs::notes));
       absent = control.read(MembershipEpochs::nonMembers);
+      absentSince = control.read(MembershipEpochs::firstRoundOfView);
       if (result.failure != null) {
         throw new IllegalStateException("run " + runId + " failed at " + result.failure);
       }

@@ -5,6 +5,7 @@ import static dev.triptych.gossip.train.GossipProblems.logistic;
 import static dev.triptych.gossip.train.GossipProblems.on;
 import static dev.triptych.gossip.train.GossipProblems.settings;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.LinearModel;
@@ -132,9 +133,21 @@ class LostTaskIT {
   }
 
   @Test
+  void aSegmentIsRepeatedIfNodesMissMuchOfTheRun() {
+    RunSettings run = settings(4, 5, 5, 0.2, new Sgd(), null);
+    TrainingRun calm = train(logistic(FEATURES), data(4), on(run, "ring", "dpsgd"));
+    DyingLoss.dieAfter(4 * 5 * 30);
+
+    TrainingRun trained = train(DYING, slowlyRetried(data(4)), on(run, "ring", "dpsgd"));
+
+    assertThat(trained.settings().get("membership")).contains("did not return after round");
+    assertThat(trained.weights()).containsExactly(calm.weights(), within(1e-12));
+  }
+
+  @Test
   void aRunThatEndsWithoutSomeNodesSaysSo() {
     RunSettings run = settings(4, 30, 5, 0.2, new Sgd(), null);
-    DyingLoss.dieAfter(4 * 5 * 330);
+    DyingLoss.dieAfter(4 * 5 * 340);
     try (LoggedWarnings warnings = new LoggedWarnings(GossipRun.class)) {
       TrainingRun trained = train(DYING, slowlyRetried(data(4)), on(run, "ring", "dpsgd"));
 
