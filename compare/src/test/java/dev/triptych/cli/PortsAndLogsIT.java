@@ -23,7 +23,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What an operator sees of a run: the ports that it opens and the errors that it logs. */
 @Tag("drill")
@@ -79,19 +79,16 @@ class PortsAndLogsIT {
     }
   }
 
-  /**
-   * The driver takes the only port, so the failure arises in a task. All-reduce retries it like a
-   * lost task, and then stops.
-   */
+  /** The driver takes the only port, so the failure arises in a task. */
   @ParameterizedTest
-  @CsvSource({"--mode sync --aggregation all-reduce, 3", "--mode gossip, 2"})
-  void anExhaustedRangeIsReportedInOneLine(String mode, int status) throws IOException {
+  @ValueSource(strings = {"--mode sync --aggregation all-reduce", "--mode gossip"})
+  void anExhaustedRangeIsReportedInOneLine(String mode) throws IOException {
     Map<String, String> conf =
         Map.of("spark.triptych.port", "" + EXECUTOR_PORT, "spark.port.maxRetries", "0");
     try (SparkSession unused = SparkSessions.local2(conf)) {
       CommandLineRun run = run("train " + mode);
 
-      assertThat(run.status()).as(run.err()).isEqualTo(status);
+      assertThat(run.status()).as(run.err()).isEqualTo(2);
       assertThat(run.err().lines().filter(line -> line.startsWith("triptych:")))
           .singleElement()
           .asString()

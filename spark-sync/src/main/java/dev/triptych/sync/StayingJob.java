@@ -1,5 +1,6 @@
 package dev.triptych.sync;
 
+import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.spark.transport.Desk;
@@ -109,6 +110,10 @@ final class StayingJob implements AutoCloseable {
     TaskReports.Failed failed = reports.failure();
     String run = "run " + address().runId();
     String lost = launch.lostTask();
+    InvalidInputException invalid = launch.invalidInput();
+    if (invalid != null) {
+      throw invalid;
+    }
     if (lost != null || (failed != null && failed.kind() == FailureKind.LOSS)) {
       throw new LostTaskException(lost != null ? lost : Objects.requireNonNull(failed).message());
     }

@@ -80,7 +80,9 @@ public final class RunServers implements AutoCloseable {
     replicas = backsUp ? 2 : durability.replicas();
     ownServer = here ? ParameterServer.start("parameter server", SERVER_EVENT_LOOPS) : null;
     servers = ownServer == null ? others : List.of(ownServer.address());
-    endpoint = Endpoint.open("driver of an asynchronous run", 1, this::locate);
+    String role = "driver of an asynchronous run";
+    // Shards in this process never move, so nobody asks where they are and no port is needed.
+    endpoint = here ? Endpoint.open(role) : Endpoint.open(role, 1, this::locate);
     location =
         new RunLocation(
             new SplittableRandom().nextLong(),

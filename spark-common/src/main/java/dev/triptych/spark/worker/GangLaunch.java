@@ -1,5 +1,6 @@
 package dev.triptych.spark.worker;
 
+import dev.triptych.core.InvalidInputException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
@@ -13,6 +14,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.spark.ExceptionFailure;
 import org.apache.spark.SparkContext;
 import org.apache.spark.TaskFailedReason;
 import org.apache.spark.scheduler.JobFailed;
@@ -47,6 +49,7 @@ public final class GangLaunch implements AutoCloseable {
   private @Nullable Runnable admitNext;
   private @Nullable Future<?> timer;
   private @Nullable String lostTask;
+  private @Nullable InvalidInputException invalidInput;
   private int numTasks;
   private Duration maxStart = START_WITHOUT_DELAY;
   private boolean stalled;
@@ -90,6 +93,11 @@ public final class GangLaunch implements AutoCloseable {
   /** Describes the first task that Spark has lost or killed, or returns null. */
   public synchronized @Nullable String lostTask() {
     return lostTask;
+  }
+
+  /** Returns the bad input that a task has failed with, or null. */
+  public synchronized @Nullable InvalidInputException invalidInput() {
+    return invalidInput;
   }
 
   /** Names the running tasks with their executors and hosts. */
@@ -200,6 +208,11 @@ public final class GangLaunch implements AutoCloseable {
       synchronized (GangLaunch.this) {
         if (stages.contains(event.stageId()) && !task.speculative()) {
           running.remove(task.partitionId());
+          if (event.reason() instanceof ExceptionFailure failure
+              && failure.exception().isDefined()
+              && failure.exception().get() instanceof InvalidInputException invalid) {
+            invalidInput = invalid;
+          }
           if (lostTask == null
               && !stalled
               && !aborted
