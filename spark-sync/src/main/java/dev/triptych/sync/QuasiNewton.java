@@ -134,7 +134,7 @@ final class QuasiNewton implements Algorithm {
               observer.see(
                   before + iteration, passes, () -> coordinates.weights(point), value, false);
           boolean goesOn = stopped == null && passes < maxPasses;
-          if (goesOn && iteration > 0) {
+          if (goesOn && before + iteration > 0) {
             observer.offer(before + iteration, passes, () -> List.of(coordinates.weights(point)));
           }
           return goesOn;
