@@ -69,7 +69,7 @@ SPARK_PORTS = {"spark.driver.port": "7100", "spark.blockManager.port": "7200"}
 PINNED_PORTS = {**SPARK_PORTS, "spark.triptych.port": "7300"}
 # Each port is the first of a range of 1 + spark.port.maxRetries.
 OPEN_PORTS = frozenset(
-    [network_hosts.MASTER_PORT, network_hosts.WORKER_PORT]
+    [network_hosts.MASTER_PORT, *network_hosts.WORKER_PORTS]
     + [int(first) + offset for first in PINNED_PORTS.values() for offset in range(17)]
 )
 OTHERS = [host for host in range(NUM_WORKERS + 1) if host != VICTIM]

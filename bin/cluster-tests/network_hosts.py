@@ -17,7 +17,7 @@ from pathlib import Path
 from network_wire import Wire
 
 MASTER_PORT = 7077
-WORKER_PORT = 7078
+WORKER_PORTS = range(6000, 7000)
 TUNSETIFF = 0x400454CA
 IFF_TUN_NO_PI = 0x1001
 
@@ -59,6 +59,8 @@ class Cluster:
         self._namespaces = [f"tri{os.getpid()}h{host}" for host in range(num_workers + 1)]
         self._daemons: dict[int, subprocess.Popen[bytes]] = {}
         self._cleanup = contextlib.ExitStack()
+        # The master refuses a restarted worker at its predecessor's address.
+        self._worker_ports = iter(WORKER_PORTS)
 
     def __enter__(self) -> Cluster:  # noqa: PYI034 (typing.Self needs Python 3.11)
         with contextlib.ExitStack() as cleanup:
@@ -85,8 +87,9 @@ class Cluster:
         ])  # fmt: skip
 
     def start_worker(self, host: int) -> None:
+        port = next(self._worker_ports)
         self._start(
-            host, "worker.Worker", "--port", str(WORKER_PORT), "--cores", str(self._cores), "--memory", "1500m",
+            host, "worker.Worker", "--port", str(port), "--cores", str(self._cores), "--memory", "1500m",
             "--work-dir", str(self.folder), f"spark://{address(0)}:{MASTER_PORT}",
         )  # fmt: skip
 
