@@ -53,6 +53,7 @@ class Application:
         folder = cluster.folder
         jvm = f"{JVM_OPTIONS} -Dlog4j2.configurationFile={folder}/log4j2.properties"
         command = cluster.submit(len(cluster.workers))
+        command += ["--conf", "spark.plugins=dev.triptych.async.plugin.TriptychPlugin"]
         for role in ("driver", "executor"):
             command += ["--conf", f"spark.{role}.extraJavaOptions={jvm}"]
             command += ["--conf", f"spark.{role}.extraClassPath={folder}/triptych.jar:{folder}/classes"]

@@ -4,19 +4,22 @@ Faults start after a third of a run and affect one of three executors:
   partition  it exchanges no packets with any host
   one-way    its packets arrive, but it receives none
   peers      it reaches the driver but no other executor, so Spark notices nothing
+  healed     a partition of 30 s, after which an executor that Spark has given up on is back
   loss       1% of the packets between all hosts are dropped
   pause      its host's processes are stopped for 30 s, with default timeouts
   firewall   from the start, only Spark's pinned ports and spark.triptych.port accept connections
   blocked    the same firewall without spark.triptych.port; only tree aggregation may finish
 
 A run must reach the undisturbed objective. After a partition it may instead stop in time and name who is missing.
-Partitions last until the run ends and use spark.network.timeout=20s. Exits with status 1 if a case fails.
+Partitions last until the run ends, unless healed. All faults but the pause use spark.network.timeout=20s, which makes
+--max-wait 60s. Exits with status 1 if a case fails.
 Needs root, iproute2, a JDK, triptych.jar (mvn package) and SPARK_HOME or an installed pyspark.
 """
 
 from __future__ import annotations
 
 import argparse
+import math
 import re
 import shutil
 import signal
@@ -38,7 +41,6 @@ from spark_home import JAR, find_spark
 NUM_WORKERS = 3
 VICTIM = 2
 FAULT_AT_SHARE = 1 / 3
-PAUSE_SECONDS = 30
 # Small constant steps keep the objective falling, so that a run that ends early misses the tolerance.
 TRAINING = (
     f"--data synthetic:clicklog,rows=3000,features=200 --workers {NUM_WORKERS} --epochs 3 --pace 3s --snapshots 6"
@@ -56,6 +58,7 @@ MODES = {
     "tree": Mode("--mode sync --aggregation tree --batch 100 --step-size 0.2", 1e-9),
     "all-reduce": Mode("--mode sync --aggregation all-reduce --batch 10 --step-size 0.02", 1e-9),
     "async": Mode("--mode async --shards 2 --batch 10 --step-size 0.007", 0.02),
+    "async-executors": Mode("--mode async --deployment executors --shards 3 --batch 10 --step-size 0.007", 0.02),
     "gossip": Mode("--mode gossip --batch 10 --step-size 0.02", 0.02),
 }
 
@@ -63,7 +66,10 @@ SHORT_TIMEOUTS = {
     "spark.network.timeout": "20s",
     "spark.network.timeoutInterval": "2s",
     "spark.executor.heartbeatInterval": "2s",
-    "spark.shuffle.io.maxRetries": "0",  # Each retry of a block on the lost host would take another timeout.
+    # Spark waits this long for every cached block or broadcast that it tries to fetch from an unreachable host.
+    "spark.shuffle.io.connectionTimeout": "10s",
+    "spark.shuffle.io.connectionCreationTimeout": "2s",
+    "spark.shuffle.io.maxRetries": "0",
 }
 SPARK_PORTS = {"spark.driver.port": "7100", "spark.blockManager.port": "7200"}
 PINNED_PORTS = {**SPARK_PORTS, "spark.triptych.port": "7300"}
@@ -84,6 +90,7 @@ class Fault:
     settings: dict[str, str]
     rules: Filter = field(default_factory=Filter)
     pauses: bool = False
+    seconds: float = math.inf
     may_stop: bool = False
 
     @property
@@ -96,7 +103,8 @@ FAULTS = {
     "partition": Fault(SHORT_TIMEOUTS, isolate(OTHERS), may_stop=True),
     "one-way": Fault(SHORT_TIMEOUTS, Filter(cut=frozenset((host, VICTIM) for host in OTHERS)), may_stop=True),
     "peers": Fault(SHORT_TIMEOUTS, isolate(OTHERS[1:]), may_stop=True),
-    "pause": Fault({}, pauses=True),
+    "healed": Fault(SHORT_TIMEOUTS, isolate(OTHERS), seconds=30, may_stop=True),
+    "pause": Fault({}, pauses=True, seconds=30),
     "firewall": Fault({**SHORT_TIMEOUTS, **PINNED_PORTS}, Filter(open_ports=OPEN_PORTS)),
     "blocked": Fault({**SHORT_TIMEOUTS, **SPARK_PORTS}, Filter(open_ports=OPEN_PORTS), may_stop=True),
 }
@@ -111,6 +119,7 @@ class Result:
     seconds: float = 0
     dropped: int = 0
     suspects: list[str] = field(default_factory=list)  # Patterns that name the host; empty until the fault starts.
+    victim: str = ""
     executor_log: str = ""
 
 
@@ -135,7 +144,13 @@ def train(cluster: Cluster, application: Application, mode: Mode, fault: Fault |
     if fault and fault.is_firewall:
         result.suspects = [name for host in range(NUM_WORKERS + 1) for name in names_of(application, host, r"\d")]
     start = disturbed = time.monotonic()
-    is_paused = False
+    repair_at = math.inf
+
+    def repair() -> None:
+        result.dropped += cluster.wire.apply(Filter())
+        if fault and fault.pauses:
+            cluster.send_signal(VICTIM, signal.SIGCONT)
+
     while result.run is None and result.message is None and time.monotonic() < disturbed + LIMIT_SECONDS:
         event = application.next_event()
         if event["event"] == "exited":
@@ -145,17 +160,20 @@ def train(cluster: Cluster, application: Application, mode: Mode, fault: Fault |
         elif event["event"] == "stopped":
             result.message = event["message"].splitlines()[0]
         elif event["event"] == "progress" and fault and not result.suspects and FAULT_AT_SHARE <= event["share"] < 0.8:
-            result.suspects = names_of(application, VICTIM, event["tasks"][address(VICTIM)])
+            task = event["tasks"][address(VICTIM)]
+            result.suspects = names_of(application, VICTIM, task)
+            result.victim = f" (cut off: task {task} on {address(VICTIM)})"
             cluster.wire.apply(fault.rules)
-            is_paused = fault.pauses and cluster.send_signal(VICTIM, signal.SIGSTOP) > 0
+            if fault.pauses:
+                cluster.send_signal(VICTIM, signal.SIGSTOP)
             disturbed = time.monotonic()
-        if is_paused and time.monotonic() > disturbed + PAUSE_SECONDS:
-            is_paused = cluster.send_signal(VICTIM, signal.SIGCONT) == 0
+            repair_at = disturbed + fault.seconds
+        if time.monotonic() > repair_at:
+            repair()
+            repair_at = math.inf
     result.seconds = time.monotonic() - start
     result.executor_log = application.executor_logs_since(sizes)
-    if is_paused:
-        cluster.send_signal(VICTIM, signal.SIGCONT)
-    result.dropped = cluster.wire.apply(Filter())
+    repair()
     if fault and fault.rules.cut:
         # TCP's backoff would keep the host's old connections silent long after the partition.
         cluster.kill(VICTIM)
@@ -178,18 +196,18 @@ def judge(name: str, mode_name: str, result: Result, undisturbed: dict[str, Any]
         if not fault or not fault.may_stop or (name == "blocked" and not must_stop):
             raise CaseError(f"stopped: {result.message}")
         if not any(re.search(suspect, cause) for suspect in result.suspects):
-            raise CaseError(f"stopped without naming who is missing: {result.message}")
-        return f"stopped: `{result.message}`"
+            raise CaseError(f"stopped without naming who is missing{result.victim}: {result.message}")
+        return f"stopped{result.victim}: `{result.message}`"
     if must_stop:
         raise CaseError("finished although the firewall should have blocked it")
-    if fault and result.dropped == 0 and name in ("loss", "partition", "one-way"):
+    if fault and result.dropped == 0 and name in ("loss", "partition", "one-way", "healed"):
         raise CaseError("the fault dropped no packet")
     decrease = undisturbed["trace"][0]["objective"] - undisturbed["finalObjective"]
     error = abs(result.run["finalObjective"] - undisturbed["finalObjective"]) / decrease
     if not error <= mode.tolerance:
         raise CaseError(f"objective off by {error:.2g} of the decrease, expected at most {mode.tolerance:g}")
     outcome = f"finished, objective off by {error:.1g}" if fault else f"objective {result.run['finalObjective']:.6f}"
-    if mode_name == "async":
+    if result.run["mode"] == "async":
         pushes = network_pushes.audit(result.executor_log, [shard["updates"] for shard in result.run["shards"]])
         outcome += f"; {pushes.acknowledged} acknowledged and {pushes.unacknowledged} other pushes applied once"
     return outcome + (f"; {result.dropped} packets dropped" if result.dropped else "")
