@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -373,8 +372,7 @@ public final class MembershipEpochs {
       return;
     }
     Complaint first = complaints.get(0);
-    Set<Integer> from = new TreeSet<>();
-    Set<Integer> to = new TreeSet<>();
+    BrokenLinks links = new BrokenLinks();
     for (Complaint complaint : complaints) {
       if (complaint.round() < first.round()) {
         first = complaint;
@@ -385,17 +383,15 @@ public final class MembershipEpochs {
           return; // it may be lost: silence will tell
         }
         if (nodes[other].sent >= complaint.round()) {
-          from.add(complaint.node());
-          to.add(other);
+          links.add(other, complaint.node());
         }
       }
     }
     end(
-        from.isEmpty()
+        links.isEmpty()
             ? "node %d timed out in round %d waiting for its neighbors %s, which are alive: too slow, or stuck"
                 .formatted(first.node(), first.round(), first.others())
-            : "network partition: nodes %s cannot reach nodes %s although the driver reaches both"
-                .formatted(from, to));
+            : "network partition: " + links.describe() + " although the driver reaches both");
   }
 
   private String whatIsMissing(long waited) {

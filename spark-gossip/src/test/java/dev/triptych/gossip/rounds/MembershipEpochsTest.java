@@ -214,7 +214,7 @@ class MembershipEpochsTest {
 
     assertThat(epochs.pure.stopReason())
         .isEqualTo(
-            "network partition: nodes [1, 2] cannot reach nodes [1, 2] although the driver reaches"
+            "network partition: nodes [1] cannot reach nodes [2], nodes [2] cannot reach nodes [1] although the driver reaches"
                 + " both");
   }
 
