@@ -193,6 +193,8 @@ def judge(name: str, mode_name: str, result: Result, undisturbed: dict[str, Any]
     if result.run is None:
         # Spark's prefix names the task that reported the failure, not the one that is missing.
         cause = re.sub(r"Job aborted.*?\(TID \d+\) \([^)]*\):", "", str(result.message))
+        if name != "blocked":  # A list of all workers names nobody.
+            cause = cause.replace(str(list(range(NUM_WORKERS))), "")
         if not fault or not fault.may_stop or (name == "blocked" and not must_stop):
             raise CaseError(f"stopped: {result.message}")
         if not any(re.search(suspect, cause) for suspect in result.suspects):
