@@ -87,7 +87,7 @@ public final class FaultDriver {
 
     @Override
     public void onTaskStart(SparkListenerTaskStart start) {
-      LATEST_TASK_BY_HOST.put(start.taskInfo().host(), start.taskInfo().index());
+      LATEST_TASK_BY_HOST.put(start.taskInfo().host(), start.taskInfo().partitionId());
     }
   }
 
