@@ -49,7 +49,8 @@ final class TaskRecovery {
       long steps = Math.max(1, updates - met);
       double stepsPerMeeting =
           (double) steps * MEETING_INTERVAL_NANOS / Math.max(1, now - metNanos);
-      decision[0] = Math.max(1, Math.min(MAX_MEETING_GROWTH * steps, Math.floor(stepsPerMeeting)));
+      decision[0] =
+          Math.max(1, Math.min(MAX_MEETING_GROWTH * (double) steps, Math.floor(stepsPerMeeting)));
       decision[1] = now - nextSaveNanos >= 0 ? 1 : 0;
       decision[2] = checkpoints.isDue(epochs, now) ? 1 : 0;
     }

@@ -1,6 +1,5 @@
 package dev.triptych.spark.worker;
 
-
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.apache.spark.api.java.JavaFutureAction;
