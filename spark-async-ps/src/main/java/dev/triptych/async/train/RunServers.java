@@ -71,8 +71,9 @@ public final class RunServers implements AutoCloseable {
         placement.deployment().optionName(),
         numServers);
     boolean backsUp =
-        wantsBackups() && backupsFit(settings, numParameters, numServers, spark.executorMemory());
-    if (wantsBackups() && !backsUp) {
+        wantsBackups(spark)
+            && backupsFit(settings, numParameters, numServers, spark.executorMemory());
+    if (wantsBackups(spark) && !backsUp) {
       LOG.warn(
           "the shards have no backups, which might not fit in the executors' memory, so losing an"
               + " executor can end the run; raise spark.executor.memory or set --replicas");
@@ -94,8 +95,11 @@ public final class RunServers implements AutoCloseable {
     client = new DriverClient(endpoint, location, maxWait);
   }
 
-  private boolean wantsBackups() {
-    return durability.automaticBackups() && placement.deployment() == Deployment.EXECUTORS;
+  /** Dynamic allocation may remove an executor before the backup of its shards is ready. */
+  private boolean wantsBackups(SparkContext spark) {
+    return durability.automaticBackups()
+        && placement.deployment() == Deployment.EXECUTORS
+        && !spark.conf().getBoolean("spark.dynamicAllocation.enabled", false);
   }
 
   /**
@@ -123,7 +127,7 @@ public final class RunServers implements AutoCloseable {
       throw new InvalidInputException(
           "--deployment executors needs spark.plugins=dev.triptych.async.plugin.TriptychPlugin");
     }
-    int wanted = Math.max(placement.shards(), wantsBackups() ? 2 : 1);
+    int wanted = Math.max(placement.shards(), wantsBackups(spark) ? 2 : 1);
     return directory.await(spark, wanted, durability.replicas(), maxWait);
   }
 
