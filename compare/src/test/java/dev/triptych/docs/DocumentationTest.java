@@ -29,6 +29,9 @@ class DocumentationTest {
       Set.of(
           "--add-modules", // java
           "--own-tests", // bin/check-spark-versions
+          "--all", // .ci/run
+          "--faults", // bin/network-faults
+          "--repeat", // bin/check-clusters
           "--class", // spark-submit
           "--conf",
           "--deploy-mode",
