@@ -12,6 +12,7 @@ final class Busy implements AutoCloseable {
   private static volatile CountDownLatch end = new CountDownLatch(0);
   private final JavaFutureAction<Long> job;
 
+  @SuppressWarnings("StaticAssignmentInConstructor") // Only one exists at a time.
   Busy(JavaSparkContext spark, int numTasks) throws InterruptedException {
     started = new CountDownLatch(numTasks);
     end = new CountDownLatch(1);
