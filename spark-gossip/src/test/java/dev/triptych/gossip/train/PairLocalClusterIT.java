@@ -67,7 +67,7 @@ class PairLocalClusterIT {
   @Test
   void nodesOfTwoProcessesReachTheOptimumTogether() {
     RunSettings run = settings(8, 60, 20, 0.2, new Sgd(), null);
-    TrainingRun trained = train(logistic(FEATURES), paced(run, 2), ProgressListener.SILENT);
+    TrainingRun trained = train(logistic(FEATURES), paced(run, 20), ProgressListener.SILENT);
 
     assertThat(trained.settings()).containsEntry("tasks", "2");
     assertThat(trained.settings()).doesNotContainKey("missed-nodes");
