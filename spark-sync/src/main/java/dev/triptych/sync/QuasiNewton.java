@@ -52,10 +52,14 @@ final class QuasiNewton implements Algorithm {
     return descend(weights, passes, observer);
   }
 
-  /** Keeps the iterate and the iteration count; the curvature pairs are collected anew. */
+  /**
+   * Keeps the iterate and the iteration count; the curvature pairs are collected anew. The passes
+   * that recompute the gradient and the Hessian there have been counted already.
+   */
   @Override
   public Outcome resume(RecoveryPoint from, Observer observer) {
-    passes = Math.toIntExact(Math.round(from.progress().epochs()));
+    int repeated = plan.curvature() == null ? 1 : 2;
+    passes = Math.max(0, Math.toIntExact(Math.round(from.progress().epochs())) - repeated);
     isRestart = true;
     return descend(from.weights(), from.progress().updates(), observer);
   }

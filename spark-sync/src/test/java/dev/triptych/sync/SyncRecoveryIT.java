@@ -173,6 +173,18 @@ class SyncRecoveryIT {
   }
 
   @Test
+  void resumedLbfgsStillTakesTheStepsThatItsEpochsAllow() {
+    // The checkpoint is after the first iteration: a Hessian, a gradient and a step.
+    SyncSettings settings = new SyncSettings(run(WORKERS, 4), SyncSettings.Algorithm.LBFGS);
+    TrainingRun whole = train(settings.withDurability(every(3), null));
+
+    TrainingRun resumed = train(settings.withDurability(null, folder.toString()));
+
+    assertThat(resumed.updates()).isEqualTo(whole.updates()).isEqualTo(2);
+    assertThat(resumed.finalObjective()).isLessThan(whole.trace().get(1).objective());
+  }
+
+  @Test
   void theFirstCheckpointFormatResumes() {
     String fixture = Path.of("src/test/resources/checkpoints/sync-1").toAbsolutePath().toString();
     TrainingRun whole = train(sgd(Aggregation.ALL_REDUCE));
