@@ -2,19 +2,25 @@ package dev.triptych.core.minimizer;
 
 import dev.triptych.core.minimizer.Minimum.Ending;
 import dev.triptych.core.training.DivergenceRule;
+import java.util.function.DoubleSupplier;
 
 /**
  * What all methods have in common: look at F, choose a direction by what was seen on the way,
  * search along it for a lower value, until a rule or a watcher ends it. For one minimization and
  * one thread.
+ *
+ * <p>The vectors may be one worker's slices. Every decision rests on sums over all slices, so the
+ * workers stay in step.
  */
 abstract class Descent {
+  final Reduction slices;
   private final Evaluation evaluation;
   private final Pairs pairs;
   private final double[] direction;
   private Iterate here;
   private Iterate next;
   private int evaluations;
+  private double norm;
 
   /** A point, with F and its gradient there. */
   static final class Iterate {
@@ -32,9 +38,10 @@ abstract class Descent {
    * @param start not changed
    * @param memory pairs that are remembered, m ≥ 0
    */
-  Descent(Evaluation evaluation, double[] start, int memory) {
+  Descent(Evaluation evaluation, double[] start, int memory, Reduction slices) {
+    this.slices = slices;
     this.evaluation = evaluation;
-    this.pairs = new Pairs(memory);
+    this.pairs = new Pairs(memory, slices);
     this.direction = new double[start.length];
     this.here = new Iterate(start.clone());
     this.next = new Iterate(new double[start.length]);
@@ -54,17 +61,23 @@ abstract class Descent {
   abstract boolean search(
       Iterate here, double[] slopes, double[] direction, boolean isSteepest, Iterate next);
 
-  final void evaluate(Iterate point) {
-    point.value = evaluation.at(point.weights, point.gradient);
+  /** Returns the step along steepest descent whose length is {@link StopRule#unit}. */
+  final double unitStep() {
+    return StopRule.unit(here.value) / norm;
+  }
+
+  /** Evaluates a point, and returns the sum of a number that each slice derives from it. */
+  final double evaluate(Iterate point, DoubleSupplier term) {
+    double[] sums = {evaluation.at(point.weights, point.gradient), term.getAsDouble()};
+    slices.sum(sums);
+    point.value = sums[0];
     evaluations++;
+    return sums[1];
   }
 
   final Minimum minimize(StopRule rule, Watcher watcher) {
-    evaluate(here);
-    Ending ending = null;
-    if (!Double.isFinite(here.value) || !DivergenceRule.isFinite(here.gradient)) {
-      ending = Ending.NOT_FINITE;
-    }
+    double numNotFinite = evaluate(here, () -> DivergenceRule.isFinite(here.gradient) ? 0 : 1);
+    Ending ending = Double.isFinite(here.value) && numNotFinite == 0 ? null : Ending.NOT_FINITE;
     StopRule.History history = new StopRule.History(rule);
     int iteration = 0;
     while (ending == null) {
@@ -73,7 +86,8 @@ abstract class Descent {
         break;
       }
       double[] slopes = slopes(here);
-      ending = history.ending(iteration, here.value, Pairs.norm(slopes));
+      norm = Math.sqrt(slices.total(Pairs.dot(slopes, slopes)));
+      ending = history.ending(iteration, here.value, norm);
       if (ending == null && !step(slopes)) {
         ending = Ending.NO_LOWER_VALUE;
       }

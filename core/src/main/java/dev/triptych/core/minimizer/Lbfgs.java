@@ -15,7 +15,7 @@ import dev.triptych.core.minimizer.Descent.Iterate;
  */
 public record Lbfgs(int memory, double firstStep) {
   private static final int LEAST_MEMORY = 5;
-  private static final int MOST_MEMORY = 40;
+  static final int MOST_MEMORY = 40;
   private static final long BYTES_FOR_PAIRS = 32L << 20;
 
   public Lbfgs {
@@ -44,14 +44,20 @@ public record Lbfgs(int memory, double firstStep) {
    * @param start not changed
    */
   public Minimum minimize(Evaluation evaluation, double[] start, StopRule rule, Watcher watcher) {
-    return new Run(evaluation, start).minimize(rule, watcher);
+    return minimize(evaluation, start, rule, watcher, Reduction.NONE);
+  }
+
+  /** Minimizes over one slice of the weights; the slices' evaluations must add up to F. */
+  public Minimum minimize(
+      Evaluation evaluation, double[] start, StopRule rule, Watcher watcher, Reduction slices) {
+    return new Run(evaluation, start, slices).minimize(rule, watcher);
   }
 
   private final class Run extends Descent {
     private double last;
 
-    Run(Evaluation evaluation, double[] start) {
-      super(evaluation, start, memory);
+    Run(Evaluation evaluation, double[] start, Reduction slices) {
+      super(evaluation, start, memory, slices);
     }
 
     @Override
@@ -66,7 +72,7 @@ public record Lbfgs(int memory, double firstStep) {
       if (isSteepest && memory == 0 && last > 0) {
         first = 2 * last;
       } else if (isSteepest) {
-        first = firstStep > 0 ? firstStep : StopRule.unit(here.value) / Pairs.norm(slopes);
+        first = firstStep > 0 ? firstStep : unitStep();
       }
       last = new StrongWolfe(this, here, direction, next).search(first);
       return last > 0;

@@ -28,15 +28,26 @@ public record OwlQn(int memory) {
    */
   public Minimum minimize(
       Evaluation evaluation, double[] l1, double[] start, StopRule rule, Watcher watcher) {
-    return new Run(evaluation, l1, start).minimize(rule, watcher);
+    return minimize(evaluation, l1, start, rule, watcher, Reduction.NONE);
+  }
+
+  /** Minimizes over one slice of the weights; the slices' evaluations must add up to F. */
+  public Minimum minimize(
+      Evaluation evaluation,
+      double[] l1,
+      double[] start,
+      StopRule rule,
+      Watcher watcher,
+      Reduction slices) {
+    return new Run(evaluation, l1, start, slices).minimize(rule, watcher);
   }
 
   private final class Run extends Descent {
     private final double[] l1;
     private final double[] pseudo;
 
-    Run(Evaluation smooth, double[] l1, double[] start) {
-      super((w, gradient) -> smooth.at(w, gradient) + penalty(l1, w), start, memory);
+    Run(Evaluation smooth, double[] l1, double[] start, Reduction slices) {
+      super((w, gradient) -> smooth.at(w, gradient) + penalty(l1, w), start, memory, slices);
       this.l1 = l1;
       this.pseudo = new double[start.length];
     }
@@ -55,10 +66,10 @@ public record OwlQn(int memory) {
           direction[j] = 0;
         }
       }
-      double t = isSteepest ? StopRule.unit(here.value) / Pairs.norm(slopes) : 1;
+      double t = isSteepest ? unitStep() : 1;
       for (int halving = 0; halving < MAX_HALVINGS; halving++) {
-        double decrease = project(l1, here.weights, slopes, direction, t, next.weights);
-        evaluate(next);
+        double own = project(l1, here.weights, slopes, direction, t, next.weights);
+        double decrease = evaluate(next, () -> own);
         if (decrease < 0 && next.value <= here.value + C1 * decrease) {
           return true;
         }

@@ -17,6 +17,7 @@ final class Pairs {
   private static final int BLOCK = 1024;
 
   private final int memory;
+  private final Reduction slices;
   // s_k is vector 2k, y_k vector 2k + 1.
   private final double[][] vectors;
   private final double[][] dots;
@@ -26,7 +27,8 @@ final class Pairs {
   // The pair whose dot products are still to be taken, or -1.
   private int newest = -1;
 
-  Pairs(int memory) {
+  Pairs(int memory, Reduction slices) {
+    this.slices = slices;
     this.memory = memory;
     vectors = new double[2 * memory][];
     dots = new double[2 * memory][2 * memory];
@@ -63,7 +65,9 @@ final class Pairs {
       sy += step[j] * change[j];
       yy += change[j] * change[j];
     }
-    if (sy > LEAST_CURVATURE * yy && sy > 0) {
+    double[] sums = {sy, yy};
+    slices.sum(sums);
+    if (sums[0] > LEAST_CURVATURE * sums[1] && sums[0] > 0) {
       newest = next;
       filled = Math.max(filled, next + 1);
       next = (next + 1) % memory;
@@ -103,31 +107,35 @@ final class Pairs {
 
   /** Those of the gradient with all vectors; also those of the newest pair, in the same go. */
   private double[] takeDots(double[] gradient) {
-    double[] ofGradient = new double[vectors.length];
+    // Room for the longest history, so that traffic does not depend on the model's size.
+    int width = 2 * Math.max(memory, Lbfgs.MOST_MEMORY);
+    // The products with the gradient, with the newest s, and with the newest y.
+    double[] sums = new double[3 * width];
     int s = 2 * newest;
-    if (newest >= 0) {
-      Arrays.fill(dots[s], 0);
-      Arrays.fill(dots[s + 1], 0);
-    }
     for (int from = 0; from < gradient.length; from += BLOCK) {
       int length = Math.min(BLOCK, gradient.length - from);
       for (int v = 0; v < 2 * filled; v++) {
         double[] vector = vectors[v];
-        ofGradient[v] += OrderedDot.of(gradient, vector, from, length);
+        sums[v] += OrderedDot.of(gradient, vector, from, length);
         if (newest >= 0 && v % 2 == 1) { // s · s is never asked for
-          dots[s][v] += OrderedDot.of(vectors[s], vector, from, length);
+          sums[width + v] += OrderedDot.of(vectors[s], vector, from, length);
         }
         if (newest >= 0) {
-          dots[s + 1][v] += OrderedDot.of(vectors[s + 1], vector, from, length);
+          sums[2 * width + v] += OrderedDot.of(vectors[s + 1], vector, from, length);
         }
       }
+    }
+    slices.sum(sums);
+    if (newest >= 0) {
+      System.arraycopy(sums, width, dots[s], 0, vectors.length);
+      System.arraycopy(sums, 2 * width, dots[s + 1], 0, vectors.length);
     }
     for (int v = 0; v < 2 * filled && newest >= 0; v++) {
       dots[v][s] = dots[s][v];
       dots[v][s + 1] = dots[s + 1][v];
     }
     newest = -1;
-    return ofGradient;
+    return Arrays.copyOf(sums, vectors.length);
   }
 
   /** direction ← ofItself · gradient + Σ_v factors[v] vectors[v]. */
@@ -149,9 +157,5 @@ final class Pairs {
 
   static double dot(double[] a, double[] b) {
     return OrderedDot.of(a, b, 0, a.length);
-  }
-
-  static double norm(double[] a) {
-    return Math.sqrt(dot(a, a));
   }
 }

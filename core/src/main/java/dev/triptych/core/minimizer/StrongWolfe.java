@@ -39,7 +39,8 @@ final class StrongWolfe {
     this.origin = origin;
     this.direction = direction;
     this.next = next;
-    this.start = new Point(0, origin.value, Pairs.dot(origin.gradient, direction));
+    this.start =
+        new Point(0, origin.value, descent.slices.total(Pairs.dot(origin.gradient, direction)));
   }
 
   /** F and its slope at t; not finite where F is not. */
@@ -48,8 +49,8 @@ final class StrongWolfe {
     for (int j = 0; j < direction.length; j++) {
       next.weights[j] = origin.weights[j] + t * direction[j];
     }
-    descent.evaluate(next);
-    return new Point(t, next.value, Pairs.dot(next.gradient, direction));
+    double slope = descent.evaluate(next, () -> Pairs.dot(next.gradient, direction));
+    return new Point(t, next.value, slope);
   }
 
   /**
