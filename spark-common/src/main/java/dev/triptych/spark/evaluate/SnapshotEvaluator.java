@@ -1,12 +1,15 @@
 package dev.triptych.spark.evaluate;
 
+import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Broadcasts;
+import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.worker.WatchedJob;
 import java.io.Serializable;
 import java.util.ArrayList;
@@ -18,6 +21,7 @@ import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Evaluates F(w) and the test metric for many snapshots in one pass over the data each, off the
@@ -60,6 +64,26 @@ public final class SnapshotEvaluator {
     return test == null || weights.isEmpty()
         ? new double[0]
         : metrics(TestMetric.of(model.labelKind()), model, test, weights);
+  }
+
+  /** Returns the test metric of a model that may be too large for a dense vector, or null. */
+  public static @Nullable Double testMetric(Model model, TrainingData data, SparseWeights weights) {
+    JavaRDD<ExampleBlock> test = data.test();
+    if (test == null) {
+      return null;
+    }
+    TestMetric metric = TestMetric.of(model.labelKind());
+    Shared<SparseWeights> shared = new Shared<>(test.context(), weights, weights.indices().length);
+    JavaRDD<double[]> parts =
+        test.map(
+            block -> {
+              CompactBlock rows = CompactBlock.of(block.withLayout(block.numFeatures(), false));
+              double[] used = SparseWeights.restrict(shared.get()::get, rows.features(), model);
+              Model compact = model.withNumFeatures(rows.features().length);
+              return new double[] {metric.sum(compact, rows.rows(), used), block.numRows()};
+            });
+    double[] sums = total(parts, 2);
+    return metric.value(sums[0], sums[1]);
   }
 
   /**

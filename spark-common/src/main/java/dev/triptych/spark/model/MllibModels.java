@@ -10,12 +10,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.ml.classification.LinearSVCModel;
 import org.apache.spark.ml.classification.LogisticRegressionModel;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationModel;
 import org.apache.spark.ml.linalg.DenseMatrix;
 import org.apache.spark.ml.linalg.Matrix;
+import org.apache.spark.ml.linalg.SparseMatrix;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.ml.param.ParamMap;
@@ -72,24 +74,47 @@ public final class MllibModels {
    * MLlib takes time proportional to the model's size for each sparse row.
    */
   public static org.apache.spark.ml.Model<?> dense(org.apache.spark.ml.Model<?> model) {
+    return withCoefficients(model, Matrix::toDenseRowMajor, Vector::toDense);
+  }
+
+  /** Returns a linear model over all features, given one over only these ascending ones. */
+  public static org.apache.spark.ml.Model<?> widened(
+      org.apache.spark.ml.Model<?> model, int[] features, int numFeatures) {
+    return withCoefficients(
+        model,
+        matrix -> {
+          SparseMatrix rows = matrix.toSparseRowMajor();
+          int[] columns = Arrays.stream(rows.rowIndices()).map(k -> features[k]).toArray();
+          return new SparseMatrix(
+                  rows.numRows(), numFeatures, rows.colPtrs(), columns, rows.values(), true)
+              .compressed();
+        },
+        vector -> Vectors.sparse(numFeatures, features, vector.toArray()).compressed());
+  }
+
+  private static org.apache.spark.ml.Model<?> withCoefficients(
+      org.apache.spark.ml.Model<?> model,
+      UnaryOperator<Matrix> matrix,
+      UnaryOperator<Vector> vector) {
     if (model instanceof LogisticRegressionModel m) {
       return new LogisticRegressionModel(
           m.uid(),
-          m.coefficientMatrix().toDenseRowMajor(),
+          matrix.apply(m.coefficientMatrix()),
           m.interceptVector(),
           m.numClasses(),
           m.coefficientMatrix().numRows() > 1);
     }
     if (model instanceof LinearSVCModel m) {
-      return new LinearSVCModel(m.uid(), m.coefficients().toDense(), m.intercept());
+      return new LinearSVCModel(m.uid(), vector.apply(m.coefficients()), m.intercept());
     }
     if (model instanceof GeneralizedLinearRegressionModel m) {
       return m.copyValues(
-          new GeneralizedLinearRegressionModel(m.uid(), m.coefficients().toDense(), m.intercept()),
+          new GeneralizedLinearRegressionModel(
+              m.uid(), vector.apply(m.coefficients()), m.intercept()),
           ParamMap.empty());
     }
     return model instanceof LinearRegressionModel m
-        ? new LinearRegressionModel(m.uid(), m.coefficients().toDense(), m.intercept())
+        ? new LinearRegressionModel(m.uid(), vector.apply(m.coefficients()), m.intercept())
         : model;
   }
 

@@ -1,7 +1,10 @@
 package dev.triptych.spark.worker;
 
 import dev.triptych.core.data.CompactBlock;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.FeatureIndex;
+import dev.triptych.spark.data.ColumnPartitions;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.WorkerRows;
 import dev.triptych.spark.rdd.GroupedRdd;
@@ -65,7 +68,33 @@ public final class WorkerGroup {
     return new WorkerGroup(workersOf(data), maxTasks);
   }
 
-  /** The same over the features that each worker's block stores; for sparse blocks. */
+  /** Groups model-parallel workers; {@link Worker#compact} names their features. */
+  public static WorkerGroup of(ColumnPartitions columns, int maxTasks) {
+    JavaRDD<WorkerRows> rows = columns.workers();
+    return new WorkerGroup(
+        workersOf(rows, rows.getNumPartitions(), true)
+            .zipPartitions(
+                columns.features(),
+                (workers, features) -> {
+                  Worker worker = workers.next();
+                  CompactBlock own =
+                      CompactBlock.of(
+                          ExampleBlock.empty(0),
+                          IteratorUtils.toList(features).get(0),
+                          new FeatureFrequency(0, new long[0]));
+                  return List.of(
+                          new Worker(
+                              worker.index(),
+                              worker.numWorkers(),
+                              worker.attempt(),
+                              worker.rows(),
+                              own))
+                      .iterator();
+                }),
+        maxTasks);
+  }
+
+  /** Groups the workers over the features that each worker's block stores; for sparse blocks. */
   public static WorkerGroup ofCompact(TrainingData data, int maxTasks) {
     return new WorkerGroup(
         workersOf(data)
@@ -85,19 +114,21 @@ public final class WorkerGroup {
   }
 
   private static JavaRDD<Worker> workersOf(TrainingData data) {
-    int numWorkers = data.numWorkers();
-    boolean isStreamed = data.isStreamed();
-    return data.workers()
-        .mapPartitionsWithIndex(
-            (index, each) -> {
-              WorkerRows rows = each.next();
-              if (!isStreamed || attempt() > 0) {
-                // Recomputes lost blocks before other workers start to wait for this one.
-                rows.forEach(block -> {});
-              }
-              return List.of(new Worker(index, numWorkers, attempt(), rows, null)).iterator();
-            },
-            true);
+    return workersOf(data.workers(), data.numWorkers(), data.isStreamed());
+  }
+
+  private static JavaRDD<Worker> workersOf(
+      JavaRDD<WorkerRows> all, int numWorkers, boolean isStreamed) {
+    return all.mapPartitionsWithIndex(
+        (index, each) -> {
+          WorkerRows rows = each.next();
+          if (!isStreamed || attempt() > 0) {
+            // Recomputes lost blocks before other workers start to wait for this one.
+            rows.forEach(block -> {});
+          }
+          return List.of(new Worker(index, numWorkers, attempt(), rows, null)).iterator();
+        },
+        true);
   }
 
   private static int attempt() {
