@@ -33,6 +33,10 @@ record MiniBatches(
     return new MiniBatches(objective, run, batchSize, shares, used * data.epochsPerStep(batchSize));
   }
 
+  MiniBatches with(Objective other) {
+    return new MiniBatches(other, run, batchSize, shares, epochsPerStep);
+  }
+
   /** The mean gradient over the mini-batches of a step. */
   Workers.Round gradients(long step) {
     return round(

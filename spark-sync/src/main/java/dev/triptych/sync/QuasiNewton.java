@@ -144,12 +144,13 @@ final class QuasiNewton implements Algorithm {
           return goesOn;
         };
     boolean remembers = settings.algorithm() == SyncSettings.Algorithm.LBFGS;
-    int memory = remembers ? Lbfgs.memoryFor(start.length) : 0;
+    int memory = remembers ? Lbfgs.memoryFor(workers.numParameters(start)) : 0;
     if (objective.regularizer().l1() == 0) {
-      return new Lbfgs(memory, coordinates.firstStep()).minimize(smooth, start, rule, watcher);
+      return new Lbfgs(memory, coordinates.firstStep())
+          .minimize(smooth, start, rule, watcher, workers.slices());
     }
     double[] l1 = coordinates.l1(objective.l1Factors());
-    return new OwlQn(memory).minimize(smooth, l1, start, rule, watcher);
+    return new OwlQn(memory).minimize(smooth, l1, start, rule, watcher, workers.slices());
   }
 
   /** The smooth part of F. */

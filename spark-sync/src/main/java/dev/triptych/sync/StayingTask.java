@@ -12,6 +12,7 @@ import dev.triptych.spark.worker.Rendezvous;
 import dev.triptych.spark.worker.TaskBody;
 import dev.triptych.spark.worker.TaskWait;
 import dev.triptych.spark.worker.Worker;
+import java.io.Serializable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,9 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One task of a run without the driver: finds the others and runs the whole algorithm. Every task
- * has the same weights after every update, bit for bit, so all come to the same decisions without
- * asking. A failure is a result and not an exception, because a retry by Spark would have no
- * weights: the driver restarts all tasks instead.
+ * sees the same sums, bit for bit, so all come to the same decisions without asking. A failure is a
+ * result and not an exception, because a retry by Spark would have no weights: the driver restarts
+ * all tasks instead.
  *
  * @param driver where the tasks find each other
  * @param start where training starts
@@ -38,6 +39,7 @@ import org.slf4j.LoggerFactory;
  * @param savesPoints whether the driver has room for recovery points
  */
 record StayingTask(
+    Program program,
     TrainingPlan plan,
     DeskAddress driver,
     InitialWeights start,
@@ -48,6 +50,12 @@ record StayingTask(
     implements TaskBody<TaskResult> {
   private static final Logger LOG = LoggerFactory.getLogger(StayingTask.class);
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(5);
+
+  /** What a task does once it is connected to the others. */
+  interface Program extends Serializable {
+    void train(StayingTask task, List<Worker> workers, RingAllReduce ring, TaskResult result)
+        throws Exception;
+  }
 
   @Override
   public TaskResult run(List<Worker> workers) throws Exception {
@@ -71,7 +79,7 @@ record StayingTask(
             handler -> Endpoint.open("all-reduce of run " + runId, 1, handler))) {
       try {
         ring.connect(Rendezvous.join(driver, ring.endpoint(), new int[] {task}, 0, run.maxWait()));
-        train(new HostedWorkers(workers, run.stragglers()), ring, task, result);
+        program.train(this, workers, ring, result);
       } catch (Exception | Error e) {
         Throwable cause = e instanceof WorkerException && e.getCause() != null ? e.getCause() : e;
         if (cause instanceof InterruptedException || TaskContext.get().isInterrupted()) {
@@ -100,8 +108,10 @@ record StayingTask(
     }
   }
 
-  private void train(HostedWorkers hosted, RingAllReduce ring, int task, TaskResult result)
+  /** The data-parallel {@link Program}. */
+  void trainOnRows(List<Worker> workers, RingAllReduce ring, TaskResult result)
       throws InterruptedException {
+    HostedWorkers hosted = new HostedWorkers(workers, plan.settings().run().stragglers());
     StepTimeline timeline = new StepTimeline(clockNanos);
     TaskRun here = new TaskRun(this, hosted, ring, timeline, result);
     try (HeapReservation unused = new HeapReservation(plan.heapBytes());
@@ -115,7 +125,7 @@ record StayingTask(
       result.reason = outcome.reason();
       result.updates = outcome.updates();
       result.seconds = timeline.seconds();
-      result.weights = task == 0 && plan.settings().weightsWanted() ? outcome.weights() : null;
+      result.weights = here.isFirst() && plan.settings().weightsWanted() ? outcome.weights() : null;
       result.recorders = point == null ? timeline.recorders() : Map.of();
     }
   }

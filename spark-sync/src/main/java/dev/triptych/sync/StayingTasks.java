@@ -16,6 +16,7 @@ import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.GangLaunch;
 import dev.triptych.spark.worker.WatchedJob;
+import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.IntFunction;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +47,7 @@ final class StayingTasks {
   private final String runId = "sync-" + UUID.randomUUID().toString().substring(0, 8);
   private final TrainingPlan plan;
   private final TrainingData data;
+  private final Work work;
   private final ProgressListener progress;
   private final RunSettings run;
   private final JavaSparkContext spark;
@@ -58,32 +61,37 @@ final class StayingTasks {
   private int numRestarts;
   private int lossesWithoutProgress;
 
-  private StayingTasks(
-      TrainingPlan plan, TrainingData data, long preparationNanos, ProgressListener progress) {
+  /** The workers of a run, what their tasks do, and whether they send recovery points. */
+  record Work(
+      IntFunction<WorkerGroup> grouping, StayingTask.Program program, boolean isRecoverable) {}
+
+  StayingTasks(
+      TrainingPlan plan,
+      TrainingData data,
+      Work work,
+      long preparationNanos,
+      ProgressListener progress) {
     this.plan = plan;
     this.data = data;
+    this.work = work;
     this.progress = progress;
     this.run = plan.settings().run();
     this.spark = JavaSparkContext.fromSparkContext(data.blocks().context());
-    this.savesPoints = hasRoomForPoints();
+    this.savesPoints = work.isRecoverable() && hasRoomForPoints();
     this.checkpoints = new SyncCheckpoints(plan, data);
     RecoveryPoint saved = checkpoints.read();
     if (saved != null) {
       continueFrom(saved.encode());
     }
     this.clockNanos += preparationNanos;
-    this.gang =
-        new Gang(spark.sc(), run.numWorkers(), run.maxWait(), slots -> WorkerGroup.of(data, slots));
+    this.gang = new Gang(spark.sc(), run.numWorkers(), run.maxWait(), work.grouping());
   }
 
   static TrainingRun train(
       TrainingPlan plan, TrainingData data, long preparationNanos, ProgressListener progress) {
-    try {
-      return new StayingTasks(plan, data, preparationNanos, progress).run();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while waiting for task slots", e);
-    }
+    Work work = new Work(slots -> WorkerGroup.of(data, slots), StayingTask::trainOnRows, true);
+    StayingTasks tasks = new StayingTasks(plan, data, work, preparationNanos, progress);
+    return tasks.result(tasks.run());
   }
 
   private boolean hasRoomForPoints() {
@@ -110,11 +118,15 @@ final class StayingTasks {
     clockNanos = Math.round(start.seconds() * 1e9);
   }
 
-  private TrainingRun run() throws InterruptedException {
+  /** Trains, with restarts, and returns the results of the last job. */
+  List<TaskResult> run() {
     int maxLosses = spark.sc().conf().getInt("spark.task.maxFailures", 4);
     while (true) {
       try {
-        return result(gang.run(this::runJob));
+        return gang.run(this::runJob);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IllegalStateException("interrupted while waiting for task slots", e);
       } catch (StayingJob.LostTaskException e) {
         if (++lossesWithoutProgress >= maxLosses) {
           throw StayingJob.stopped(
@@ -138,6 +150,7 @@ final class StayingTasks {
       try {
         return job.run(
             new StayingTask(
+                work.program(),
                 plan,
                 job.address(),
                 plan.initialWeights(),
@@ -183,13 +196,15 @@ final class StayingTasks {
         spark,
         "restoring the rows of run " + runId,
         run.maxWait(),
-        () -> {
-          data.workers().foreach(rows -> rows.forEach(block -> {}));
-          return true;
-        });
+        work.grouping().apply(run.numWorkers()).results(StayingTasks::readRows)::count);
   }
 
-  private TrainingRun result(List<TaskResult> results) {
+  private static boolean readRows(List<Worker> workers) {
+    workers.forEach(worker -> worker.rows().forEach(block -> {}));
+    return true;
+  }
+
+  TrainingRun result(List<TaskResult> results) {
     TaskResult first = results.get(0);
     double[] busySeconds = new double[run.numWorkers()];
     long[] used = new long[run.numWorkers()];
@@ -226,8 +241,13 @@ final class StayingTasks {
                 used, busySeconds, isWhole ? first.seconds : first.seconds - clockNanos / 1e9),
             recorders.isEmpty() || !isWhole
                 ? null
-                : Timeline.splitting(List.copyOf(recorders.values())),
+                : timeline(List.copyOf(recorders.values()), results),
             List.of()));
+  }
+
+  private static Timeline timeline(List<SpanRecorder> recorders, List<TaskResult> results) {
+    long transfer = results.stream().mapToLong(each -> each.transferNanos).min().orElseThrow();
+    return transfer == 0 ? Timeline.splitting(recorders) : Timeline.splitting(recorders, transfer);
   }
 
   private Map<String, String> recoveryInWords() {

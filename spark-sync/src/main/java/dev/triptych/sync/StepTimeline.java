@@ -38,6 +38,11 @@ final class StepTimeline {
     clock = now - zero;
   }
 
+  /** All recorded workers begin an activity. */
+  void record(Activity activity, long now) {
+    recorders.values().forEach(recorder -> recorder.to(activity, now - zero));
+  }
+
   /** Reads the running clock. */
   double secondsAt(long now) {
     return (now - zero) / 1e9;

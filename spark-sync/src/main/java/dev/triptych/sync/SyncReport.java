@@ -1,15 +1,19 @@
 package dev.triptych.sync;
 
+import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.training.WorkerActivity;
 import dev.triptych.spark.Versions;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** What a synchronous run tells about itself. */
 final class SyncReport {
@@ -41,6 +45,38 @@ final class SyncReport {
     words.putAll(recovery);
     return new TrainingRun.Description(
         "sync", algorithm.optionName(), words, run.seed(), Versions.here(data.blocks().context()));
+  }
+
+  /** Completes the report of a model-parallel run with its weights, if it has any. */
+  static TrainingRun ofModelParallelism(
+      TrainingRun run,
+      TrainingPlan plan,
+      TrainingData data,
+      @Nullable SparseWeights weights,
+      Map<String, Long> counters) {
+    TrainingRun.Description old = run.description();
+    Map<String, String> words = new LinkedHashMap<>(old.settings());
+    words.remove("aggregation");
+    words.put("parallelism", Parallelism.MODEL.optionName());
+    words.put("bytes", "payload between tasks: 2 x (tasks - 1) x scores a step");
+    List<TracePoint> trace = new ArrayList<>(run.trace());
+    if (weights != null) {
+      TracePoint last = trace.remove(trace.size() - 1);
+      Double metric =
+          SnapshotEvaluator.testMetric(plan.batches().objective().model(), data, weights);
+      trace.add(new TracePoint(last.progress(), last.objective(), metric));
+    }
+    return new TrainingRun(
+        new TrainingRun.Description(old.mode(), old.algorithm(), words, old.seed(), old.versions()),
+        run.stopReason(),
+        run.divergedAtUpdate(),
+        weights != null && plan.settings().weightsWanted()
+            ? weights.toArray(plan.numParameters())
+            : null,
+        trace,
+        new TrainingRun.Totals(
+            run.trainSeconds(), run.updates(), run.bytesSent(), run.bytesSent(), null, counters),
+        run.participants());
   }
 
   /** Returns the two parts of the time that a timeline of Spark jobs shows as communication. */

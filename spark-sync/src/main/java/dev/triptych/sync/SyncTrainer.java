@@ -22,9 +22,6 @@ public final class SyncTrainer implements Trainer<SyncSettings> {
   @Override
   public TrainingRun train(
       Objective objective, TrainingData data, SyncSettings settings, ProgressListener progress) {
-    if (!settings.algorithm().searchesLines()) {
-      settings.run().checkStart(objective);
-    }
     long begin = System.nanoTime();
     TrainingPlan plan = TrainingPlan.of(objective, data, settings);
     long preparationNanos = settings.algorithm().searchesLines() ? System.nanoTime() - begin : 0;

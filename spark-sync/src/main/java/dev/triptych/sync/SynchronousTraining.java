@@ -1,6 +1,5 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.StopReason;
 import java.util.List;
 
@@ -56,7 +55,7 @@ class SynchronousTraining implements Algorithm {
     while (reason == null) {
       double[] next = step(weights);
       steps++;
-      if (!DivergenceRule.isFinite(next)) {
+      if (workers.hasDiverged(next)) {
         return new Outcome(StopReason.DIVERGED, steps, weights);
       }
       weights = next;

@@ -1,13 +1,16 @@
 package dev.triptych.sync;
 
+import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TracePoint;
 import java.io.Serializable;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class TaskResult implements Serializable {
   final List<Point> trace = new ArrayList<>();
+  // The final weights of model-parallel workers.
+  final List<SparseWeights> slices = new ArrayList<>();
   final double[] busySeconds;
   final long[] begunBatches;
   final long[] usedBatches;
@@ -24,6 +29,8 @@ final class TaskResult implements Serializable {
   long updates;
   double seconds;
   long bytes;
+  // Of the largest exchange without waiting; 0 if all exchanges are alike.
+  long transferNanos;
   double @Nullable [] weights;
   @Nullable String failure;
   FailureKind failureKind = FailureKind.ERROR;
@@ -34,6 +41,24 @@ final class TaskResult implements Serializable {
     this.busySeconds = new double[numWorkers];
     this.begunBatches = new long[numWorkers];
     this.usedBatches = new long[numWorkers];
+  }
+
+  /** Combines the results of a task's model-parallel workers. */
+  void takeOver(List<TaskResult> workers) {
+    TaskResult first = workers.get(0);
+    trace.addAll(first.trace);
+    reason = first.reason;
+    updates = first.updates;
+    seconds = first.seconds;
+    bytes = first.bytes;
+    transferNanos = workers.stream().mapToLong(each -> each.transferNanos).min().orElseThrow();
+    recorders = new TreeMap<>();
+    for (TaskResult each : workers) {
+      slices.addAll(each.slices);
+      recorders.putAll(each.recorders);
+      PartialSum.addTo(busySeconds, each.busySeconds);
+      Arrays.setAll(usedBatches, worker -> usedBatches[worker] + each.usedBatches[worker]);
+    }
   }
 
   List<TracePoint> tracePoints() {

@@ -1,6 +1,7 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.minimizer.Coordinates;
 import dev.triptych.core.minimizer.Preconditioned;
 import dev.triptych.core.model.Curvature;
@@ -39,8 +40,8 @@ record TrainingPlan(
   private static final int LEAST_PASSES_WITH_CURVATURE = 3;
 
   static TrainingPlan of(Objective objective, TrainingData data, SyncSettings settings) {
-    int batchSize = settings.run().batchSize();
-    MiniBatches all = MiniBatches.of(objective, data, settings, 0);
+    check(objective, settings);
+    TrainingPlan plain = unprepared(objective, data, settings);
     boolean isLbfgs = settings.algorithm() == SyncSettings.Algorithm.LBFGS;
     boolean isLong = settings.run().epochs() > LEAST_PASSES_WITH_CURVATURE;
     Curvature curvature =
@@ -52,12 +53,44 @@ record TrainingPlan(
         isLbfgs ? LocalStart.of(objective, data, settings, curvature != null) : null;
     return new TrainingPlan(
         settings,
-        settings.isFullBatch() ? all : MiniBatches.of(objective, data, settings, batchSize),
-        all,
+        plain.batches,
+        plain.all,
         data.numRows(),
         localStart,
         curvature,
         curvature == null ? coordinates(objective, data, settings) : new Coordinates.Weights());
+  }
+
+  /** Throws {@link InvalidInputException} if the algorithm cannot minimize the objective. */
+  static void check(Objective objective, SyncSettings settings) {
+    SyncSettings.Algorithm algorithm = settings.algorithm();
+    if (!algorithm.searchesLines()) {
+      settings.run().checkStart(objective);
+    }
+    if (algorithm == SyncSettings.Algorithm.GD_LINE_SEARCH && objective.regularizer().l1() > 0) {
+      throw new InvalidInputException(
+          "--sync-algorithm gd-line-search: an L1 penalty is not differentiable; choose lbfgs");
+    }
+  }
+
+  /** Returns a plan without local passes, Hessian estimate or preconditioner; runs no job. */
+  static TrainingPlan unprepared(Objective objective, TrainingData data, SyncSettings settings) {
+    MiniBatches all = MiniBatches.of(objective, data, settings, 0);
+    int batchSize = settings.run().batchSize();
+    return new TrainingPlan(
+        settings,
+        settings.isFullBatch() ? all : MiniBatches.of(objective, data, settings, batchSize),
+        all,
+        data.numRows(),
+        null,
+        null,
+        new Coordinates.Weights());
+  }
+
+  /** Returns the same steps for one model-parallel worker's slice of the objective. */
+  TrainingPlan ofSlice(Objective slice, Coordinates own) {
+    return new TrainingPlan(
+        settings, batches.with(slice), all.with(slice), numRows, null, null, own);
   }
 
   /**
@@ -67,28 +100,30 @@ record TrainingPlan(
    */
   private static Coordinates coordinates(
       Objective objective, TrainingData data, SyncSettings settings) {
-    SyncSettings.Algorithm algorithm = settings.algorithm();
-    if (algorithm == SyncSettings.Algorithm.GD_LINE_SEARCH && objective.regularizer().l1() > 0) {
-      throw new InvalidInputException(
-          "--sync-algorithm gd-line-search: an L1 penalty is not differentiable; choose lbfgs");
-    }
-    Model model = objective.model();
-    boolean helps =
-        algorithm == SyncSettings.Algorithm.LBFGS
-            && (model.hasIntercepts()
-                || (settings.localPasses() > 0 && model instanceof LinearModel));
-    return helps
-        ? new Preconditioned(
+    return isPreconditioned(objective.model(), settings)
+        ? preconditioner(
+            objective,
             WatchedJob.run(
                 JavaSparkContext.fromSparkContext(data.blocks().context()),
                 "statistics of " + data.numFeatures() + " features",
                 settings.run().maxWait(),
-                data::featureStatistics),
-            model.parametersPerFeature(),
-            model.curvatureBound(model.hasIntercepts() ? 0 : 1),
-            objective::penaltyCurvature,
-            model.hasIntercepts())
+                data::featureStatistics))
         : new Coordinates.Weights();
+  }
+
+  static boolean isPreconditioned(Model model, SyncSettings settings) {
+    return settings.algorithm() == SyncSettings.Algorithm.LBFGS
+        && (model.hasIntercepts() || (settings.localPasses() > 0 && model instanceof LinearModel));
+  }
+
+  static Coordinates preconditioner(Objective objective, FeatureStatistics features) {
+    Model model = objective.model();
+    return new Preconditioned(
+        features,
+        model.parametersPerFeature(),
+        model.curvatureBound(model.hasIntercepts() ? 0 : 1),
+        objective::penaltyCurvature,
+        model.hasIntercepts());
   }
 
   /** Runs the algorithm on these workers, from the initial weights unless a point is given. */
@@ -130,9 +165,11 @@ record TrainingPlan(
 
   /** Estimates the heap that one copy of the algorithm takes, with its temporary vectors. */
   long heapBytes() {
-    return (settings.algorithm().searchesLines() ? 32L : 8L)
-        * Double.BYTES
-        * batches.objective().model().numParameters();
+    return heapBytes(numParameters());
+  }
+
+  long heapBytes(long numWeights) {
+    return (settings.algorithm().searchesLines() ? 32L : 8L) * Double.BYTES * numWeights;
   }
 
   /** Updates from one trace point to the next. */

@@ -21,9 +21,6 @@ public record VirtualSyncTrainer(Costs costs) implements Trainer<SyncSettings> {
   public TrainingRun train(
       Objective objective, TrainingData data, SyncSettings settings, ProgressListener progress) {
     RunSettings run = settings.run();
-    if (!settings.algorithm().searchesLines()) {
-      run.checkStart(objective);
-    }
     TrainingPlan plan = TrainingPlan.of(objective, data, settings);
     VirtualCluster cluster =
         new VirtualCluster(costs, run.stragglers(), run.numWorkers(), 1, run.seed());

@@ -44,10 +44,7 @@ final class VirtualWorkers extends CountedWorkers {
       round.part().addTo(sum, shared, worker, rows.get(worker));
       long nanos = computing(worker, block, round);
       busySeconds[worker] += nanos / 1e9;
-      times.arrived[worker] = began;
-      times.ready[worker] = began;
-      times.from[worker] = began;
-      times.to[worker] = began + nanos;
+      times.set(worker, began, began + nanos);
       last = Math.max(last, began + nanos);
     }
     boolean inJobs = settings.aggregation() == Aggregation.TREE;

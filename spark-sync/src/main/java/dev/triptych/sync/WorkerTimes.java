@@ -57,6 +57,14 @@ final class WorkerTimes {
     to[worker.index()] = HostClock.nanos();
   }
 
+  /** Notes a simulated worker that computes without waiting for its task or the weights. */
+  void set(int worker, long begin, long end) {
+    arrived[worker] = begin;
+    ready[worker] = begin;
+    from[worker] = begin;
+    to[worker] = end;
+  }
+
   /** Returns one row for each worker that has times. */
   ArrayList<long[]> pack() {
     ArrayList<long[]> rows = new ArrayList<>();

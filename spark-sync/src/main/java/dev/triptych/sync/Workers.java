@@ -1,11 +1,13 @@
 package dev.triptych.sync;
 
+import dev.triptych.core.minimizer.Reduction;
+import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.spark.data.WorkerRows;
 import java.io.Serializable;
 
 /**
  * Where a synchronous algorithm has its sums computed: in Spark jobs ({@link JobWorkers}), in tasks
- * that stay ({@link TaskWorkers}), or in a loop, as tests do.
+ * that stay ({@link TaskWorkers}), from partitioned columns ({@link ColumnWorker}), or in a loop.
  */
 interface Workers {
   /**
@@ -20,6 +22,21 @@ interface Workers {
   /** The sum itself. */
   default double[] sum(double[] shared, Round round) {
     return sum(shared, round, (sum, from, to) -> {});
+  }
+
+  /** Sums over the other slices of the weights, where the algorithm holds only one. */
+  default Reduction slices() {
+    return Reduction.NONE;
+  }
+
+  /** Returns the size of the whole model, of which these weights may be a slice. */
+  default int numParameters(double[] weights) {
+    return weights.length;
+  }
+
+  /** Returns true if training must stop before these weights. */
+  default boolean hasDiverged(double[] weights) {
+    return !DivergenceRule.isFinite(weights);
   }
 
   /**

@@ -1,0 +1,136 @@
+package dev.triptych.sync;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.model.AffineScores;
+import dev.triptych.core.model.InitialWeights;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.Trainer;
+import dev.triptych.spark.data.ColumnPartitions;
+import dev.triptych.spark.data.HeapLimit;
+import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.rdd.Shared;
+import dev.triptych.spark.worker.WorkerGroup;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.spark.SparkContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Synchronous training of a linear or softmax model whose columns and weights are partitioned among
+ * the workers; see {@link ModelParallelGradient}. It takes the same steps as {@link SyncTrainer},
+ * without local passes or a Hessian estimate. After a lost executor it starts again.
+ *
+ * @param partitioning returns the columns of some data, which its owner releases
+ * @param sink receives the final weights unless training diverges; may be null
+ */
+public record ModelParallelTrainer(
+    Function<TrainingData, ColumnPartitions> partitioning, @Nullable Consumer<SparseWeights> sink)
+    implements Trainer<SyncSettings> {
+  /** The counter of a run that holds the time to partition the columns, which is off its clock. */
+  public static final String PARTITIONING_MICROS = "partitioningMicros";
+
+  /** Throws {@link InvalidInputException} if model parallelism does not support these settings. */
+  public static void check(
+      SyncSettings.Algorithm algorithm, int backupWorkers, boolean hasCheckpoints) {
+    require(
+        algorithm.isStepwise() || algorithm.searchesLines(),
+        "--parallelism model: %s needs whole rows on each worker; choose lbfgs, sgd, gd or gd-line-search",
+        algorithm.optionName());
+    require(
+        backupWorkers == 0,
+        "--parallelism model: every step needs the scores of all workers; remove --backup-workers");
+    require(
+        !hasCheckpoints,
+        "--parallelism model: checkpoints are not supported, and a run starts again after a lost executor; remove the checkpoint settings");
+  }
+
+  /** Throws {@link InvalidInputException} unless the model is linear or softmax. */
+  public static void check(Model model) {
+    require(
+        AffineScores.supports(model),
+        "--parallelism model: expected a linear or softmax model, got %s; use data parallelism",
+        model.getClass().getSimpleName());
+  }
+
+  static SyncSettings checked(Objective objective, SyncSettings settings) {
+    check(objective.model());
+    check(
+        settings.algorithm(),
+        settings.backupWorkers(),
+        settings.checkpoints() != null || settings.resumeFrom() != null);
+    TrainingPlan.check(objective, settings);
+    return settings.with(Aggregation.ALL_REDUCE);
+  }
+
+  @Override
+  public TrainingRun train(
+      Objective objective, TrainingData data, SyncSettings given, ProgressListener progress) {
+    SyncSettings settings = checked(objective, given);
+    ColumnPartitions columns = partitioning.apply(data);
+    ColumnPlan plan = ColumnPlan.of(objective, data, settings, columns.rowsPerBlock());
+    checkMemory(plan, data, columns);
+    boolean returnsWeights = settings.weightsWanted() || sink != null || data.test() != null;
+    StayingTasks tasks =
+        new StayingTasks(
+            plan.whole(),
+            data,
+            new StayingTasks.Work(
+                slots -> WorkerGroup.of(columns, slots),
+                new ColumnTask(plan, slices(objective, settings, columns), returnsWeights),
+                false),
+            0,
+            progress);
+    List<TaskResult> results = tasks.run();
+    List<SparseWeights> parts = results.stream().flatMap(each -> each.slices.stream()).toList();
+    SparseWeights weights = parts.isEmpty() ? null : SparseWeights.merge(parts);
+    if (weights != null && sink != null) {
+      sink.accept(weights);
+    }
+    return SyncReport.ofModelParallelism(
+        tasks.result(results),
+        plan.whole(),
+        data,
+        weights,
+        Map.of(PARTITIONING_MICROS, Math.round(columns.seconds() * 1e6)));
+  }
+
+  private static void checkMemory(ColumnPlan plan, TrainingData data, ColumnPartitions columns) {
+    SparkContext spark = data.blocks().context();
+    int numExecutors = spark.isLocal() ? 1 : Math.max(1, spark.getExecutorIds().size());
+    long weights = (long) columns.maxFeatures() * plan.objective().model().parametersPerFeature();
+    // About half of the estimate is temporary vectors.
+    double bytes = (double) plan.whole().heapBytes(weights) / 2;
+    HeapLimit.check(
+        spark,
+        "model parallelism",
+        data.numFeatures(),
+        0,
+        bytes * Math.ceil((double) data.numWorkers() / numExecutors));
+  }
+
+  /** Cuts up what the driver knows of each feature, so that no task receives all of it. */
+  private static List<Shared<ColumnPlan.Slice>> slices(
+      Objective objective, SyncSettings settings, ColumnPartitions columns) {
+    InitialWeights start = objective.initialWeights(settings.run().seed());
+    List<Shared<ColumnPlan.Slice>> slices = new ArrayList<>();
+    if (!start.areZero() || objective.isOfScaledFeatures()) {
+      for (int[] features : columns.features().collect()) {
+        slices.add(
+            new Shared<>(
+                columns.features().context(),
+                ColumnPlan.Slice.of(objective, start, features, slices.size()),
+                objective.model().numFeatures()));
+      }
+    }
+    return slices;
+  }
+}
