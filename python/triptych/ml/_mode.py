@@ -30,6 +30,7 @@ class ModeParams(JavaParams):
         fits use one worker on a cluster and one per partition in local mode
     seed : random seed
     syncAlgorithm : ``lbfgs`` (the default) uses maxIter and tol, others epochs and stepSize
+    syncParallelism : ``data`` (the default) partitions rows, ``model`` columns and their weights
     aggregation : ``tree``, ``all-reduce`` or ``reduce-scatter`` for sync mode; by default all-reduce
         for ``lbfgs`` in local mode or with one worker, else tree
     localPasses : maximum passes of local SGD that warm-start ``lbfgs`` (default: none)
@@ -56,6 +57,7 @@ class ModeParams(JavaParams):
     numWorkers = _param("numWorkers", TypeConverters.toInt, "logical workers (>= 1)")
     seed = _param("seed", TypeConverters.toInt, "random seed")
     syncAlgorithm = _param("syncAlgorithm", TypeConverters.toString, "algorithm for sync mode")
+    syncParallelism = _param("syncParallelism", TypeConverters.toString, "data or model, for sync mode")
     aggregation = _param("aggregation", TypeConverters.toString, "gradient aggregation for sync mode")
     localPasses = _param("localPasses", TypeConverters.toInt, "warm-start passes for lbfgs (>= 0)")
     epochs = _param("epochs", TypeConverters.toFloat, "passes over the data (> 0)")
@@ -79,7 +81,7 @@ class ModeParams(JavaParams):
     _NAMES = (
         "mode numWorkers seed syncAlgorithm epochs batchSize stepSize schedule optimizer consistency"
         " staleness numServers deployment topology mixing gossipAlgorithm tracePoints maxWait"
-        " aggregation localPasses checkpointDir checkpointSeconds resumeFrom"
+        " aggregation localPasses checkpointDir checkpointSeconds resumeFrom syncParallelism"
     ).split()
 
     def __init__(self, **params: Any) -> None:
@@ -157,6 +159,14 @@ class ModeParams(JavaParams):
     def getSyncAlgorithm(self) -> str:
         """Returns the algorithm for sync mode."""
         return self.getOrDefault(self.syncAlgorithm)
+
+    def setSyncParallelism(self: Self, value: str) -> Self:
+        """Sets what sync mode partitions: data (rows) or model (columns and their weights)."""
+        return self._set(syncParallelism=value)
+
+    def getSyncParallelism(self) -> str:
+        """Returns what sync mode partitions."""
+        return self.getOrDefault(self.syncParallelism) if self.isDefined(self.syncParallelism) else "data"
 
     def setAggregation(self: Self, value: str) -> Self:
         """Sets how sync mode sums gradients: tree, all-reduce or reduce-scatter."""

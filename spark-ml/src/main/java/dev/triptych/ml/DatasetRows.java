@@ -21,6 +21,7 @@ import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.PackedRows;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.VectorRows;
+import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.sync.SyncSettings;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
+import org.apache.spark.ml.PredictionModel;
 import org.apache.spark.ml.PredictorParams;
 import org.apache.spark.ml.classification.Classifier;
 import org.apache.spark.ml.feature.Instance;
@@ -228,6 +230,24 @@ public final class DatasetRows implements AutoCloseable {
   }
 
   /**
+   * Returns the number of features to give a linear model. Unless it starts from another model,
+   * features that never occur are left out until {@link #widened}, so no array has their length.
+   */
+  public int modelWidth(boolean hasInitialModel) {
+    int numFeatures = statistics().numFeatures();
+    return columns == null || hasInitialModel ? numFeatures : columns.length;
+  }
+
+  /** Returns a model of {@link #modelWidth} features as one over all features. */
+  @SuppressWarnings("unchecked") // The class stays the same.
+  public <M extends PredictionModel<?, ?>> M widened(M model) {
+    int numFeatures = statistics().numFeatures();
+    return columns == null || model.numFeatures() == numFeatures
+        ? model
+        : (M) MllibModels.widened(model, columns, numFeatures);
+  }
+
+  /**
    * The rows as training wants them: weights scaled to a mean of 1, classes 0 and 1 as −1 and +1
    * where the model wants those. L-BFGS takes them where they lie, if they lie evenly; other
    * algorithms need them shuffled. There are as many workers as the params say, else as Spark runs
@@ -299,6 +319,7 @@ public final class DatasetRows implements AutoCloseable {
 
   private boolean takesFullPasses() {
     return params.getMode().equals("sync")
+        && !params.isModelParallel() // Its workers must agree on the order of the rows.
         && !(isForLbfgs() && params.getLocalPasses() > 0)
         && !OptionName.parse(SyncSettings.Algorithm.class, params.getSyncAlgorithm())
             .drawsMiniBatches();

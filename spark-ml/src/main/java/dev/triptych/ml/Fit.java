@@ -51,7 +51,8 @@ public record Fit(Model model, double[] weights, TrainingRun run) {
       double @Nullable [] start,
       double[] factors) {
     Model model = objective.model();
-    TrainedColumns columns = new TrainedColumns(rows.columns(), factors);
+    boolean isCompact = model.numFeatures() == factors.length;
+    TrainedColumns columns = new TrainedColumns(isCompact ? null : rows.columns(), factors);
     Objective trained = new Objective(columns.of(model), objective.regularizer());
     if (start != null) {
       trained = trained.startingFrom(columns.weightsFrom(start, model));

@@ -6,6 +6,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.mixing.MixingRules;
 import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.Parallelism;
 import dev.triptych.sync.SyncSettings;
 import java.util.Arrays;
 import java.util.List;
@@ -111,6 +112,28 @@ public interface ModeParams<E> extends Params {
         Arrays.stream(SyncSettings.Algorithm.values())
             .map(SyncSettings.Algorithm::optionName)
             .toList());
+  }
+
+  /** What the workers of mode sync divide: {@code data} (rows, the default) or {@code model}. */
+  default E setSyncParallelism(String value) {
+    return with(syncParallelism(), value);
+  }
+
+  default String getSyncParallelism() {
+    return isDefined(syncParallelism()) ? getOrDefault(syncParallelism()) : "data";
+  }
+
+  default Param<String> syncParallelism() {
+    return choice(
+        "syncParallelism",
+        "what sync mode partitions: data (rows; if not set) or model (columns and their weights;"
+            + " linear and softmax models only)",
+        Arrays.stream(Parallelism.values()).map(Parallelism::optionName).toList());
+  }
+
+  /** Returns true if the params ask for model parallelism, which only mode sync has. */
+  default boolean isModelParallel() {
+    return getMode().equals("sync") && getSyncParallelism().equals("model");
   }
 
   /** How mode sync sums gradients; not set: all-reduce where it is safe, else tree. */
@@ -434,6 +457,10 @@ public interface ModeParams<E> extends Params {
   default void requireModeSync(String what) {
     if (!getMode().equals("sync")) {
       throw new IllegalArgumentException(uid() + ": " + what + " need mode sync, not " + getMode());
+    }
+    if (isModelParallel()) {
+      throw new IllegalArgumentException(
+          uid() + ": " + what + " need syncParallelism data, not model");
     }
   }
 

@@ -1,5 +1,7 @@
 package dev.triptych.ml;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.AsyncTrainer;
@@ -36,6 +38,7 @@ import dev.triptych.spark.data.RequestedSteps;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.worker.Timeouts;
 import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.ModelParallelTrainer;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
 import java.time.Duration;
@@ -56,13 +59,8 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
    * @throws IllegalStateException if it diverged
    */
   TrainingRun train() {
-    TrainingMethod method =
-        switch (params.getMode()) {
-          case "sync" -> sync();
-          case "gossip" -> gossip();
-          default -> async();
-        };
-    boolean isLbfgs = method.isLbfgs();
+    boolean isLbfgs =
+        params.getMode().equals("sync") && algorithm() == SyncSettings.Algorithm.LBFGS;
     RunSettings settings =
         settings(isLbfgs ? 1 + PASSES_PER_ITERATION * params.getMaxIter() : params.getEpochs());
     ConvergencePolicy policy =
@@ -75,6 +73,12 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
     RequestedSteps steps = isLbfgs ? RequestedSteps.NONE : requested();
     TrainingRun run;
     try (TrainingSession session = new TrainingSession(objective, data, steps, params.getSeed())) {
+      TrainingMethod method =
+          switch (params.getMode()) {
+            case "sync" -> params.isModelParallel() ? modelParallel(session) : sync();
+            case "gossip" -> gossip();
+            default -> async();
+          };
       run = session.fit(method, settings, policy, ProgressListener.SILENT);
     } catch (InvalidInputException e) {
       throw withParamNames(e);
@@ -95,6 +99,7 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
     String renamed =
         message
             .replaceFirst("^--resume", "resumeFrom")
+            .replaceFirst("^--parallelism", "syncParallelism")
             .replaceFirst("^--checkpoint-dir", "checkpointDir");
     return renamed.equals(message) ? e : new InvalidInputException(renamed, e);
   }
@@ -112,8 +117,7 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
    * MLlib's do.
    */
   private TrainingMethod sync() {
-    SyncSettings.Algorithm algorithm =
-        OptionName.parse(SyncSettings.Algorithm.class, params.getSyncAlgorithm());
+    SyncSettings.Algorithm algorithm = algorithm();
     Aggregation aggregation =
         params.isDefined(params.aggregation())
             ? OptionName.parse(Aggregation.class, params.getAggregation())
@@ -130,6 +134,26 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
             new SyncSettings(run, algorithm, stopping().lbfgs())
                 .with(aggregation)
                 .withDurability(checkpoints(), resumeFrom()));
+  }
+
+  private SyncSettings.Algorithm algorithm() {
+    return OptionName.parse(SyncSettings.Algorithm.class, params.getSyncAlgorithm());
+  }
+
+  private TrainingMethod modelParallel(TrainingSession session) {
+    ModelParallelTrainer.check(objective.model());
+    ModelParallelTrainer.check(algorithm(), 0, checkpoints() != null || resumeFrom() != null);
+    require(
+        params.getLocalPasses() == 0,
+        "syncParallelism model: local passes need whole rows on each worker; clear localPasses");
+    require(
+        !params.isDefined(params.aggregation()) || params.getAggregation().equals("all-reduce"),
+        "syncParallelism model: scores are always summed by all-reduce; clear aggregation");
+    return new TrainingMethod.Sync(
+        session.modelParallelTrainer(null),
+        algorithm(),
+        0,
+        run -> new SyncSettings(run, algorithm(), stopping().lbfgs()));
   }
 
   private TrainingMethod async() {

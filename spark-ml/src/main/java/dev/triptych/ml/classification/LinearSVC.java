@@ -66,15 +66,16 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
           () ->
               "LinearSVC only supports binary classification. %d classes detected in %s"
                   .formatted(numClasses, labelCol()));
-      LinearModel model = new LinearModel(loss(), statistics.numFeatures(), getFitIntercept());
       LinearSVCModel first = initialModel;
+      LinearModel model =
+          new LinearModel(loss(), rows.modelWidth(first != null), getFitIntercept());
       Fit fit =
           Fit.of(
               this,
               rows,
               new Objective(model, getRegParam()),
               first == null ? null : WarmStart.of(model, first.coefficients(), first.intercept()));
-      return withSummary((LinearSVCModel) fit.mllibModel(uid()), dataset, fit);
+      return withSummary(rows.widened((LinearSVCModel) fit.mllibModel(uid())), dataset, fit);
     }
   }
 

@@ -87,10 +87,11 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
             "All labels belong to a single class and fitIntercept=false. It's a dangerous ground,"
                 + " so the algorithm may not converge.");
       }
+      int width = rows.modelWidth(initialModel != null);
       Model model =
           multinomial
-              ? new Softmax(numClasses, statistics.numFeatures(), getFitIntercept())
-              : new LinearModel(new LogisticLoss(), statistics.numFeatures(), getFitIntercept());
+              ? new Softmax(numClasses, width, getFitIntercept())
+              : new LinearModel(new LogisticLoss(), width, getFitIntercept());
       Fit fit =
           Fit.of(
               this,
@@ -100,7 +101,8 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
       if (multinomial) {
         center(model, fit.weights());
       }
-      return withSummary((LogisticRegressionModel) fit.mllibModel(uid()), dataset, fit);
+      return withSummary(
+          rows.widened((LogisticRegressionModel) fit.mllibModel(uid())), dataset, fit);
     }
   }
 

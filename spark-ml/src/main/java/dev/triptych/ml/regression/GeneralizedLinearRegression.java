@@ -79,7 +79,7 @@ public class GeneralizedLinearRegression
     Dataset<?> dataset = DatasetStatistics.withNumFeatures(given, getFeaturesCol());
     int numFeatures = DatasetStatistics.numFeatures(dataset, getFeaturesCol());
     boolean isSmall = numFeatures <= WeightedLeastSquares.MAX_NUM_FEATURES();
-    boolean isSync = getMode().equals("sync") && !isSet(syncAlgorithm());
+    boolean isSync = getMode().equals("sync") && !isSet(syncAlgorithm()) && !isModelParallel();
     if (loss == null || numFeatures == 0 || (isSync && isSmall)) {
       return super.train(dataset);
     }
@@ -88,7 +88,7 @@ public class GeneralizedLinearRegression
       if (statistics.labelDeviation() == 0 || statistics.hasOnlyConstantFeatures()) {
         return super.train(dataset);
       }
-      LinearModel model = new LinearModel(loss, numFeatures, getFitIntercept());
+      LinearModel model = new LinearModel(loss, rows.modelWidth(false), getFitIntercept());
       boolean isGaussian = loss instanceof SquaredLoss;
       // Least squares divide by n where these deviations divide by n − 1.
       double scale =
@@ -102,7 +102,7 @@ public class GeneralizedLinearRegression
               new Objective(model, scale * getRegParam()),
               WarmStart.at(distribution.predict(statistics.labelMean()), model, this),
               statistics.factors(isGaussian));
-      return withSummary(dataset, fit);
+      return withSummary(dataset, rows, fit);
     }
   }
 
@@ -140,14 +140,16 @@ public class GeneralizedLinearRegression
         null);
   }
 
-  private GeneralizedLinearRegressionModel withSummary(Dataset<?> dataset, Fit fit) {
+  private GeneralizedLinearRegressionModel withSummary(
+      Dataset<?> dataset, DatasetRows rows, Fit fit) {
     int numFeatures = fit.model().numFeatures();
     double[] weights = fit.weights();
     GeneralizedLinearRegressionModel model =
-        new GeneralizedLinearRegressionModel(
-            uid(),
-            Vectors.dense(Arrays.copyOf(weights, numFeatures)).compressed(),
-            getFitIntercept() ? weights[numFeatures] : 0);
+        rows.widened(
+            new GeneralizedLinearRegressionModel(
+                uid(),
+                Vectors.dense(Arrays.copyOf(weights, numFeatures)).compressed(),
+                getFitIntercept() ? weights[numFeatures] : 0));
     GeneralizedLinearRegressionModel copy =
         copyValues(model.setParent(this).copy(ParamMap.empty()), ParamMap.empty());
     double[] noStandardErrors = {0};

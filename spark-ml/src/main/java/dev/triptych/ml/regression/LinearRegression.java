@@ -64,7 +64,8 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     if (isHuber) {
       requireModeSync("loss huber");
     }
-    boolean mllibMaySolve = getMode().equals("sync") && getSyncAlgorithm().equals("lbfgs");
+    boolean mllibMaySolve =
+        getMode().equals("sync") && getSyncAlgorithm().equals("lbfgs") && !isModelParallel();
     if (isHuber || (mllibMaySolve && getSolver().equals("normal"))) {
       return super.train(dataset);
     }
@@ -81,7 +82,8 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
         return super.train(dataset);
       }
       LinearModel model =
-          new LinearModel(new SquaredLoss(), statistics.numFeatures(), getFitIntercept());
+          new LinearModel(
+              new SquaredLoss(), rows.modelWidth(initialModel != null), getFitIntercept());
       double l2 = (1 - getElasticNetParam()) * getRegParam() / statistics.labelDeviation();
       double l1 = getElasticNetParam() * getRegParam();
       Fit fit =
@@ -90,7 +92,7 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
               rows,
               new Objective(model, new Regularizer(l2, l1)),
               start(model, statistics.labelMean()));
-      return withSummary((LinearRegressionModel) fit.mllibModel(uid()), dataset, fit);
+      return withSummary(rows.widened((LinearRegressionModel) fit.mllibModel(uid())), dataset, fit);
     }
   }
 

@@ -33,7 +33,7 @@ record Convergence(
     Problem problem, RunSettings settings, RequestedSteps requested, ConvergencePolicy policy) {
 
   private static final int PROBE_PASSES = 6;
-  private static final int MAX_REFINEMENT_PASSES = 1000;
+  static final int MAX_REFINEMENT_PASSES = 1000;
 
   /** With fewer rows, the default epochs are too few steps, and further passes cost little. */
   private static final int SMALL_TABLE_ROWS = 10_000;
@@ -66,7 +66,9 @@ record Convergence(
     if (canProbe && mayRefine()) {
       return refine(run);
     }
-    TrainingRun result = method.isLbfgs() ? run : L1Pruning.apply(problem, run);
+    // Pruning needs several dense copies of the model.
+    boolean isPartitioned = method.isModelParallel() && !canProbe;
+    TrainingRun result = method.isLbfgs() || isPartitioned ? run : L1Pruning.apply(problem, run);
     if (!method.isLbfgs() && Conditioning.isOutOfReach(problem)) {
       policy
           .warnings()
@@ -86,7 +88,7 @@ record Convergence(
   }
 
   private int maxProbedParameters(TrainingMethod method, TrainingRun run) {
-    if (!Stopping.isLarge(problem.data())) {
+    if (method.isModelParallel() || !Stopping.isLarge(problem.data())) {
       return ConvergencePolicy.MAX_PROBED_PARAMETERS;
     }
     if (method.isLbfgs()) {

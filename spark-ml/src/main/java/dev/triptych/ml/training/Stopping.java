@@ -41,8 +41,13 @@ public record Stopping(StopRule lbfgs, double miniBatchTolerance) {
 
   /**
    * Adds the convergence test to an async or gossip run whose averaged weights give a smooth trace.
+   * Model-parallel L-BFGS runs until it converges, because no refinement may follow it.
    */
   RunSettings apply(TrainingMethod method, RunSettings run) {
+    if (method.isModelParallel() && method.isLbfgs()) {
+      double passes = Math.max(run.epochs(), Convergence.MAX_REFINEMENT_PASSES);
+      return run.with(new Budget(passes, run.target(), run.budget().maxSeconds(), run.snapshots()));
+    }
     return method instanceof TrainingMethod.Sync
             || !run.optimizer().averages()
             || run.target() != null

@@ -15,7 +15,9 @@ import dev.triptych.spark.Trainer;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.Tuning;
 import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.ModelParallelTrainer;
 import dev.triptych.sync.SyncSettings;
+import dev.triptych.sync.VirtualModelParallelTrainer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
@@ -46,6 +48,11 @@ public sealed interface TrainingMethod {
 
   /** Returns true for L-BFGS and OWL-QN. */
   default boolean isLbfgs() {
+    return false;
+  }
+
+  /** Returns true if workers hold columns instead of rows. */
+  default boolean isModelParallel() {
     return false;
   }
 
@@ -96,6 +103,12 @@ public sealed interface TrainingMethod {
     @Override
     public boolean isLbfgs() {
       return algorithm == SyncSettings.Algorithm.LBFGS;
+    }
+
+    @Override
+    public boolean isModelParallel() {
+      return trainer instanceof ModelParallelTrainer
+          || trainer instanceof VirtualModelParallelTrainer;
     }
 
     @Override

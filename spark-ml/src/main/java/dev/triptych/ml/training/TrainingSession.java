@@ -3,6 +3,7 @@ package dev.triptych.ml.training;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.RunSettings;
@@ -11,14 +12,18 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Fingerprint;
+import dev.triptych.spark.data.ColumnPartitions;
 import dev.triptych.spark.data.RequestedSteps;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.Tuning;
+import dev.triptych.sync.ModelParallelTrainer;
 import dev.triptych.sync.SyncTrainer;
 import dev.triptych.sync.VirtualSyncTrainer;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +47,7 @@ public final class TrainingSession implements AutoCloseable {
   private final RequestedSteps requested;
   private final long seed;
   private final List<TrainingData> copies = new ArrayList<>();
+  private final IdentityHashMap<TrainingData, ColumnPartitions> columns = new IdentityHashMap<>();
   private @Nullable Conditioning conditioning;
   private @Nullable Tuning tuning;
   private @Nullable Problem byColumn;
@@ -68,6 +74,12 @@ public final class TrainingSession implements AutoCloseable {
       tuning = Tuning.withoutScaling(problem.objective(), problem.data(), seed);
     }
     return tuning;
+  }
+
+  /** Returns a trainer that partitions the columns once for all runs of this session. */
+  public ModelParallelTrainer modelParallelTrainer(@Nullable Consumer<SparseWeights> sink) {
+    return new ModelParallelTrainer(
+        data -> columns.computeIfAbsent(data, ColumnPartitions::new), sink);
   }
 
   /** Returns the settings with the steps that {@link #train} would take. */
@@ -124,6 +136,7 @@ public final class TrainingSession implements AutoCloseable {
         plan.settings().optimizer().averages()
             && SyncTrainer.canStartLocally(problem.objective(), problem.data());
     if (!method.isLbfgs()
+        || method.isModelParallel()
         || (method instanceof TrainingMethod.Sync sync
             && sync.trainer() instanceof VirtualSyncTrainer)
         || drawsMiniBatches
@@ -274,5 +287,6 @@ public final class TrainingSession implements AutoCloseable {
   @Override
   public void close() {
     copies.forEach(TrainingData::unpersist);
+    columns.values().forEach(ColumnPartitions::close);
   }
 }
