@@ -19,6 +19,7 @@ import dev.triptych.spark.data.DataDistribution;
 import dev.triptych.spark.read.DecimalMark;
 import dev.triptych.spark.read.FileFormat;
 import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.Parallelism;
 import dev.triptych.sync.SyncSettings;
 import java.time.Duration;
 import java.util.HashSet;
@@ -45,6 +46,7 @@ final class OptionValues {
     registerNames(line, DecimalMark.class);
     registerNames(line, SyncSettings.Algorithm.class);
     registerNames(line, Aggregation.class);
+    registerNames(line, Parallelism.class);
     registerNames(line, Consistency.Kind.class);
     registerNames(line, Deployment.class);
     registerNames(line, Transport.class);

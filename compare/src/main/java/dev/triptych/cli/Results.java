@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import static dev.triptych.cli.OptionValues.text;
 
 import dev.triptych.async.train.WeightsSink;
+import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.LoadedProblem;
@@ -20,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.apache.commons.lang3.exception.ExceptionUtils;
+import org.apache.commons.lang3.function.FailableRunnable;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.jspecify.annotations.Nullable;
@@ -68,8 +70,20 @@ final class Results implements ResultSink {
     }
     // A comparison on generated data has no rows to predict.
     boolean withPipeline = !experiment.compares() || !experiment.problem().isGenerated();
+    save(() -> ModelFiles.save(problem, weights, out.target(), label, withPipeline));
+  }
+
+  @Override
+  public void keepSparse(String label, SparseWeights weights) {
+    save(
+        () ->
+            SparseModelFiles.save(
+                problem.objective().model(), problem.input(), weights, out.target(), label));
+  }
+
+  private void save(FailableRunnable<IOException> saving) {
     try {
-      ModelFiles.save(problem, weights, out.target(), label, withPipeline);
+      saving.run();
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
       modelMissing = true;
       complain("--out: cannot save the model in " + out.target() + ": " + rootCause(e));
@@ -81,7 +95,7 @@ final class Results implements ResultSink {
     return !experiment.savesModels()
         ? null
         : weights ->
-            ModelFiles.save(
+            SparseModelFiles.save(
                 problem.objective().model(), problem.input(), weights, out.target(), label);
   }
 

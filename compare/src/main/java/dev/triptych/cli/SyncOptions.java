@@ -4,8 +4,11 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.experiment.SyncSpec;
 import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.ModelParallelTrainer;
+import dev.triptych.sync.Parallelism;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncSettings.Algorithm;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -20,6 +23,16 @@ final class SyncOptions {
               + " weights every --local-steps) or svrg (variance-reduced SGD) (default: lbfgs;"
               + " sgd with --optimizer).")
   @Nullable Algorithm algorithm;
+
+  @Option(
+      names = "--parallelism",
+      split = ",",
+      paramLabel = "KIND",
+      description =
+          "data (workers hold rows and exchange gradients) or model (workers hold columns and"
+              + " exchange scores; for linear and softmax models with many more features than"
+              + " rows); compare accepts both (default: data).")
+  List<Parallelism> parallelisms = List.of(Parallelism.DATA);
 
   @Option(
       names = "--aggregation",
@@ -60,6 +73,7 @@ final class SyncOptions {
         tolerance() >= 0 && tolerance() < 1,
         "--tolerance: expected a number from 0 to below 1, got %s",
         tolerance());
+    OptionValues.requireDistinct("--parallelism", parallelisms);
     int batch = run.batch == null ? 1 : run.batch;
     SyncSettings.check(
         algorithm(),
@@ -69,13 +83,25 @@ final class SyncOptions {
         batch);
   }
 
+  /** Refuses what model parallelism cannot do, if it was asked for. */
+  void checkParallelism(boolean isUsed, boolean hasCheckpoints) {
+    if (parallelisms.contains(Parallelism.MODEL)) {
+      require(isUsed, "--parallelism model: applies only to sync mode; add sync to --modes");
+      ModelParallelTrainer.check(algorithm(), backupWorkers, hasCheckpoints);
+      require(
+          aggregation == null || aggregation == Aggregation.ALL_REDUCE || parallelisms.size() > 1,
+          "--parallelism model: scores are always summed by all-reduce; remove --aggregation");
+    }
+  }
+
   Algorithm algorithm() {
     return algorithm != null ? algorithm : run.optimizer == null ? Algorithm.LBFGS : Algorithm.SGD;
   }
 
   /** Returns the checked options as a value. */
   SyncSpec spec(int localSteps) {
-    return new SyncSpec(algorithm(), aggregation, backupWorkers, localSteps, tolerance);
+    return new SyncSpec(
+        algorithm(), aggregation, backupWorkers, localSteps, tolerance, parallelisms);
   }
 
   private double tolerance() {

@@ -104,6 +104,8 @@ final class TrainingOptions {
         "--budget: applies only to compare; limit a training with --epochs or --target");
     problem.check();
     run.check();
+    sync.checkParallelism(
+        modes.contains(Mode.SYNC), async.checkpointDir != null || async.resume != null);
     sync.check();
     async.check(modes.contains(Mode.ASYNC));
     spark.check();
@@ -174,7 +176,7 @@ final class TrainingOptions {
                 ? "--transport"
                 : modes.contains(Mode.GOSSIP) && gossip.algorithmNames.size() > 1
                     ? "--gossip-algorithm"
-                    : null;
+                    : sync.parallelisms.size() > 1 ? "--parallelism" : null;
     require(
         compares || several == null,
         "%s: train performs a single run; use compare for several",

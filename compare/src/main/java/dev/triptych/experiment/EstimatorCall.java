@@ -65,6 +65,7 @@ record EstimatorCall(Experiment experiment, LoadedProblem problem, Variant varia
         && experiment.sync().algorithm() == SyncSettings.Algorithm.LBFGS) {
       boolean startsLocally =
           experiment.run().steps().optimizer() == null
+              && !variant.isModelParallel()
               && SyncTrainer.canStartLocally(problem.objective(), problem.data());
       params.put("localPasses", startsLocally ? VariantTrainer.LOCAL_PASSES : null);
       params.put("maxIter", end == null ? null : end.updates() + 1);
@@ -90,7 +91,7 @@ record EstimatorCall(Experiment experiment, LoadedProblem problem, Variant varia
       params.put(
           "syncAlgorithm",
           algorithm == SyncSettings.Algorithm.LBFGS ? null : algorithm.optionName());
-      params.put("aggregation", variant.way());
+      params.put(variant.isModelParallel() ? "syncParallelism" : "aggregation", variant.way());
     } else if (variant.mode() == Mode.ASYNC) {
       Consistency.Kind kind = async.consistency().kind();
       params.put("consistency", kind == Consistency.Kind.ASP ? null : kind.optionName());

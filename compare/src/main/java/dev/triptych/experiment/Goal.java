@@ -18,6 +18,7 @@ import dev.triptych.report.Level;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.Parallelism;
 import dev.triptych.sync.SyncSettings;
 import java.util.Collections;
 import java.util.List;
@@ -82,7 +83,9 @@ record Goal(double start, double optimum, boolean isApproximate) {
     SyncSettings.Algorithm lbfgs = SyncSettings.Algorithm.LBFGS;
     TrainingMethod method =
         new TrainingMethod.Sync(
-            Trainers.of(experiment).sync(),
+            isWide(experiment, loaded)
+                ? Trainers.modelParallel(experiment, session, null)
+                : Trainers.of(experiment).sync(),
             lbfgs,
             // The warm start and its preconditioner gain early and lose only at high precision.
             isLarge ? VariantTrainer.LOCAL_PASSES : 0,
@@ -93,6 +96,12 @@ record Goal(double start, double optimum, boolean isApproximate) {
         : of(
             found.trace().stream().map(TracePoint::objective).toList(),
             found.stopReason() == StopReason.COMPLETED);
+  }
+
+  /** Returns true if model parallelism is allowed and exchanges less than data parallelism. */
+  private static boolean isWide(Experiment experiment, LoadedProblem loaded) {
+    return experiment.sync().has(Parallelism.MODEL)
+        && loaded.data().numFeatures() > loaded.data().numRows();
   }
 
   /** Returns the goal that the objectives of a search show, or null. */

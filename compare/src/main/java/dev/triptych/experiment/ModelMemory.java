@@ -8,6 +8,8 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.ml.training.ModelFootprint;
 import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.ModelParallelTrainer;
+import dev.triptych.sync.Parallelism;
 import dev.triptych.sync.SyncSettings;
 import java.util.List;
 
@@ -24,7 +26,14 @@ final class ModelMemory {
     boolean isSimulated = experiment.simulated() != null;
     Aggregation aggregation = experiment.sync().aggregations(false).get(0);
     boolean hostsWorkers = problem.isLocal() || isSimulated;
+    boolean isDataParallel = experiment.sync().has(Parallelism.DATA);
+    if (experiment.sync().has(Parallelism.MODEL)) {
+      ModelParallelTrainer.check(model);
+    }
     for (Mode mode : experiment.modes()) {
+      if (mode == Mode.SYNC && !isDataParallel) {
+        continue; // The trainer checks once it knows how many features occur.
+      }
       ModelFootprint footprint =
           switch (mode) {
             case SYNC ->
@@ -55,6 +64,7 @@ final class ModelMemory {
     }
     require(
         !experiment.modes().contains(Mode.SYNC)
+            || !isDataParallel
             || aggregation == Aggregation.TREE
             || !experiment.savesModels()
             || model.numParameters() <= Experiment.MAX_COLLECTED,

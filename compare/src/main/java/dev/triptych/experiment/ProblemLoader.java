@@ -25,6 +25,7 @@ import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.InputSchema;
+import dev.triptych.sync.Parallelism;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -85,6 +86,7 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
     if (experiment.compares()
         || !experiment.modes().equals(List.of(Mode.SYNC))
         || experiment.sync().algorithm().drawsMiniBatches()
+        || experiment.sync().has(Parallelism.MODEL)
         || !run.stragglers().isNone()) {
       return Access.MINI_BATCHES;
     }

@@ -34,7 +34,7 @@ record Recipes(
   private static final Set<String> ONLY_FOR_COMPARING =
       names(
           "modes seeds budget no-control slow-worker pace compute-delay snapshots no-weights workers"
-              + " epochs aggregation transport gossip-algorithm costs network sweep compression sparsify record-order replay-order");
+              + " epochs aggregation parallelism transport gossip-algorithm costs network sweep compression sparsify record-order replay-order");
   private static final Set<String> SYNC =
       names("sync-algorithm backup-workers tolerance local-steps");
   private static final Set<String> ASYNC =
@@ -63,7 +63,9 @@ record Recipes(
     words.addAll(options.values());
     words.add("--mode " + variant.mode().optionName());
     switch (variant.mode()) {
-      case SYNC -> words.add("--aggregation " + variant.way());
+      case SYNC ->
+          words.add(
+              (variant.isModelParallel() ? "--parallelism " : "--aggregation ") + variant.way());
       case ASYNC ->
           words.add(variant.transport() == Transport.SOCKET ? "" : "--transport " + variant.way());
       case GOSSIP -> words.add("--gossip-algorithm " + variant.way());
@@ -91,6 +93,7 @@ record Recipes(
               + plain(isOpen ? RunLimits.MAX_EPOCHS : experiment.run().settings().epochs()));
     }
     if (variant.mode() == Mode.SYNC
+        && !variant.isModelParallel()
         && variant.aggregation() != Aggregation.TREE
         && problem.objective().model().numParameters() > Experiment.MAX_COLLECTED) {
       words.add("--no-weights"); // Only tree aggregation can save such a model.

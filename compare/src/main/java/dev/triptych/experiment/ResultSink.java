@@ -1,6 +1,7 @@
 package dev.triptych.experiment;
 
 import dev.triptych.async.train.WeightsSink;
+import dev.triptych.core.model.SparseWeights;
 import dev.triptych.report.RunsFile;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,9 @@ public interface ResultSink {
    * Receives the model of a mode, with the position of its run. Weights are null if not collected.
    */
   default void keep(String label, int position, double @Nullable [] weights) {}
+
+  /** Receives a model-parallel run's weights if there are too many for {@link #keep}. */
+  default void keepSparse(String label, SparseWeights weights) {}
 
   /** Returns where a model goes that is too large for the driver, or null if none is saved. */
   default @Nullable WeightsSink servedWeights(String label) {

@@ -2,6 +2,7 @@ package dev.triptych.experiment;
 
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.Parallelism;
 import dev.triptych.sync.SyncSettings;
 import java.util.List;
 import java.util.Objects;
@@ -12,15 +13,22 @@ import org.jspecify.annotations.Nullable;
  *
  * @param aggregation null for the default
  * @param tolerance null for the default
+ * @param parallelisms one for a training; a comparison runs each
  */
 public record SyncSpec(
     SyncSettings.Algorithm algorithm,
     @Nullable Aggregation aggregation,
     int backupWorkers,
     int localSteps,
-    @Nullable Double tolerance) {
+    @Nullable Double tolerance,
+    List<Parallelism> parallelisms) {
+  boolean has(Parallelism parallelism) {
+    return parallelisms.contains(parallelism);
+  }
+
   /**
-   * Returns the aggregations to run. A race adds all-reduce, which shows the cost of Spark jobs.
+   * Returns the data-parallel aggregations. A race adds all-reduce, which shows the cost of Spark
+   * jobs.
    */
   List<Aggregation> aggregations(boolean isRace) {
     if (aggregation != null) {

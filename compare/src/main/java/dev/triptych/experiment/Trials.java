@@ -1,5 +1,6 @@
 package dev.triptych.experiment;
 
+import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.StopReason;
@@ -290,6 +291,10 @@ final class Trials {
 
   private void handOver(String label, Kept model) {
     sink.keep(label, model.position, model.run.weights());
+    SparseWeights sparse = trainer.sparseWeights(label);
+    if (sparse != null) {
+      sink.keepSparse(label, sparse);
+    }
   }
 
   private <T> T within(double seconds, Supplier<T> work) {

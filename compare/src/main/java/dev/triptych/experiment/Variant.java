@@ -4,6 +4,7 @@ import dev.triptych.async.train.Transport;
 import dev.triptych.core.OptionName;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.Parallelism;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,8 +18,15 @@ import java.util.List;
  * @param slowed whether there is a straggler
  */
 record Variant(Mode mode, String way, String label, boolean slowed) {
+  /** The way of the model-parallel variant of sync mode. */
+  private static final String MODEL = Parallelism.MODEL.optionName();
+
+  boolean isModelParallel() {
+    return mode == Mode.SYNC && way.equals(MODEL);
+  }
+
   Aggregation aggregation() {
-    return OptionName.parse(Aggregation.class, way);
+    return isModelParallel() ? Aggregation.ALL_REDUCE : OptionName.parse(Aggregation.class, way);
   }
 
   Transport transport() {
@@ -40,10 +48,7 @@ record Variant(Mode mode, String way, String label, boolean slowed) {
     for (Mode mode : experiment.modes()) {
       List<String> ways =
           switch (mode) {
-            case SYNC ->
-                experiment.sync().aggregations(experiment.isRace()).stream()
-                    .map(OptionName::optionName)
-                    .toList();
+            case SYNC -> syncWays(experiment);
             case ASYNC ->
                 experiment.async().transports().stream().map(OptionName::optionName).toList();
             case GOSSIP ->
@@ -61,5 +66,17 @@ record Variant(Mode mode, String way, String label, boolean slowed) {
       }
     }
     return all;
+  }
+
+  private static List<String> syncWays(Experiment experiment) {
+    SyncSpec sync = experiment.sync();
+    List<String> ways = new ArrayList<>();
+    if (sync.has(Parallelism.DATA)) {
+      sync.aggregations(experiment.isRace()).forEach(each -> ways.add(each.optionName()));
+    }
+    if (sync.has(Parallelism.MODEL)) {
+      ways.add(MODEL);
+    }
+    return ways;
   }
 }

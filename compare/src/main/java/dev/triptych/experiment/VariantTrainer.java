@@ -7,6 +7,7 @@ import dev.triptych.async.train.WeightsSink;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.RunSettings;
@@ -20,6 +21,7 @@ import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.peer.MllibTrainer;
 import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.Trainer;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.sync.SyncSettings;
@@ -27,6 +29,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,6 +53,7 @@ final class VariantTrainer {
   private final ResultSink sink;
   // Of mini-batch modes, by label, from their warm-up.
   private final Map<String, Double> secondsPerEpoch = new HashMap<>();
+  private final Map<String, SparseWeights> sparseWeights = new HashMap<>();
 
   VariantTrainer(
       Experiment experiment, LoadedProblem problem, TrainingSession session, ResultSink sink) {
@@ -199,7 +203,7 @@ final class VariantTrainer {
     return switch (variant.mode()) {
       case SYNC ->
           new TrainingMethod.Sync(
-              trainers.sync(),
+              variant.isModelParallel() ? modelParallel(variant, keep) : trainers.sync(),
               experiment.sync().algorithm(),
               LOCAL_PASSES,
               run -> syncSettings(variant, run, keep));
@@ -218,6 +222,20 @@ final class VariantTrainer {
               run -> experiment.gossip().settings(run, variant.way(), durability));
       case MLLIB -> throw new IllegalArgumentException("MLlib chooses its own method");
     };
+  }
+
+  /** Saving can wait until after the timed runs, because the non-zero weights are on the driver. */
+  private Trainer<SyncSettings> modelParallel(Variant variant, boolean keep) {
+    boolean isSaved = keep && experiment.savesModels() && !hasFewWeights();
+    return Trainers.modelParallel(
+        experiment,
+        session,
+        isSaved ? weights -> sparseWeights.put(variant.label(), weights) : null);
+  }
+
+  /** Returns the weights of a kept model-parallel run that were too many for an array, or null. */
+  @Nullable SparseWeights sparseWeights(String label) {
+    return sparseWeights.get(label);
   }
 
   /** Returns true if the convergence check of {@code train} needs the weights on the driver. */

@@ -1,8 +1,10 @@
 package dev.triptych.report;
 
 import dev.triptych.report.RunsFile.Run;
+import dev.triptych.sync.ModelParallelTrainer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +49,15 @@ final class Notes {
       addIncidents(notes, run);
       addBias(notes, file, run);
     }
+    runs.stream()
+        .map(run -> run.counters().get(ModelParallelTrainer.PARTITIONING_MICROS))
+        .filter(Objects::nonNull)
+        .findFirst()
+        .ifPresent(
+            micros ->
+                notes.add(
+                    "Model parallelism first partitioned the columns, in %s. Like loading, that is not part of its times."
+                        .formatted(Words.seconds((double) micros / 1e6))));
     if (runs.stream().anyMatch(Run::isYardstick)) {
       notes.add(
           "MLlib is an unranked baseline, timed as one fit without throttling or stragglers.");

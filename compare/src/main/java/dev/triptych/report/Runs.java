@@ -119,11 +119,11 @@ public final class Runs {
       boolean slowed = run.slowed().hasStragglers();
       List<Run> alike =
           runs.stream()
-              .filter(other -> other.mode().equals(run.mode()))
+              .filter(other -> name(other).equals(name(run)))
               .filter(other -> other.slowed().hasStragglers() == slowed)
               .toList();
       String label =
-          alike.size() == 1 ? run.mode() : (run.mode() + " " + distinction(run, alike)).strip();
+          alike.size() == 1 ? name(run) : (name(run) + " " + distinction(run, alike)).strip();
       labels.add(slowed && someEven ? label + ", slow worker" : label);
     }
     return labels;
@@ -153,6 +153,14 @@ public final class Runs {
             run.slowed().stragglers())
         .filter(text -> !text.isEmpty())
         .collect(Collectors.joining("; "));
+  }
+
+  private static String name(Run run) {
+    return isModelParallel(run) ? run.mode() + " model-parallel" : run.mode();
+  }
+
+  static boolean isModelParallel(Run run) {
+    return "model".equals(run.settings().get("parallelism"));
   }
 
   private static String distinction(Run run, List<Run> ofMode) {

@@ -70,6 +70,9 @@ public record Verdict(
             commands.add(new Snippet("Compare the architectures with one optimizer", command));
           }
         }
+        if (contest.equals(main)) {
+          reasons.addAll(ModelParallelReason.of(file, main, runs, cause));
+        }
       }
       commands.addAll(recipe(Objects.requireNonNull(main.fastest()), runs));
       int position = contests.indexOf(main);

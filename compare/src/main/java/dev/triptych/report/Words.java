@@ -24,6 +24,13 @@ final class Words {
     return significant(seconds, 3) + " s";
   }
 
+  /** Such as {@code 4.8 kB} or {@code 120 MB}. */
+  static String bytes(double count) {
+    List<String> units = List.of("bytes", "kB", "MB", "GB", "TB");
+    int unit = (int) Math.max(0, Math.min(units.size() - 1, Math.log10(count) / 3));
+    return significant(count / Math.pow(1000, unit), 2) + " " + units.get(unit);
+  }
+
   /** An objective, to five digits. */
   static String objective(double objective) {
     return significant(objective, 5);

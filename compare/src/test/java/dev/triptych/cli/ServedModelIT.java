@@ -91,7 +91,7 @@ class ServedModelIT {
             model,
             data,
             settings.withWeightsTo(
-                weights -> ModelFiles.save(model, input, weights, out, "async")));
+                weights -> SparseModelFiles.save(model, input, weights, out, "async")));
 
     assertThat(served.weights()).isNull();
     Vector coefficients = load(problem, path);
