@@ -76,6 +76,7 @@ public final class YarnFits {
           case "default" -> ours;
           case "tree" -> ours.setNumWorkers(4);
           case "all-reduce" -> ours.setNumWorkers(4).setAggregation(fit);
+          case "model-parallel" -> ours.setNumWorkers(4).setSyncParallelism("model");
           case "async", "gossip" -> ours.setNumWorkers(4).setMode(fit).setEpochs(5);
           default -> throw new IllegalArgumentException(fit);
         };
@@ -87,7 +88,7 @@ public final class YarnFits {
   }
 
   private static double objectiveTolerance(String fit) {
-    return isStochastic(fit) ? 2e-3 : 1e-5;
+    return fit.equals("async") ? 2e-3 : 1e-5; // Gossip repeats a segment that lost a node.
   }
 
   private int resumedFits(String fit) throws InterruptedException {

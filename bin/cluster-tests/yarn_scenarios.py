@@ -12,7 +12,7 @@ scenarios:
   cross-validation-fair  the same with FAIR scheduling
 
 The last five take a list of fits, as in kills:async,gossip. The fits are default (sync, one worker),
-tree, all-reduce, async, gossip (four workers each) and mllib.
+tree, all-reduce, model-parallel, async, gossip (four workers each) and mllib.
 
 Needs Linux, JDK 17, Maven, and for S3 either weed or micromamba. Downloads go to target/clusters, as
 do the logs. Spark is SPARK_HOME, or else installed as by bin/check-spark-versions.
@@ -37,7 +37,7 @@ from typing import Any
 from yarn_cluster import HERE, MAIN_CLASS, ROOT, SECRET_KEY, WORK, Cluster, Failed, Unavailable, java_tool
 
 MODES = ["sync", "async", "gossip"]
-FITS = ["default", "tree", "all-reduce", "async", "gossip"]
+FITS = ["default", "tree", "all-reduce", "model-parallel", "async", "gossip"]
 STORES = {"s3": "s3a://test", "hdfs": "hdfs:///test"}
 FIT_SCENARIOS = {
     "kills": FITS,
