@@ -68,7 +68,9 @@ record EstimatorCall(Experiment experiment, LoadedProblem problem, Variant varia
               && !variant.isModelParallel()
               && SyncTrainer.canStartLocally(problem.objective(), problem.data());
       params.put("localPasses", startsLocally ? VariantTrainer.LOCAL_PASSES : null);
-      params.put("maxIter", end == null ? null : end.updates() + 1);
+      // Without an intercept, only the command line preconditions a model-parallel run.
+      boolean takesOtherSteps = variant.isModelParallel() && !model.intercept();
+      params.put("maxIter", end == null || takesOtherSteps ? null : end.updates() + 1);
     } else {
       RequestedSteps steps = experiment.run().steps();
       params.put("optimizer", steps.optimizer() == null ? null : steps.optimizer().name());

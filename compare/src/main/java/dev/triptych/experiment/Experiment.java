@@ -1,6 +1,7 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.virtual.Costs;
+import dev.triptych.ml.training.TrainingSession;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,7 @@ public record Experiment(
     @Nullable Costs simulated,
     Arguments arguments) {
   /** Linear models with more weights are saved by an executor, without passing the driver. */
-  public static final int MAX_COLLECTED = 1 << 22;
+  public static final int MAX_COLLECTED = TrainingSession.MAX_CONDITIONED_PARAMETERS;
 
   public Experiment {
     modes = List.copyOf(modes);

@@ -72,7 +72,8 @@ final class Trials {
   private boolean isCutShort;
 
   /** The run whose model a mode keeps, with its position in the log. */
-  private record Kept(int position, TrainingRun run, boolean isDeep) {}
+  private record Kept(
+      int position, TrainingRun run, @Nullable SparseWeights sparse, boolean isDeep) {}
 
   Trials(
       ExperimentRunner runner,
@@ -260,7 +261,12 @@ final class Trials {
           run.stopReason() == StopReason.OUT_OF_TIME
               && Double.valueOf(maxSeconds).equals(end.maxSeconds());
       int position = log.add(variant, run, trainer.stragglers(variant, round.repetition()));
-      Kept result = new Kept(keep ? log.moveToFront(position) : position, run, round.isDeep());
+      Kept result =
+          new Kept(
+              keep ? log.moveToFront(position) : position,
+              run,
+              trainer.sparseWeights(),
+              round.isDeep());
       if (!experiment.isAdaptive()) {
         addTestMetrics(result);
       }
@@ -291,9 +297,8 @@ final class Trials {
 
   private void handOver(String label, Kept model) {
     sink.keep(label, model.position, model.run.weights());
-    SparseWeights sparse = trainer.sparseWeights(label);
-    if (sparse != null) {
-      sink.keepSparse(label, sparse);
+    if (model.sparse != null) {
+      sink.keepSparse(label, model.sparse);
     }
   }
 

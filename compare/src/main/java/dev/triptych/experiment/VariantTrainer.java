@@ -53,7 +53,7 @@ final class VariantTrainer {
   private final ResultSink sink;
   // Of mini-batch modes, by label, from their warm-up.
   private final Map<String, Double> secondsPerEpoch = new HashMap<>();
-  private final Map<String, SparseWeights> sparseWeights = new HashMap<>();
+  private @Nullable SparseWeights sparseWeights;
 
   VariantTrainer(
       Experiment experiment, LoadedProblem problem, TrainingSession session, ResultSink sink) {
@@ -127,6 +127,7 @@ final class VariantTrainer {
   /** Trains once; {@code keep} if the model is wanted as well as the times. */
   TrainingRun train(
       Variant variant, int repetition, Budget budget, boolean keep, ProgressListener progress) {
+    sparseWeights = null;
     RunSettings settings =
         experiment
             .run()
@@ -203,7 +204,7 @@ final class VariantTrainer {
     return switch (variant.mode()) {
       case SYNC ->
           new TrainingMethod.Sync(
-              variant.isModelParallel() ? modelParallel(variant, keep) : trainers.sync(),
+              variant.isModelParallel() ? modelParallel(keep) : trainers.sync(),
               experiment.sync().algorithm(),
               LOCAL_PASSES,
               run -> syncSettings(variant, run, keep));
@@ -225,17 +226,15 @@ final class VariantTrainer {
   }
 
   /** Saving can wait until after the timed runs, because the non-zero weights are on the driver. */
-  private Trainer<SyncSettings> modelParallel(Variant variant, boolean keep) {
+  private Trainer<SyncSettings> modelParallel(boolean keep) {
     boolean isSaved = keep && experiment.savesModels() && !hasFewWeights();
     return Trainers.modelParallel(
-        experiment,
-        session,
-        isSaved ? weights -> sparseWeights.put(variant.label(), weights) : null);
+        experiment, session, isSaved ? weights -> sparseWeights = weights : null);
   }
 
-  /** Returns the weights of a kept model-parallel run that were too many for an array, or null. */
-  @Nullable SparseWeights sparseWeights(String label) {
-    return sparseWeights.get(label);
+  /** Returns the latest run's weights if they are wanted but too many for an array, else null. */
+  @Nullable SparseWeights sparseWeights() {
+    return sparseWeights;
   }
 
   /** Returns true if the convergence check of {@code train} needs the weights on the driver. */

@@ -39,11 +39,8 @@ final class ModelParallelReason {
     List<String> sentences = new ArrayList<>();
     boolean isTold = told != null && told.slow().entry().equals(model.entry());
     if (!isTold && !contest.first().contains(model.entry().label())) {
-      Cause.Side faster =
-          other.entry().orNever() < model.entry().orNever()
-              ? other
-              : Cause.Side.of(Objects.requireNonNull(contest.fastest()), runs);
-      sentences.add(new Cause(faster, model).text());
+      Cause.Side fastest = Cause.Side.of(Objects.requireNonNull(contest.fastest()), runs);
+      sentences.add(new Cause(fastest, model).text());
     }
     double own = bytesPerPass(model.run());
     double theirs = bytesPerPass(other.run());

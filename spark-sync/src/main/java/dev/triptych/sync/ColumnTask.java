@@ -3,6 +3,8 @@ package dev.triptych.sync;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.timeline.SpanRecorder;
+import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.spark.allreduce.RingAllReduce;
 import dev.triptych.spark.rdd.HeapReservation;
@@ -45,12 +47,17 @@ record ColumnTask(ColumnPlan plan, List<Shared<ColumnPlan.Slice>> slices, boolea
     TaskResult result = new TaskResult(worker.numWorkers());
     double[] weights = new ColumnWorker(plan, slice, worker.rows(), peers, index).train(result);
     result.usedBatches[index] = peers.batches;
-    result.transferNanos = peers.transferNanos();
     result.busySeconds[index] = peers.busySeconds();
     if (returnsWeights && result.reason != StopReason.DIVERGED) {
       result.slices.add(SparseWeights.expand(weights, features, plan.objective().model()));
     }
     return result;
+  }
+
+  /** Exchanges differ in length, so {@link TaskPeers} has split each already. */
+  @Override
+  public Timeline timeline(List<SpanRecorder> recorders) {
+    return Timeline.of(recorders);
   }
 
   private static int[] features(Worker worker) {

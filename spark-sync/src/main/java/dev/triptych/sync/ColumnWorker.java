@@ -124,10 +124,7 @@ final class ColumnWorker implements Workers {
     ModelParallelGradient sum =
         new ModelParallelGradient(model, peers, weights, gradient, plan.maxExamples());
     double scale = 1.0 / (double) plan.whole().numRows();
-    rows.forEach(
-        block ->
-            sum.add(
-                block, IntStream.range(0, block.numRows()).toArray(), 0, block.numRows(), scale));
+    rows.forEach(block -> sum.add(block, scale));
     return sum.finish();
   }
 
@@ -138,7 +135,9 @@ final class ColumnWorker implements Workers {
       BatchStream stream = streams.get(source);
       double scale = plan.whole().batches().shares()[source] / (double) stream.batchSize();
       stream.forEach(
-          round.firstBatch(), (block, picked, from, to) -> sum.add(block, picked, from, to, scale));
+          round.firstBatch(),
+          (block, picked, from, to) ->
+              sum.add(block.pick(Arrays.copyOfRange(picked, from, to)), scale));
     }
     return sum.finish();
   }

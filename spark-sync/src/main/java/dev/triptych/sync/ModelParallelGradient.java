@@ -5,7 +5,6 @@ import dev.triptych.core.minimizer.Reduction;
 import dev.triptych.core.model.AffineScores;
 import dev.triptych.core.model.Model;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -32,8 +31,8 @@ final class ModelParallelGradient {
   private int size;
   private double loss;
 
-  @SuppressWarnings("ArrayRecordComponent")
-  private record Examples(ExampleBlock block, int[] rows, double scale) {}
+  /** The rows from..to of a block, at position {@code at} of the batch. */
+  private record Examples(ExampleBlock block, int from, int to, int at, double scale) {}
 
   /**
    * Starts a sum over examples.
@@ -54,13 +53,12 @@ final class ModelParallelGradient {
     this.maxExamples = maxExamples;
   }
 
-  /** Adds {@code rows[from..to)} with a factor. Every worker must add the same examples. */
-  void add(ExampleBlock block, int[] rows, int from, int to, double scale) {
-    for (int next = from; next < to; ) {
-      int count = Math.min(to - next, maxExamples - size);
-      batch.add(new Examples(block, Arrays.copyOfRange(rows, next, next + count), scale));
-      size += count;
-      next += count;
+  /** Adds a block's examples with a factor. Every worker must add the same examples. */
+  void add(ExampleBlock block, double scale) {
+    for (int from = 0, to; from < block.numRows(); from = to) {
+      to = from + Math.min(block.numRows() - from, maxExamples - size);
+      batch.add(new Examples(block, from, to, size, scale));
+      size += to - from;
       if (size == maxExamples) {
         exchange();
       }
@@ -80,22 +78,18 @@ final class ModelParallelGradient {
     double[] scores = new double[size * width];
     double[] labels = new double[size];
     double[] factors = new double[size];
-    int i = 0;
     for (Examples each : batch) {
-      for (int row : each.rows) {
-        model.compute(each.block, row, weights, scores, i * width); // score
+      model.compute(each.block, each.from, each.to, weights, scores, each.at * width); // score
+      for (int row = each.from, i = each.at; row < each.to; row++, i++) {
         labels[i] = each.block.label(row);
-        factors[i++] = each.scale * each.block.weight(row);
+        factors[i] = each.scale * each.block.weight(row);
       }
     }
     peers.sum(scores); // all-reduce
     loss += model.differentiate(scores, labels, factors); // differentiate
     if (gradient != null) {
-      i = 0;
-      for (Examples each : batch) {
-        for (int row : each.rows) {
-          model.addGradient(each.block, row, scores, i++ * width, gradient); // accumulate
-        }
+      for (Examples each : batch) { // accumulate
+        model.addGradient(each.block, each.from, each.to, scores, each.at * width, gradient);
       }
     }
     batch.clear();

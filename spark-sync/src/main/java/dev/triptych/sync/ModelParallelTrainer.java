@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.model.AffineScores;
 import dev.triptych.core.model.InitialWeights;
+import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
@@ -33,10 +34,13 @@ import org.jspecify.annotations.Nullable;
  * @param sink receives the final weights unless training diverges; may be null
  */
 public record ModelParallelTrainer(
-    Function<TrainingData, ColumnPartitions> partitioning, @Nullable Consumer<SparseWeights> sink)
+    Function<ColumnPartitions.Request, ColumnPartitions> partitioning,
+    @Nullable Consumer<SparseWeights> sink)
     implements Trainer<SyncSettings> {
   /** The counter of a run that holds the time to partition the columns, which is off its clock. */
   public static final String PARTITIONING_MICROS = "partitioningMicros";
+
+  private static final double RESULT_BYTES_PER_WEIGHT = Integer.BYTES + Double.BYTES;
 
   /** Throws {@link InvalidInputException} if model parallelism does not support these settings. */
   public static void check(
@@ -75,10 +79,19 @@ public record ModelParallelTrainer(
   public TrainingRun train(
       Objective objective, TrainingData data, SyncSettings given, ProgressListener progress) {
     SyncSettings settings = checked(objective, given);
-    ColumnPartitions columns = partitioning.apply(data);
+    boolean inColumnOrder = settings.isFullBatch() && objective.model() instanceof LinearModel;
+    ColumnPartitions columns =
+        partitioning.apply(new ColumnPartitions.Request(data, inColumnOrder));
     ColumnPlan plan = ColumnPlan.of(objective, data, settings, columns.rowsPerBlock());
     checkMemory(plan, data, columns);
-    boolean returnsWeights = settings.weightsWanted() || sink != null || data.test() != null;
+    boolean isWanted = settings.weightsWanted() || sink != null;
+    double resultBytes = RESULT_BYTES_PER_WEIGHT * maxWeights(plan, columns) * data.numWorkers();
+    boolean fitsDriver = resultBytes <= maxResultBytes(data);
+    require(
+        fitsDriver || !isWanted,
+        "--parallelism model: the trained weights take up to %.0f MB, more than the driver can collect; raise spark.driver.maxResultSize above that, and spark.driver.memory to four times as much",
+        resultBytes / 1e6);
+    boolean returnsWeights = isWanted || (fitsDriver && data.test() != null);
     StayingTasks tasks =
         new StayingTasks(
             plan.whole(),
@@ -103,12 +116,22 @@ public record ModelParallelTrainer(
         Map.of(PARTITIONING_MICROS, Math.round(columns.seconds() * 1e6)));
   }
 
+  private static long maxWeights(ColumnPlan plan, ColumnPartitions columns) {
+    return (long) columns.maxFeatures() * plan.objective().model().parametersPerFeature();
+  }
+
+  /** The driver holds the slices, their merged copy and a serialized one. */
+  private static double maxResultBytes(TrainingData data) {
+    long limit = data.blocks().context().conf().getSizeAsBytes("spark.driver.maxResultSize", "1g");
+    return Math.min(
+        limit == 0 ? Double.MAX_VALUE : limit, (double) Runtime.getRuntime().maxMemory() / 3);
+  }
+
   private static void checkMemory(ColumnPlan plan, TrainingData data, ColumnPartitions columns) {
     SparkContext spark = data.blocks().context();
     int numExecutors = spark.isLocal() ? 1 : Math.max(1, spark.getExecutorIds().size());
-    long weights = (long) columns.maxFeatures() * plan.objective().model().parametersPerFeature();
     // About half of the estimate is temporary vectors.
-    double bytes = (double) plan.whole().heapBytes(weights) / 2;
+    double bytes = (double) plan.whole().heapBytes(maxWeights(plan, columns)) / 2;
     HeapLimit.check(
         spark,
         "model parallelism",

@@ -1,6 +1,8 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.model.InitialWeights;
+import dev.triptych.core.timeline.SpanRecorder;
+import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.allreduce.RingAllReduce;
 import dev.triptych.spark.rdd.HeapReservation;
@@ -55,6 +57,11 @@ record StayingTask(
   interface Program extends Serializable {
     void train(StayingTask task, List<Worker> workers, RingAllReduce ring, TaskResult result)
         throws Exception;
+
+    /** Tells waiting from communication, in what the workers have recorded. */
+    default Timeline timeline(List<SpanRecorder> recorders) {
+      return Timeline.splitting(recorders);
+    }
   }
 
   @Override

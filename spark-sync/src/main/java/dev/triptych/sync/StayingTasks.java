@@ -4,7 +4,6 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.timeline.SpanRecorder;
-import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
@@ -241,13 +240,8 @@ final class StayingTasks {
                 used, busySeconds, isWhole ? first.seconds : first.seconds - clockNanos / 1e9),
             recorders.isEmpty() || !isWhole
                 ? null
-                : timeline(List.copyOf(recorders.values()), results),
+                : work.program().timeline(List.copyOf(recorders.values())),
             List.of()));
-  }
-
-  private static Timeline timeline(List<SpanRecorder> recorders, List<TaskResult> results) {
-    long transfer = results.stream().mapToLong(each -> each.transferNanos).min().orElseThrow();
-    return transfer == 0 ? Timeline.splitting(recorders) : Timeline.splitting(recorders, transfer);
   }
 
   private Map<String, String> recoveryInWords() {

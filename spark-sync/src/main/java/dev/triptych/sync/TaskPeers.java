@@ -38,8 +38,7 @@ final class TaskPeers extends ColumnPeers {
 
   private TaskPeers(StayingTask task, RingAllReduce ring, List<TaskPeers> hosted, int worker) {
     super(
-        new StepTimeline(task.clockNanos()).with(worker, SpanRecorder.MAX_SPLIT_SPANS),
-        task.numTasks());
+        new StepTimeline(task.clockNanos()).with(worker, SpanRecorder.MAX_SPANS), task.numTasks());
     this.task = task;
     this.ring = ring;
     this.hosted = hosted;
@@ -62,6 +61,9 @@ final class TaskPeers extends ColumnPeers {
   void allReduce(double[] values, boolean isTimed) {
     long begin = now();
     try {
+      if (Thread.interrupted()) { // A lone worker never blocks, and would not notice otherwise.
+        throw new InterruptedException();
+      }
       if (hosted.get(0) == this) {
         lead(values);
       } else {
@@ -120,11 +122,6 @@ final class TaskPeers extends ColumnPeers {
     } catch (InterruptedException e) {
       throw new StayingTask.WorkerException(e);
     }
-  }
-
-  /** Returns the least time in which this worker completed its most expensive kind of exchange. */
-  long transferNanos() {
-    return shortestByLength.values().stream().max(Long::compare).orElse(0L);
   }
 
   double busySeconds() {

@@ -29,8 +29,6 @@ final class TaskResult implements Serializable {
   long updates;
   double seconds;
   long bytes;
-  // Of the largest exchange without waiting; 0 if all exchanges are alike.
-  long transferNanos;
   double @Nullable [] weights;
   @Nullable String failure;
   FailureKind failureKind = FailureKind.ERROR;
@@ -51,7 +49,6 @@ final class TaskResult implements Serializable {
     updates = first.updates;
     seconds = first.seconds;
     bytes = first.bytes;
-    transferNanos = workers.stream().mapToLong(each -> each.transferNanos).min().orElseThrow();
     recorders = new TreeMap<>();
     for (TaskResult each : workers) {
       slices.addAll(each.slices);

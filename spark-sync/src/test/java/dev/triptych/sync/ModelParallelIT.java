@@ -69,14 +69,15 @@ class ModelParallelIT {
   private static final int FEATURES = 700;
 
   private static final Map<LabelKind, TrainingData> DATA = new HashMap<>();
-  private static final Map<TrainingData, ColumnPartitions> COLUMNS = new HashMap<>();
+  private static final Map<ColumnPartitions.Request, ColumnPartitions> COLUMNS = new HashMap<>();
   private static final ModelParallelTrainer TRAINER =
-      new ModelParallelTrainer(data -> COLUMNS.computeIfAbsent(data, ColumnPartitions::new), null);
+      new ModelParallelTrainer(
+          request -> COLUMNS.computeIfAbsent(request, ColumnPartitions::new), null);
 
   @AfterAll
   static void release() {
     COLUMNS.values().forEach(ColumnPartitions::close);
-    COLUMNS.keySet().forEach(TrainingData::unpersist);
+    COLUMNS.keySet().forEach(request -> request.data().unpersist());
   }
 
   static Stream<String> models() {
@@ -136,15 +137,14 @@ class ModelParallelIT {
   }
 
   @Test
-  void miniBatchesSpanTheBlocksOfLargeWorkers() {
+  void batchesAndPassesSpanTheBlocksOfLargeWorkers() {
     TrainingData data = load(rows(LabelKind.BINARY, 530_000, 5, 1), 2);
     RunSettings run = run(2, "sgd", 1.2).with(new Steps(50_000, StepSize.constant(1), new Sgd()));
 
     assertThat(data.isStreamed()).isTrue();
-    assertSameSteps(
-        new Objective(new LinearModel(new LogisticLoss(), 5, true), 0.01),
-        data,
-        new SyncSettings(run, Algorithm.SGD));
+    Objective objective = new Objective(new LinearModel(new LogisticLoss(), 5, true), 0.01);
+    assertSameSteps(objective, data, new SyncSettings(run, Algorithm.SGD));
+    assertSameSteps(objective, data, new SyncSettings(run, Algorithm.GD));
   }
 
   @Test

@@ -46,6 +46,14 @@ public final class CompactBlock implements Serializable {
     return of(block, features, new FeatureFrequency(numRows, own));
   }
 
+  /** The same with the counts of only the features that occur. */
+  public static CompactBlock of(ExampleBlock block, FeatureHistogram all, long numRows) {
+    int[] features = featuresOf(block);
+    long[] own = new long[features.length];
+    Arrays.setAll(own, k -> all.counts()[Arrays.binarySearch(all.features(), features[k])]);
+    return of(block, features, new FeatureFrequency(numRows, own));
+  }
+
   /** The block by itself, its frequencies counted among its own rows. */
   public static CompactBlock of(ExampleBlock block) {
     int[] features = featuresOf(block);

@@ -6,7 +6,8 @@ import dev.triptych.core.data.ExampleBlock;
 
 /**
  * The loss and gradient of a linear or softmax model in three stages: scores, their derivatives,
- * and the gradient. Only the first and last read features. A row's P scores start at {@code at}.
+ * and the gradient. Only the first and last read features. Each row has P scores, from {@code at}
+ * on.
  */
 public record AffineScores(Model model) {
   public AffineScores {
@@ -18,17 +19,28 @@ public record AffineScores(Model model) {
     return model instanceof LinearModel || model instanceof Softmax;
   }
 
-  /** Writes a row's scores, intercepts included. */
-  public void compute(ExampleBlock block, int row, double[] weights, double[] scores, int at) {
-    if (model instanceof LinearModel linear) {
-      scores[at] = linear.score(block, row, weights);
-      return;
-    }
+  /** Writes the scores of the rows from..to, intercepts included, into zeros. */
+  public void compute(
+      ExampleBlock block, int from, int to, double[] weights, double[] scores, int at) {
     int width = model.parametersPerFeature();
-    for (int p = 0; p < width; p++) {
-      scores[at + p] = model.hasIntercepts() ? weights[model.numFeatureParameters() + p] : 0;
+    if (width == 1) {
+      inTiles(
+          block,
+          from,
+          to,
+          (first, end, tile) -> {
+            block.scores(first, end, weights, tile);
+            System.arraycopy(tile, 0, scores, at + first - from, end - first);
+          });
     }
-    block.addProducts(row, weights, width, scores, at);
+    for (int row = from, i = at; row < to; row++, i += width) {
+      if (width > 1) {
+        block.addProducts(row, weights, width, scores, i);
+      }
+      for (int p = 0; p < width && model.hasIntercepts(); p++) {
+        scores[i + p] += weights[model.numFeatureParameters() + p];
+      }
+    }
   }
 
   /**
@@ -55,17 +67,41 @@ public record AffineScores(Model model) {
     return sum;
   }
 
-  /** Adds a row's gradient, given the derivatives with respect to its scores. */
+  /** Adds the gradient of the rows from..to, given the derivatives for their scores. */
   public void addGradient(
-      ExampleBlock block, int row, double[] derivatives, int at, double[] gradient) {
+      ExampleBlock block, int from, int to, double[] derivatives, int at, double[] gradient) {
     int width = model.parametersPerFeature();
     if (width == 1) {
-      block.addRow(row, derivatives[at], gradient);
-    } else {
-      block.addOuter(row, derivatives, at, width, gradient);
+      inTiles(
+          block,
+          from,
+          to,
+          (first, end, tile) -> {
+            System.arraycopy(derivatives, at + first - from, tile, 0, end - first);
+            block.addRows(first, end, tile, gradient);
+          });
     }
-    for (int p = 0; p < width && model.hasIntercepts(); p++) {
-      gradient[model.numFeatureParameters() + p] += derivatives[at + p];
+    for (int row = from, i = at; row < to; row++, i += width) {
+      if (width > 1) {
+        block.addOuter(row, derivatives, i, width, gradient);
+      }
+      for (int p = 0; p < width && model.hasIntercepts(); p++) {
+        gradient[model.numFeatureParameters() + p] += derivatives[i + p];
+      }
+    }
+  }
+
+  private interface TileAction {
+    void apply(int first, int end, double[] tile);
+  }
+
+  /** Tiles are aligned with the block's own, which it may hold in column order. */
+  private static void inTiles(ExampleBlock block, int from, int to, TileAction action) {
+    int size = block.rowsAtOnce();
+    double[] tile = new double[Math.min(size, to - from)];
+    for (int first = from, end; first < to; first = end) {
+      end = Math.min(to, (first / size + 1) * size);
+      action.apply(first, end, tile);
     }
   }
 }

@@ -59,11 +59,6 @@ public record Timeline(List<Worker> workers, boolean sampled, List<Window> windo
     return of(recorders, shortest);
   }
 
-  /** The same where exchanges differ in size, and the largest is known to take this long. */
-  public static Timeline splitting(List<SpanRecorder> recorders, long exchangeNanos) {
-    return of(recorders, exchangeNanos);
-  }
-
   private static Timeline of(List<SpanRecorder> all, long longestExchange) {
     List<SpanRecorder> recorders = all.subList(0, Math.min(MOST, all.size()));
     List<SpanRecorder> sampled = recorders.stream().filter(SpanRecorder::isSampled).toList();

@@ -40,8 +40,18 @@ public final class ColumnPartitions implements AutoCloseable {
   private final int maxFeatures;
   private final double seconds;
 
-  /** Shuffles and caches the columns of data that was loaded for mini-batches; two Spark jobs. */
-  public ColumnPartitions(TrainingData data) {
+  /**
+   * What to partition.
+   *
+   * @param data loaded for mini-batches
+   * @param inColumnOrder whether blocks get a copy in column order, for full passes of a linear
+   *     model
+   */
+  public record Request(TrainingData data, boolean inColumnOrder) {}
+
+  /** Shuffles and caches the columns; two Spark jobs. */
+  public ColumnPartitions(Request request) {
+    TrainingData data = request.data();
     check(!data.isInPlace(), "columns need a row order that recomputation cannot change");
     long begin = System.nanoTime();
     int numWorkers = data.numWorkers();
@@ -70,7 +80,12 @@ public final class ColumnPartitions implements AutoCloseable {
         new BlockLayout(
             BlockLayout.Kind.CONSECUTIVE, groups, rowsPerPartition, rows.aggregationDepth());
     blocks =
-        new WorkerBlocks(renumbered, layout, List.of())
+        new WorkerBlocks(
+                request.inColumnOrder()
+                    ? renumbered.map(ExampleBlock::withColumnOrder)
+                    : renumbered,
+                layout,
+                List.of())
             .copy(Double.BYTES * (data.numStored() + numWorkers * data.numRows()));
     JavaRDD<Integer> widths = blocks.toJavaRDD().map(ExampleBlock::numFeatures);
     maxFeatures =

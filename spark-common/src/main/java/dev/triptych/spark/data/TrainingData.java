@@ -214,9 +214,8 @@ public record TrainingData(
     if (all.size() != numWorkers) {
       all = dealt(ExampleBlock.concat(all), numWorkers);
     }
-    int[] counts = new int[numFeatures];
-    all.forEach(block -> block.countStored(counts));
-    Broadcast<int[]> shared = spark.broadcast(counts);
+    Broadcast<FeatureHistogram> shared =
+        spark.broadcast(FeatureHistogram.of(all.iterator(), numFeatures));
     long numRows = numRows();
     JavaRDD<ExampleBlock> together =
         spark.parallelize(all, numPartitions).persist(StorageLevel.MEMORY_ONLY());

@@ -20,7 +20,7 @@ import dev.triptych.sync.ModelParallelTrainer;
 import dev.triptych.sync.SyncTrainer;
 import dev.triptych.sync.VirtualSyncTrainer;
 import java.util.ArrayList;
-import java.util.IdentityHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -47,7 +47,7 @@ public final class TrainingSession implements AutoCloseable {
   private final RequestedSteps requested;
   private final long seed;
   private final List<TrainingData> copies = new ArrayList<>();
-  private final IdentityHashMap<TrainingData, ColumnPartitions> columns = new IdentityHashMap<>();
+  private final Map<ColumnPartitions.Request, ColumnPartitions> columns = new HashMap<>();
   private @Nullable Conditioning conditioning;
   private @Nullable Tuning tuning;
   private @Nullable Problem byColumn;
@@ -79,7 +79,7 @@ public final class TrainingSession implements AutoCloseable {
   /** Returns a trainer that partitions the columns once for all runs of this session. */
   public ModelParallelTrainer modelParallelTrainer(@Nullable Consumer<SparseWeights> sink) {
     return new ModelParallelTrainer(
-        data -> columns.computeIfAbsent(data, ColumnPartitions::new), sink);
+        request -> columns.computeIfAbsent(request, ColumnPartitions::new), sink);
   }
 
   /** Returns the settings with the steps that {@link #train} would take. */
