@@ -4,7 +4,10 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Suggestion;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.LabelRule;
+import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.datasets.Catalogue;
 import dev.triptych.datasets.Dataset;
 import dev.triptych.datasets.Fetch;
@@ -19,6 +22,7 @@ import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.RatingsLoader;
 import dev.triptych.spark.table.InputSchema;
 import java.io.IOException;
+import java.util.Arrays;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
@@ -104,7 +108,8 @@ record NamedData(
       require(
           test == null,
           "--test: generated data includes its own test set; set test=ROWS in the spec");
-      return loader.generate(generated.generator(), generated.rows(), generated.testRows());
+      ExampleGenerator rows = generator(generated, loader.options().labels().kind());
+      return loader.generate(rows, generated.rows(), generated.testRows());
     }
     if (catalogued == null) {
       DataSource testSource = test == null ? null : testSource(test, loader);
@@ -122,6 +127,35 @@ record NamedData(
         .withOptions(
             options.numFeatures() == null ? ofSet.withNumFeatures(catalogued.features()) : ofSet)
         .load(source(train, loader), testSource);
+  }
+
+  /** Generated labels bypass the readers' checks, so they are matched to the problem here. */
+  private ExampleGenerator generator(SyntheticSpec spec, LabelKind wanted) {
+    require(
+        wanted == LabelKind.REAL || (spec.isBinary() && wanted != LabelKind.COUNT),
+        "--data %s: expected %s, but its labels are %s",
+        data,
+        wanted == LabelKind.COUNT ? "counts" : "classes",
+        spec.isBinary()
+            ? "-1 and +1; choose --problem logistic"
+            : "real numbers; choose --problem linear");
+    return wanted == LabelKind.CLASS ? new NumberedClasses(spec.generator()) : spec.generator();
+  }
+
+  /** Turns the labels −1 and +1 into the classes 0 and 1. */
+  private record NumberedClasses(ExampleGenerator signed) implements ExampleGenerator {
+    @Override
+    public int numFeatures() {
+      return signed.numFeatures();
+    }
+
+    @Override
+    public ExampleBlock rows(long from, long to) {
+      ExampleBlock rows = signed.rows(from, to);
+      double[] classes = new double[rows.numRows()];
+      Arrays.setAll(classes, row -> Math.max(0, rows.label(row)));
+      return rows.withLabels(classes);
+    }
   }
 
   /**
