@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerConnection {
   static final String CLOSED = "this endpoint is closed";
+  private static final String FIREWALL_HINT = " (behind a firewall, set spark.triptych.port)";
 
   /** Connects to a peer, blocking. */
   @FunctionalInterface
@@ -86,7 +87,7 @@ final class PeerConnection {
         Thread.currentThread().interrupt();
       }
       String reason = HandlerFailure.read(String.valueOf(e.getMessage()));
-      failAll(takeWaiting(), "cannot connect to " + peer + ": " + reason, e);
+      failAll(takeWaiting(), "cannot connect to " + peer + ": " + reason + FIREWALL_HINT, e);
       return;
     }
     for (List<Call<?>> batch = nextBatch(connected);
