@@ -37,6 +37,37 @@ class CauseTest {
   }
 
   @Test
+  void modelParallelismIsComparedWithTheWinnerEvenIfItIsNotTheRunnerUp() {
+    Verdict verdict =
+        verdict(
+            run("async", 1, .01).timeline(1, 0, 0),
+            run("sync", 4, .01).settings(Map.of("aggregation", "all-reduce")).timeline(4, 0, 0),
+            run("sync", 8, .01)
+                .settings(Map.of("parallelism", "model"))
+                .counters(Map.of("partitioningMicros", 2_500_000L))
+                .timeline(1, 7, 0));
+
+    assertThat(verdict.reason())
+        .contains(
+            "sync model-parallel took eight times as long as async, mainly because of communication")
+        .endsWith("it sent 1 kB per pass, and sync sent 1 kB.");
+    assertThat(verdict.notes())
+        .anyMatch(note -> note.contains("partitioned the columns, in 2.5 s"));
+  }
+
+  @Test
+  void recoveriesAndMissingRowsAreNoted() {
+    Verdict verdict =
+        verdict(
+            run("sync", 1, .01).settings(Map.of("restarts", "1")),
+            run("async", 2, .01).settings(Map.of("underrepresented-workers", "[3]")));
+
+    assertThat(verdict.notes())
+        .anyMatch(note -> note.startsWith("The sync run recovered from lost tasks"))
+        .anyMatch(note -> note.startsWith("During async the workers [3] were lost for too long"));
+  }
+
+  @Test
   void schedulingAndTheDriversUpdatesAreNotCommunication() {
     HandMade jobs =
         run("sync", 10, .01)

@@ -47,6 +47,7 @@ import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerTaskStart;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -250,6 +251,28 @@ class ModelParallelIT {
   }
 
   @Test
+  void aLoneWorkerStopsWhenItsJobIsCancelled() {
+    TrainingData data = load(rows(LabelKind.BINARY, ROWS, FEATURES, 8), 1);
+    SyncSettings endless = new SyncSettings(run(1, "sgd", 1e9), Algorithm.SGD);
+    ProgressListener cancels =
+        (epochs, of) -> {
+          if (epochs > 0) {
+            SparkSessions.local2Context().cancelAllJobs();
+          }
+        };
+
+    assertThatThrownBy(
+            () ->
+                TRAINER.train(new Objective(model("logistic", true), 0.01), data, endless, cancels))
+        .hasMessageContaining("cancelled");
+    Awaitility.await()
+        .until(
+            () ->
+                Thread.getAllStackTraces().keySet().stream()
+                    .noneMatch(thread -> thread.getName().startsWith("triptych-worker")));
+  }
+
+  @Test
   void otherModelsAndAlgorithmsAreRefused() {
     Objective linear = new Objective(model("logistic", true), 0.01);
     TrainingData data = data(linear.model());
@@ -280,6 +303,8 @@ class ModelParallelIT {
     assertThat(byColumns.weights())
         .as("seed %d", SEED)
         .containsExactly(byRows.weights(), within(1e-9));
+    assertThat(byColumns.participants().timeline().workers())
+        .allMatch(each -> Math.min(each.waiting(), each.communicating()) >= 0);
     assertThat(byColumns.updates()).isEqualTo(byRows.updates());
     assertThat(objectives(byColumns)).containsExactly(objectives(byRows), within(1e-10));
   }
