@@ -3,6 +3,7 @@
 follow      compares twelve configurations, then times each printed train command in another JVM
 simulation  simulates the configurations of up to 500,000 rows and compares with their real times
 stability   repeats the default comparison in new processes and looks for contradictions
+parallelism times model parallelism against the data-parallel modes as the features grow
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ from statistics import median, quantiles
 from typing import Any
 
 import clusters
+import parallelism
 from driver import seconds_to_target
 
 DRIVER = Path(__file__).with_name("driver.py")
@@ -194,7 +196,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(
         "benchmark-advice", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("test", choices=["follow", "simulation", "stability"])
+    parser.add_argument("test", choices=["follow", "simulation", "stability", "parallelism"])
     parser.add_argument("--out", type=Path, default=clusters.HOME / "target" / "advice" / "results")
     parser.add_argument("--only", default="", help="configurations whose name contains this, such as local-wide")
     parser.add_argument("--repeats", type=int, default=10, help="of stability")
@@ -204,6 +206,8 @@ def main() -> int:
     chosen = [each for each in CONFIGURATIONS if options.only in each.name]
     if not chosen:
         parser.error(f"--only: expected part of a name such as {CONFIGURATIONS[0].name}, got {options.only}")
+    if options.test == "parallelism":
+        return 0 if parallelism.benchmark(out) else 1
     if options.test == "stability":
         return 0 if stability(options.repeats, out) else 1
     return 0 if (follow if options.test == "follow" else simulation)(chosen, out) else 1

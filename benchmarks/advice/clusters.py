@@ -60,8 +60,15 @@ def start(kind: str) -> Iterator[Cluster]:
         loopback = ["--conf", "spark.driver.host=127.0.0.1", "--conf", "spark.ui.enabled=false"]
         yield Cluster([str(SPARK / "bin" / "spark-submit"), "--master", MASTERS[kind], *options, *loopback])
         return
+    with on_hosts(BITS_PER_SECOND, LATENCY_SECONDS) as cluster:
+        yield cluster
+
+
+@contextmanager
+def on_hosts(bits_per_second: float, latency_seconds: float, executor_memory: str = "1g") -> Iterator[Cluster]:
+    """Opens a cluster of four test hosts with one executor each."""
     sys.path.insert(0, str(HOME / "bin" / "cluster-tests"))
     hosts = importlib.import_module("network_hosts")
     os.environ["SPARK_HOME"] = str(SPARK)
-    with hosts.Cluster(SPARK, BITS_PER_SECOND, LATENCY_SECONDS) as running:
-        yield Cluster(running.submit(4))
+    with hosts.Cluster(SPARK, bits_per_second, latency_seconds, worker_memory=executor_memory) as running:
+        yield Cluster([*running.submit(4), "--executor-memory", executor_memory])
