@@ -65,7 +65,7 @@ public final class ColumnPartitions implements AutoCloseable {
     requireRoom(data, rowsPerPartition[0]);
 
     int[][] groups = GroupedRdd.consecutive(rowsPerPartition.length, numBlocks);
-    JavaRDD<ExampleBlock> shuffled = shuffle(data, numBlocks);
+    JavaRDD<ExampleBlock> shuffled = shuffle(data, rowsPerBlock);
     features =
         GroupedRdd.concat(shuffled, groups)
             .mapPartitions(
@@ -104,7 +104,8 @@ public final class ColumnPartitions implements AutoCloseable {
         rowsInBlock);
   }
 
-  private static JavaRDD<ExampleBlock> shuffle(TrainingData data, int numBlocks) {
+  private static JavaRDD<ExampleBlock> shuffle(TrainingData data, long[][] rowsPerBlock) {
+    int numBlocks = rowsPerBlock[0].length;
     int numFeatures = data.numFeatures();
     long[] sizes =
         data.summarize(
@@ -123,7 +124,14 @@ public final class ColumnPartitions implements AutoCloseable {
                 (source, own) ->
                     GroupedRdd.flatMap(
                         IntStream.range(0, numBlocks).iterator(),
-                        b -> address(columns.get().split(own.next()), source, b, numBlocks)),
+                        b -> {
+                          ExampleBlock block = own.next();
+                          check(
+                              block.numRows() == rowsPerBlock[source][b],
+                              "expected one block in each partition of worker %s",
+                              source);
+                          return address(columns.get().split(block), source, b, numBlocks);
+                        }),
                 true);
     // The hash of an Integer is its value, so partition p receives the pieces with key p.
     return JavaPairRDD.fromJavaRDD(pieces)
