@@ -28,6 +28,7 @@ class CommandsIT {
 
   @TempDir Path folder;
 
+  @Tag("drill")
   @Test
   void aTrainedModelIsLoadedAndScoredByPlainSpark() throws IOException {
     Path train = folder.resolve("train.libsvm");

@@ -26,6 +26,7 @@ class SimulateCommandIT {
 
   @TempDir Path folder;
 
+  @Tag("drill")
   @Test
   void theSameSeedGivesTheSameRunsAndTheReportSaysThatNothingWasMeasured() throws IOException {
     String[] command = {"simulate", "--workers", "20", "--network", "1Gbit,2ms", "--seed", "3"};

@@ -7,12 +7,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the README's train and predict commands. DocumentedCommandsIT also runs its comparison. */
 @Timeout(180)
+@Tag("drill")
 class ReadmeTableIT {
   @TempDir Path folder;
 

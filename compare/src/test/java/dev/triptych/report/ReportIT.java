@@ -47,6 +47,7 @@ import org.openqa.selenium.WebElement;
  * virtual clock. Skipped where Chromium or its driver is not installed.
  */
 @Timeout(180)
+@Tag("drill")
 class ReportIT {
   private static final TrainedRuns TRAINING = new TrainedRuns();
   private static final Map<String, ToDoubleFunction<Point>> AXES =
@@ -187,7 +188,6 @@ class ReportIT {
     }
   }
 
-  @Tag("drill")
   @Test
   void theTimelineShowsHowLongTheWorkersWaitedToAHundredth() {
     openReal();
@@ -243,7 +243,6 @@ class ReportIT {
         .isGreaterThan(30);
   }
 
-  @Tag("drill")
   @Test
   void stalenessIsToldForEachWorkerAndLoadForEachShard() {
     Run async = real().runs().get(1);
@@ -279,7 +278,6 @@ class ReportIT {
                 async.shards().stream().map(ShardLoad::bytesSent).toList()));
   }
 
-  @Tag("drill")
   @Test
   void theArrowKeysReadTheSameValuesAloud() {
     openReal();
@@ -311,7 +309,6 @@ class ReportIT {
     assertThat(axisTypes("yAxis")).containsExactly("log", "log", "value");
   }
 
-  @Tag("drill")
   @Test
   void theLegendHidesAModeInEveryChart() {
     openReal();
@@ -328,7 +325,6 @@ class ReportIT {
     assertThat(drawnPoints(0)).doesNotContain(0L);
   }
 
-  @Tag("drill")
   @Test
   void zoomingOneChartZoomsAllAndOneButtonUndoesIt() {
     openReal();
@@ -342,7 +338,6 @@ class ReportIT {
     assertThat(zoomEnds()).containsOnly(100.0);
   }
 
-  @Tag("drill")
   @Test
   void whatIsDownloadedParsesAndHoldsTheNumbersOfRunsJson() throws Exception {
     openReal();
@@ -370,7 +365,6 @@ class ReportIT {
     assertThat(png.getWidth()).isEqualTo(1920);
   }
 
-  @Tag("drill")
   @Test
   void everyChartHasItsNumbersAndItsPicture() {
     openReal();
@@ -386,7 +380,6 @@ class ReportIT {
     assertThat(kinds.stream().map(String::valueOf)).isNotEmpty().containsOnly("csv json svg png");
   }
 
-  @Tag("drill")
   @ParameterizedTest
   @CsvSource({"light, 1440", "light, 390", "dark, 390"})
   void axeFindsNoSeriousFault(String scheme, int width) throws IOException {
@@ -401,7 +394,6 @@ class ReportIT {
     }
   }
 
-  @Tag("drill")
   @Test
   void onPaperThereAreChartsAndTablesButNothingToPress() {
     openReal();
@@ -424,7 +416,6 @@ class ReportIT {
     }
   }
 
-  @Tag("drill")
   @Test
   void theCommandThatRepeatsTheRunsIsOnThePage() {
     openReal();
@@ -434,7 +425,6 @@ class ReportIT {
         .contains("--slow-worker 2:10x");
   }
 
-  @Tag("drill")
   @Test
   void aRunThatDivergesLeavesThePicture() throws IOException {
     ReportFiles.write(
@@ -455,7 +445,6 @@ class ReportIT {
         .isLessThan(2);
   }
 
-  @Tag("drill")
   @Test
   void severalSeedsAreOneLineTheirMedianWithABandAroundIt() throws IOException {
     RunsFile seeds =
@@ -490,7 +479,6 @@ class ReportIT {
         .isEqualTo(2);
   }
 
-  @Tag("drill")
   @Test
   void threeModesOfEightWorkersWithFiveSeedsStayBelowFiveMegabytes() throws IOException {
     List<Run> runs = new ArrayList<>();

@@ -11,6 +11,7 @@ import org.apache.spark.ml.classification.LogisticRegressionModel;
 import org.apache.spark.ml.regression.LinearRegressionModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ModesIT {
@@ -51,6 +52,7 @@ class ModesIT {
     }
   }
 
+  @Tag("drill")
   @Test
   void aWarmStartNeedsFewerIterations() {
     LogisticRegression estimator = new LogisticRegression().setRegParam(0.01).setTol(1e-9);

@@ -178,7 +178,8 @@ class ModelParallelIT {
               assertThat(run.updates()).isGreaterThan(2);
               for (TracePoint point : run.trace()) {
                 long values =
-                    (long) point.epochs() * (ROWS * CLASSES + 2) + point.updates() * perIteration;
+                    Math.round(point.epochs()) * (ROWS * CLASSES + 2)
+                        + point.updates() * perIteration;
                 assertThat(point.progress().bytes()).isEqualTo(bytesPerValue * values);
               }
             });

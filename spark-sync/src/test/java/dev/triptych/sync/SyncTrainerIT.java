@@ -39,6 +39,7 @@ import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -143,6 +144,7 @@ class SyncTrainerIT {
         .allSatisfy(point -> assertThat(point.objective()).isGreaterThan(target));
   }
 
+  @Tag("drill")
   @Test
   void aStuckTaskEndsTheRunWithinItsBoundInsteadOfHanging() {
     List<ExampleBlock> blocks = logisticBlocks(2, 20);
