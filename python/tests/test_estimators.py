@@ -45,6 +45,18 @@ def test_ratings_are_recommended_by_pysparks_own_model(spark, mode):
     assert model.transform(ratings).where("abs(prediction - rating) < 0.2").count() == 800
 
 
+def test_model_parallelism_fits_the_data_parallel_model(data):
+    logistic = LogisticRegression(regParam=0.01, tol=1e-10, numWorkers=2)
+    expected = logistic.fit(data)
+    assert logistic.getSyncParallelism() == "data"
+
+    model = logistic.setSyncParallelism("model").fit(data)
+
+    assert list(model.coefficients) == pytest.approx(list(expected.coefficients), abs=1e-5)
+    with pytest.raises(Exception, match="expected a linear or softmax model"):
+        FMClassifier(syncParallelism="model").fit(data)
+
+
 def test_params_have_defaults_setters_and_copies():
     logistic = LogisticRegression(regParam=0.1)
     assert (logistic.getMode(), logistic.getRegParam(), logistic.getMaxIter()) == ("sync", 0.1, 100)

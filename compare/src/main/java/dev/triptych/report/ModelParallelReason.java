@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Explains the place of model parallelism, which the main reason may not mention. */
 final class ModelParallelReason {
+  /** Smaller ratios of passes can come from rounding or from the seed. */
+  private static final double MORE_PASSES = 1.2;
+
   private ModelParallelReason() {}
 
   /**
@@ -55,9 +58,13 @@ final class ModelParallelReason {
               other.entry().label(),
               Words.bytes(theirs)));
     }
-    if (own > theirs && theirs > 0 && other.entry().orNever() < model.entry().orNever()) {
+    boolean hasLost = other.entry().orNever() < model.entry().orNever();
+    if (hasLost && other.usesLbfgs() && model.passes() > MORE_PASSES * other.passes()) {
       sentences.add(
-          "Each of its workers also computes the loss of every row, so it suits wide data, not tall data.");
+          "Its L-BFGS also lacks the warm start and Hessian estimate, which need whole rows.");
+    }
+    if (hasLost && own > theirs && theirs > 0) {
+      sentences.add("It suits wide data, not tall data.");
     }
     return sentences;
   }

@@ -86,7 +86,7 @@ class ParallelismIT {
         .contains(
             "Use sync all-reduce", "with 5,000 rows and 600 features, it sent 250 kB per pass")
         .containsPattern("sync model-parallel (took|did not)[^\\n]* because of communication")
-        .contains("it suits wide data, not tall data");
+        .contains("lacks the warm start", "It suits wide data, not tall data");
   }
 
   @ParameterizedTest
