@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Stops and restarts {@code server --snapshot-dir}, as Kubernetes does when it moves a pod. */
 @Tag("drill")
+@Tag("extended")
 @Timeout(300)
 class ServerRestartIT {
   private static final Duration LONG = Duration.ofMinutes(2);

@@ -61,6 +61,7 @@ class StochasticDefaultsIT {
 
   @Test
   @Tag("drill")
+  @Tag("extended")
   void largeRunsStopEarlyNearTheOptimum() {
     Dataset<Row> rows = clicks();
     LogisticRegression estimator =
@@ -75,6 +76,7 @@ class StochasticDefaultsIT {
 
   @Test
   @Tag("drill")
+  @Tag("extended")
   void aLargeRunThatIsStillImprovingIsRefined() {
     Dataset<Row> rows = clicks();
     LogisticRegression estimator = new LogisticRegression().setRegParam(0.001);

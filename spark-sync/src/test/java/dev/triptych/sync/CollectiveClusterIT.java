@@ -69,6 +69,7 @@ class CollectiveClusterIT {
   }
 
   @Test
+  @Tag("extended")
   void twentyMillionWeightsTrainBesideADriverOf512Megabytes() throws Exception {
     try (JavaProcess driver =
         JavaProcess.of("large-step", LargeStepMain.class.getName())

@@ -29,6 +29,7 @@ class LinearSvcIT {
   }
 
   @Tag("drill")
+  @Tag("extended")
   @ParameterizedTest
   @MethodSource("combinations")
   void everyCombinationAgreesWithMllib(
