@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.scheduler.SparkListener;
@@ -246,9 +247,8 @@ class ModelParallelIT {
     }
 
     assertThat(run.settings()).containsEntry("restarts", "1");
-    assertThat(run.weights())
-        .containsExactly(
-            train(objective, data, settings(Algorithm.SGD, "sgd", 6)).weights(), within(1e-12));
+    assertThat(largestDifference(run, train(objective, data, settings(Algorithm.SGD, "sgd", 6))))
+        .isLessThan(1e-12);
   }
 
   @Test
@@ -301,13 +301,19 @@ class ModelParallelIT {
     TrainingRun byColumns = train(objective, data, settings);
 
     assertThat(byRows.finalObjective()).isLessThan(byRows.trace().get(0).objective());
-    assertThat(byColumns.weights())
-        .as("seed %d", SEED)
-        .containsExactly(byRows.weights(), within(1e-9));
+    assertThat(largestDifference(byColumns, byRows)).as("seed %d", SEED).isLessThan(1e-9);
     assertThat(byColumns.participants().timeline().workers())
         .allMatch(each -> Math.min(each.waiting(), each.communicating()) >= 0);
     assertThat(byColumns.updates()).isEqualTo(byRows.updates());
     assertThat(objectives(byColumns)).containsExactly(objectives(byRows), within(1e-10));
+  }
+
+  /** AssertJ takes minutes to describe two long arrays that differ. */
+  private static double largestDifference(TrainingRun one, TrainingRun other) {
+    double[] a = one.collectedWeights();
+    double[] b = other.collectedWeights();
+    assertThat(a).hasSameSizeAs(b);
+    return IntStream.range(0, a.length).mapToDouble(k -> Math.abs(a[k] - b[k])).max().orElseThrow();
   }
 
   private static double[] objectives(TrainingRun run) {
