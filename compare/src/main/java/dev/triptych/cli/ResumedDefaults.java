@@ -38,12 +38,10 @@ final class ResumedDefaults {
             : SparkHadoopUtil.get().newConfiguration(options.spark.settings.conf());
     Map<String, String> saved = restoreGossip(options, command, directory, conf);
     if (saved.isEmpty() && options.modes.contains(Mode.ASYNC)) {
-      saved = CheckpointDirectory.newestFingerprint("--resume", directory, conf);
+      saved = CheckpointDirectory.newestFingerprint(directory, conf);
     }
     if (saved.isEmpty() && options.modes.contains(Mode.SYNC)) {
-      saved =
-          CheckpointDirectory.newestFingerprint(
-              "--resume", SyncSettings.checkpointFolder(directory), conf);
+      saved = CheckpointDirectory.newestFingerprint(SyncSettings.checkpointFolder(directory), conf);
     }
     if (!isSet(command, "--workers")) {
       options.run.workers = NumberUtils.toInt(saved.get("workers"), options.run.workers);
@@ -75,6 +73,6 @@ final class ResumedDefaults {
   private static Map<String, String> fingerprint(
       String directory, String algorithm, Configuration conf) {
     String folder = GossipSettings.checkpointFolder(directory, GossipAlgorithms.byName(algorithm));
-    return CheckpointDirectory.newestFingerprint("--resume", folder, conf);
+    return CheckpointDirectory.newestFingerprint(folder, conf);
   }
 }

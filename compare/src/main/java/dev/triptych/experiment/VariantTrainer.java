@@ -274,7 +274,6 @@ final class VariantTrainer {
 
   private boolean hasSyncCheckpoint(String directory) {
     return !CheckpointDirectory.newestFingerprint(
-            "--resume",
             SyncSettings.checkpointFolder(directory),
             problem.data().blocks().context().hadoopConfiguration())
         .isEmpty();

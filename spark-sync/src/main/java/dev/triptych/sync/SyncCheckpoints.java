@@ -83,7 +83,7 @@ final class SyncCheckpoints {
   /** An automatic step size comes from a sum over partitions, so it repeats up to rounding. */
   private Map<String, String> expectedIn(String path) {
     String saved =
-        CheckpointDirectory.newestFingerprint("--resume", SyncSettings.checkpointFolder(path), conf)
+        CheckpointDirectory.newestFingerprint(SyncSettings.checkpointFolder(path), conf)
             .get(STEP_SIZE);
     double ratio = NumberUtils.toDouble(saved) / plan.settings().run().stepSize().initial();
     Map<String, String> expected = new LinkedHashMap<>(fingerprint);

@@ -260,8 +260,8 @@ public final class CheckpointDirectory {
    * Returns the fingerprint in the newest readable manifest, or an empty map. Reports no damage:
    * {@link #newest(Map)} does that when the run resumes.
    */
-  public static Map<String, String> newestFingerprint(
-      String option, String path, Configuration conf) {
+  public static Map<String, String> newestFingerprint(String path, Configuration conf) {
+    String option = "--resume";
     CheckpointDirectory checkpoints = at(option, path, "", conf);
     try {
       for (Path checkpoint : checkpoints.existing().descendingMap().values()) {

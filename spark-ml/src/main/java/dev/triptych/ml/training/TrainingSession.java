@@ -192,7 +192,7 @@ public final class TrainingSession implements AutoCloseable {
     }
     Map<String, String> saved =
         CheckpointDirectory.newestFingerprint(
-            "--resume", directory, given.data().blocks().context().hadoopConfiguration());
+            directory, given.data().blocks().context().hadoopConfiguration());
     Plan plan = untunedPlan(method, settings, saved);
     plan = plan != null ? plan : legacyPlan(method, settings, saved);
     plan = plan != null ? plan : newPlan(method, settings);
