@@ -1,5 +1,6 @@
 package dev.triptych.core;
 
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -7,25 +8,42 @@ import org.jspecify.annotations.Nullable;
  * complete line that names file, line and field where there are any, and says what was expected;
  * the command line prints it and exits with status 2.
  */
-public final class InvalidInputException extends IllegalArgumentException {
+public final class InvalidInputException extends IllegalArgumentException
+    implements SettingMessage.Carrier {
   private static final int MAX_SHOWN = 40;
+
+  private @Nullable SettingMessage text;
 
   public InvalidInputException(String message) {
     super(message);
   }
 
-  public InvalidInputException(String message, Throwable cause) {
+  public InvalidInputException(String message, @Nullable Throwable cause) {
     super(message, cause);
+  }
+
+  /** Formats a message in which front ends spell the {@link Setting}s among the values. */
+  public static InvalidInputException of(
+      @Nullable Throwable cause, String format, @Nullable Object... values) {
+    SettingMessage text = new SettingMessage(format, values);
+    InvalidInputException e = new InvalidInputException(text.toString(), cause);
+    e.text = text;
+    return e;
+  }
+
+  @Override
+  public InvalidInputException spelled(Map<Setting, String> names) {
+    return text == null ? this : new InvalidInputException(text.spelled(names), getCause());
   }
 
   /**
    * Refuses input that breaks a condition.
    *
-   * @param message for {@link String#format}
+   * @param message for {@link String#format}; pass a {@link Setting} as a value to name it
    */
   public static void require(boolean condition, String message, @Nullable Object... values) {
     if (!condition) {
-      throw new InvalidInputException(message.formatted(values));
+      throw of(null, message, values);
     }
   }
 

@@ -26,11 +26,12 @@ public final class Suggestion {
   /**
    * Refuses a value that is not among {@code names}, with the nearest of them.
    *
+   * @param option a {@link Setting}, or a flag that only the command line has
    * @throws InvalidInputException that begins with the option
    */
-  public static void requireOneOf(String option, String value, List<String> names) {
+  public static void requireOneOf(Object option, String value, List<String> names) {
     if (!names.contains(value)) {
-      throw new InvalidInputException(option + ": " + unknown(value, names));
+      throw InvalidInputException.of(null, "%s: %s", option, unknown(value, names));
     }
   }
 

@@ -8,7 +8,6 @@ import dev.triptych.async.train.AsyncTrainer;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
-import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.Objective;
@@ -80,8 +79,6 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
             default -> async();
           };
       run = session.fit(method, settings, policy, ProgressListener.SILENT);
-    } catch (InvalidInputException e) {
-      throw withParamNames(e);
     }
     if (run.stopReason() == StopReason.DIVERGED) {
       throw new IllegalStateException(
@@ -91,17 +88,6 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
               + "; try a smaller stepSize");
     }
     return run;
-  }
-
-  /** The trainers name the command line's options. */
-  private static InvalidInputException withParamNames(InvalidInputException e) {
-    String message = String.valueOf(e.getMessage());
-    String renamed =
-        message
-            .replaceFirst("^--resume", "resumeFrom")
-            .replaceFirst("^--parallelism", "syncParallelism")
-            .replaceFirst("^--checkpoint-dir", "checkpointDir");
-    return renamed.equals(message) ? e : new InvalidInputException(renamed, e);
   }
 
   private Stopping stopping() {

@@ -3,6 +3,7 @@ package dev.triptych.sync;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.model.AffineScores;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.LinearModel;
@@ -47,21 +48,26 @@ public record ModelParallelTrainer(
       SyncSettings.Algorithm algorithm, int backupWorkers, boolean hasCheckpoints) {
     require(
         algorithm.isStepwise() || algorithm.searchesLines(),
-        "--parallelism model: %s needs whole rows on each worker; choose lbfgs, sgd, gd or gd-line-search",
+        "%s model: %s needs whole rows on each worker; choose lbfgs, sgd, gd or gd-line-search",
+        Setting.PARALLELISM,
         algorithm.optionName());
     require(
         backupWorkers == 0,
-        "--parallelism model: every step needs the scores of all workers; remove --backup-workers");
+        "%s model: every step needs the scores of all workers; remove %s",
+        Setting.PARALLELISM,
+        Setting.BACKUP_WORKERS);
     require(
         !hasCheckpoints,
-        "--parallelism model: checkpoints are not supported, and a run starts again after a lost executor; remove the checkpoint settings");
+        "%s model: checkpoints are not supported, and a run starts again after a lost executor; remove the checkpoint settings",
+        Setting.PARALLELISM);
   }
 
   /** Throws {@link InvalidInputException} unless the model is linear or softmax. */
   public static void check(Model model) {
     require(
         AffineScores.supports(model),
-        "--parallelism model: expected a linear or softmax model, got %s; use data parallelism",
+        "%s model: expected a linear or softmax model, got %s; use data parallelism",
+        Setting.PARALLELISM,
         model.getClass().getSimpleName());
   }
 
@@ -89,7 +95,8 @@ public record ModelParallelTrainer(
     boolean fitsDriver = resultBytes <= maxResultBytes(data);
     require(
         fitsDriver || !isWanted,
-        "--parallelism model: the trained weights take up to %.0f MB, more than the driver can collect; raise spark.driver.maxResultSize above that, and spark.driver.memory to four times as much",
+        "%s model: the trained weights take up to %.0f MB, more than the driver can collect; raise spark.driver.maxResultSize above that, and spark.driver.memory to four times as much",
+        Setting.PARALLELISM,
         resultBytes / 1e6);
     boolean returnsWeights = isWanted || (fitsDriver && data.test() != null);
     StayingTasks tasks =

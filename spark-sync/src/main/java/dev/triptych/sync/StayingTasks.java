@@ -2,6 +2,7 @@ package dev.triptych.sync;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.training.Progress;
@@ -102,10 +103,12 @@ final class StayingTasks {
     boolean fits = plan.recoveryBytes() <= limit;
     require(
         fits || plan.settings().checkpoints() == null,
-        "--checkpoint-dir: a checkpoint takes %d MB, but with --aggregation %s at most %d MB pass"
+        "%s: a checkpoint takes %d MB, but with %s %s at most %d MB pass"
             + " through the driver (1/16 of the smallest heap, up to 512 MB); raise"
-            + " spark.driver.memory and spark.executor.memory, or choose --aggregation tree",
+            + " spark.driver.memory and spark.executor.memory, or choose %3$s tree",
+        Setting.CHECKPOINT_DIR,
         plan.recoveryBytes() >> 20,
+        Setting.AGGREGATION,
         plan.settings().aggregation().optionName(),
         limit >> 20);
     return fits;

@@ -1,6 +1,6 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.spark.UrlPasswords;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
@@ -37,7 +37,7 @@ final class SyncCheckpoints {
     this.conf = data.blocks().context().hadoopConfiguration();
     this.fingerprint =
         saving == null && plan.settings().resumeFrom() == null ? Map.of() : fingerprint(plan, data);
-    this.directory = saving == null ? null : open("--checkpoint-dir", saving.directory());
+    this.directory = saving == null ? null : open(Setting.CHECKPOINT_DIR, saving.directory());
   }
 
   /** Full passes do not depend on how rows are assigned, so they resume on any cluster. */
@@ -57,7 +57,7 @@ final class SyncCheckpoints {
     return words;
   }
 
-  private CheckpointDirectory open(String option, String path) {
+  private CheckpointDirectory open(Setting option, String path) {
     return CheckpointDirectory.at(option, SyncSettings.checkpointFolder(path), "model", conf);
   }
 
@@ -67,7 +67,7 @@ final class SyncCheckpoints {
     if (path == null) {
       return null;
     }
-    CheckpointDirectory.Saved saved = open("--resume", path).newest(expectedIn(path));
+    CheckpointDirectory.Saved saved = open(Setting.RESUME, path).newest(expectedIn(path));
     try (InputStream in = saved.open(0)) {
       RecoveryPoint point = RecoveryPoint.decode(in.readAllBytes(), plan.numParameters());
       LOG.info(
@@ -76,7 +76,7 @@ final class SyncCheckpoints {
           point.progress().updates());
       return point;
     } catch (IOException | UncheckedIOException e) {
-      throw new InvalidInputException("--resume: " + saved + ": " + e.getMessage(), e);
+      throw saved.unreadable(e);
     }
   }
 

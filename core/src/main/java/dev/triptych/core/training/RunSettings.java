@@ -1,8 +1,10 @@
 package dev.triptych.core.training;
 
 import static dev.triptych.core.Arguments.check;
+import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.StepSize;
@@ -100,13 +102,11 @@ public record RunSettings(
    * @throws InvalidInputException if it cannot
    */
   public void checkStart(Objective objective) {
-    if (optimizer().ownsWeights() && !objective.initialWeights(seed).areZero()) {
-      throw new InvalidInputException(
-          "--optimizer "
-              + optimizer().name()
-              + ": requires weights that start at 0, but this model or warm start has nonzero"
-              + " initial weights");
-    }
+    require(
+        !optimizer().ownsWeights() || objective.initialWeights(seed).areZero(),
+        "%s %s: requires weights that start at 0, but this model or warm start has nonzero initial weights",
+        Setting.OPTIMIZER,
+        optimizer().name());
   }
 
   /** The same settings with another end. */

@@ -1,6 +1,9 @@
 package dev.triptych.core.training;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.StepSize;
 import java.io.Serializable;
@@ -29,10 +32,12 @@ public record Steps(int batchSize, StepSize stepSize, Optimizer optimizer) imple
    * @throws InvalidInputException if they do not
    */
   public static void check(Optimizer optimizer, StepSize.Schedule schedule) {
-    if (optimizer.ownsWeights() && schedule != StepSize.Schedule.CONSTANT) {
-      throw new InvalidInputException(
-          "--schedule: --optimizer %s needs constant because it adapts its own step size; got %s"
-              .formatted(optimizer.name(), schedule.optionName()));
-    }
+    require(
+        !optimizer.ownsWeights() || schedule == StepSize.Schedule.CONSTANT,
+        "%s: %s %s needs constant because it adapts its own step size; got %s",
+        Setting.SCHEDULE,
+        Setting.OPTIMIZER,
+        optimizer.name(),
+        schedule.optionName());
   }
 }

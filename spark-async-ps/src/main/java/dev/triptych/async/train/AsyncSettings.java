@@ -8,6 +8,8 @@ import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.worker.Traffic;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
+import dev.triptych.core.SettingMessage;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.optimizer.Optimizer;
@@ -100,7 +102,9 @@ public record AsyncSettings(
   public static void check(int shards, int numParameters) {
     require(
         shards <= numParameters,
-        "--servers, --shards: %d shards are more than the model's %d weights",
+        "%s%s: %d shards are more than the model's %d weights",
+        Setting.SERVERS,
+        new SettingMessage(", %s", Setting.SHARDS),
         shards,
         numParameters);
   }

@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TrainingRun;
@@ -94,7 +95,8 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
     run.checkStart(objective);
     require(
         run.numWorkers() == data.numWorkers(),
-        "--workers %d, but the data has %d partitions",
+        "%s %d, but the data has %d partitions",
+        Setting.WORKERS,
         run.numWorkers(),
         data.numWorkers());
     if (settings.transport() == Transport.SOCKET) {

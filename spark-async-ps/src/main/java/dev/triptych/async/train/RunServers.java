@@ -13,6 +13,7 @@ import dev.triptych.async.protocol.Message;
 import dev.triptych.async.replica.Timeouts;
 import dev.triptych.async.server.ParameterServer;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.Reply;
@@ -76,7 +77,7 @@ public final class RunServers implements AutoCloseable {
     if (wantsBackups(spark) && !backsUp) {
       LOG.warn(
           "the shards have no backups, which might not fit in the executors' memory, so losing an"
-              + " executor can end the run; raise spark.executor.memory or set --replicas");
+              + " executor can end the run; raise spark.executor.memory or request replicas");
     }
     replicas = backsUp ? 2 : durability.replicas();
     ownServer = here ? ParameterServer.start("parameter server", SERVER_EVENT_LOOPS) : null;
@@ -124,8 +125,10 @@ public final class RunServers implements AutoCloseable {
     }
     ServerDirectory directory = ServerDirectory.current();
     if (directory == null) {
-      throw new InvalidInputException(
-          "--deployment executors needs spark.plugins=dev.triptych.async.plugin.TriptychPlugin");
+      throw InvalidInputException.of(
+          null,
+          "%s executors needs spark.plugins=dev.triptych.async.plugin.TriptychPlugin",
+          Setting.DEPLOYMENT);
     }
     int wanted = Math.max(placement.shards(), wantsBackups(spark) ? 2 : 1);
     return directory.await(spark, wanted, durability.replicas(), maxWait);

@@ -7,7 +7,8 @@ import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.protocol.RangePartition;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.protocol.SnapshotSummary;
-import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
+import dev.triptych.core.SettingMessage;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Progress;
@@ -83,7 +84,7 @@ final class ServedParameters implements Parameters {
     Durability durability = settings.durability();
     String from = durability.resumeFrom();
     fingerprint = durability.checkpoints() == null && from == null ? Map.of() : fingerprint();
-    saved = from == null ? null : directory("--resume", from).newest(fingerprint);
+    saved = from == null ? null : directory(Setting.RESUME, from).newest(fingerprint);
   }
 
   private SparkContext spark() {
@@ -100,7 +101,7 @@ final class ServedParameters implements Parameters {
     return words;
   }
 
-  private CheckpointDirectory directory(String option, String path) {
+  private CheckpointDirectory directory(Setting option, String path) {
     return CheckpointDirectory.at(option, path, "shard", spark().hadoopConfiguration());
   }
 
@@ -138,7 +139,7 @@ final class ServedParameters implements Parameters {
     if (checkpoints != null) {
       checkpointer =
           new Checkpointer(
-              directory("--checkpoint-dir", checkpoints.directory()),
+              directory(Setting.CHECKPOINT_DIR, checkpoints.directory()),
               checkpoints,
               client,
               data.numRows(),
@@ -165,7 +166,7 @@ final class ServedParameters implements Parameters {
         }
       }
     } catch (IOException e) {
-      throw new InvalidInputException("--resume: " + from + ": " + e.getMessage(), e);
+      throw from.unreadable(e);
     }
     client.resume(budget);
     LOG.info("resuming from {} after {} examples", from, from.manifest().examples());
@@ -204,11 +205,13 @@ final class ServedParameters implements Parameters {
     String failure = coordinator == null ? null : coordinator.failure();
     if (failure != null) {
       Checkpoints checkpoints = settings.durability().checkpoints();
-      throw new IllegalStateException(
-          failure
-              + (checkpoints == null
-                  ? "; --replicas 2 or --checkpoint-dir would have prevented the loss"
-                  : "; continue with --resume " + checkpoints.directory()));
+      throw new LostShardException(
+          checkpoints == null
+              ? new SettingMessage(
+                  "%s; %s%s would have prevented the loss",
+                  failure, new SettingMessage("%s 2 or ", Setting.REPLICAS), Setting.CHECKPOINT_DIR)
+              : new SettingMessage(
+                  "%s; continue with %s %s", failure, Setting.RESUME, checkpoints.directory()));
     }
   }
 

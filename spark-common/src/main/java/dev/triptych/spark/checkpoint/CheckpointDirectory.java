@@ -1,6 +1,7 @@
 package dev.triptych.spark.checkpoint;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.state.DamagedStateException;
 import dev.triptych.spark.UrlPasswords;
 import java.io.FileNotFoundException;
@@ -38,14 +39,14 @@ public final class CheckpointDirectory {
   private static final String MANIFEST = "manifest";
   private static final int KEPT = 2;
 
-  private final String option;
+  private final Setting option;
   private final Configuration conf;
   private final FileSystem files;
   private final Path directory;
   private final String part;
   private boolean failing;
 
-  private CheckpointDirectory(String option, Configuration conf, Path directory, String part)
+  private CheckpointDirectory(Setting option, Configuration conf, Path directory, String part)
       throws IOException {
     this.option = option;
     this.conf = conf;
@@ -60,13 +61,17 @@ public final class CheckpointDirectory {
    * @throws InvalidInputException if there is no such file system
    */
   public static CheckpointDirectory at(
-      String option, String path, String part, Configuration conf) {
+      Setting option, String path, String part, Configuration conf) {
     try {
       Path directory = new Path(path);
       return new CheckpointDirectory(option, conf, directory, part);
     } catch (IOException | IllegalArgumentException e) {
-      throw new InvalidInputException(option + ": " + path + ": " + e.getMessage(), e);
+      throw failure(option, path, e);
     }
+  }
+
+  private static InvalidInputException failure(Setting option, Object path, Exception e) {
+    return InvalidInputException.of(e, "%s: %s: %s", option, path, e.getMessage());
   }
 
   /** Writes the state of a part. */
@@ -227,13 +232,15 @@ public final class CheckpointDirectory {
     Saved saved = newest();
     Map<String, String> before = saved.manifest.fingerprint();
     fingerprint.forEach(
-        (name, value) -> {
-          if (!value.equals(before.get(name))) {
-            throw new InvalidInputException(
-                "%s: the checkpoint %s is from a run with %s %s, this one has %s"
-                    .formatted(option, saved, name, before.get(name), value));
-          }
-        });
+        (name, value) ->
+            InvalidInputException.require(
+                value.equals(before.get(name)),
+                "%s: the checkpoint %s is from a run with %s %s, this one has %s",
+                option,
+                saved,
+                name,
+                before.get(name),
+                value));
     return saved;
   }
 
@@ -244,16 +251,18 @@ public final class CheckpointDirectory {
         try {
           return read(path);
         } catch (InvalidInputException e) {
-          LOG.warn("{}; looking for an older one", UrlPasswords.hidden(e.getMessage()));
+          // All front ends share the log.
+          String problem = e.spelled(Map.of(option, "resuming")).getMessage();
+          LOG.warn("{}; looking for an older one", UrlPasswords.hidden(problem));
           damage = damage == null ? e : damage;
         }
       }
     } catch (IOException e) {
-      throw new InvalidInputException(option + ": " + directory + ": " + e.getMessage(), e);
+      throw failure(option, directory, e);
     }
     throw damage != null
         ? damage
-        : new InvalidInputException(option + ": no checkpoint in " + directory);
+        : InvalidInputException.of(null, "%s: no checkpoint in %s", option, directory);
   }
 
   /**
@@ -261,8 +270,7 @@ public final class CheckpointDirectory {
    * {@link #newest(Map)} does that when the run resumes.
    */
   public static Map<String, String> newestFingerprint(String path, Configuration conf) {
-    String option = "--resume";
-    CheckpointDirectory checkpoints = at(option, path, "", conf);
+    CheckpointDirectory checkpoints = at(Setting.RESUME, path, "", conf);
     try {
       for (Path checkpoint : checkpoints.existing().descendingMap().values()) {
         try {
@@ -273,7 +281,7 @@ public final class CheckpointDirectory {
       }
       return Map.of();
     } catch (IOException e) {
-      throw new InvalidInputException(option + ": " + path + ": " + e.getMessage(), e);
+      throw failure(Setting.RESUME, path, e);
     }
   }
 
@@ -294,8 +302,8 @@ public final class CheckpointDirectory {
       return new Saved(this, path, manifest);
     } catch (IOException | RuntimeException | FSError e) { // missing, or Hadoop saw the damage
       String reason = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
-      throw new InvalidInputException(
-          option + ": the checkpoint is damaged: " + file + ": " + reason, e);
+      throw InvalidInputException.of(
+          e, "%s: the checkpoint is damaged: %s: %s", option, file, reason);
     }
   }
 
@@ -318,6 +326,11 @@ public final class CheckpointDirectory {
     /** Returns a handle with which tasks read the parts. */
     public SharedParts shared() throws IOException {
       return new SharedParts(directory.conf, new Path(path, MANIFEST), directory.part);
+    }
+
+    /** Returns the error for a state that cannot be read or decoded. */
+    public InvalidInputException unreadable(Exception cause) {
+      return failure(directory.option, path, cause);
     }
 
     /** The state of a part. */

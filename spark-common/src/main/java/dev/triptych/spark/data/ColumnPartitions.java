@@ -3,6 +3,7 @@ package dev.triptych.spark.data;
 import static dev.triptych.core.Arguments.check;
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.data.ColumnAssignment;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureHistogram;
@@ -99,7 +100,8 @@ public final class ColumnPartitions implements AutoCloseable {
         spark.isLocal() ? Runtime.getRuntime().maxMemory() : spark.executorMemory() * 0x1p20;
     require(
         BYTES_PER_ROW * (double) rowsInBlock < heap / 2,
-        "--parallelism model: every worker holds all %d rows, and a block of %d exceeds its heap; use fewer workers or data parallelism",
+        "%s model: every worker holds all %d rows, and a block of %d exceeds its heap; use fewer workers or data parallelism",
+        Setting.PARALLELISM,
         data.numRows(),
         rowsInBlock);
   }

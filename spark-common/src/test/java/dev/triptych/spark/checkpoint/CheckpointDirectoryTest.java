@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.testing.LoggedWarnings;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -27,7 +28,8 @@ class CheckpointDirectoryTest {
   @BeforeEach
   void open() {
     directory =
-        CheckpointDirectory.at("--resume", folder.toString(), "shard", new Configuration(false));
+        CheckpointDirectory.at(
+            Setting.RESUME, folder.toString(), "shard", new Configuration(false));
   }
 
   @Test
@@ -72,7 +74,7 @@ class CheckpointDirectoryTest {
   void checkpointsThatCannotBeRemovedHoldNobodyUp() throws Exception {
     Configuration conf = new Configuration(false);
     conf.setClass("fs.kept.impl", KeepsEverything.class, FileSystem.class);
-    directory = CheckpointDirectory.at("--checkpoint-dir", "kept:" + folder, "shard", conf);
+    directory = CheckpointDirectory.at(Setting.CHECKPOINT_DIR, "kept:" + folder, "shard", conf);
     for (int examples = 1; examples <= 3; examples++) {
       assertThat(write(examples)).isTrue();
     }
@@ -115,7 +117,7 @@ class CheckpointDirectoryTest {
     Path inTheWay = Files.createFile(folder.resolve("checkpoints"));
     directory =
         CheckpointDirectory.at(
-            "--checkpoint-dir", inTheWay.toString(), "shard", new Configuration(false));
+            Setting.CHECKPOINT_DIR, inTheWay.toString(), "shard", new Configuration(false));
     try (LoggedWarnings warnings = new LoggedWarnings(CheckpointDirectory.class)) {
       assertThat(write(1)).isFalse();
       assertThat(write(2)).isFalse();

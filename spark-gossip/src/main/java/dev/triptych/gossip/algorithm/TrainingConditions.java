@@ -1,6 +1,10 @@
 package dev.triptych.gossip.algorithm;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
+import dev.triptych.core.SettingMessage;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.gossip.mixing.MixingSequence;
@@ -28,10 +32,11 @@ public final class TrainingConditions {
     }
     String disconnected = Obstacles.disconnected(topology, mixing);
     if (disconnected != null && !allowDisconnected) {
-      throw new InvalidInputException(
-          "gossip cannot reach consensus: "
-              + disconnected
-              + " (--allow-disconnected trains anyway)");
+      throw InvalidInputException.of(
+          null,
+          "gossip cannot reach consensus: %s%s",
+          disconnected,
+          new SettingMessage(" (%s trains anyway)", Setting.ALLOW_DISCONNECTED));
     }
   }
 
@@ -41,16 +46,17 @@ public final class TrainingConditions {
    * @throws InvalidInputException with what to use
    */
   public static void checkOptimizer(GossipAlgorithm algorithm, Optimizer optimizer) {
-    if (optimizer.ownsWeights()) {
-      throw new InvalidInputException(
-          "--optimizer %s: gossip averages weights, which this optimizer derives from its accumulators; choose"
-                  .formatted(optimizer.name())
-              + " another one, or train sync or async");
-    }
-    if (!algorithm.usesOptimizer() && !(optimizer instanceof Sgd)) {
-      throw new InvalidInputException(
-          "--gossip-algorithm %s takes plain gradient steps: expected --optimizer sgd, got %s"
-              .formatted(algorithm.name(), optimizer.name()));
-    }
+    require(
+        !optimizer.ownsWeights(),
+        "%s %s: gossip averages weights, which this optimizer derives from its accumulators; choose another one, or train sync or async",
+        Setting.OPTIMIZER,
+        optimizer.name());
+    require(
+        algorithm.usesOptimizer() || optimizer instanceof Sgd,
+        "%s %s takes plain gradient steps: expected %s sgd, got %s",
+        Setting.GOSSIP_ALGORITHM,
+        algorithm.name(),
+        Setting.OPTIMIZER,
+        optimizer.name());
   }
 }

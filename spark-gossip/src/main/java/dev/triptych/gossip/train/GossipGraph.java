@@ -1,6 +1,9 @@
 package dev.triptych.gossip.train;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.Suggestion;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.mixing.MixingRule;
@@ -41,16 +44,14 @@ public record GossipGraph(Topology topology, MixingSequence mixing) implements S
   public static GossipGraph of(
       String nameOrFile, @Nullable Integer numNodes, @Nullable String rule) {
     if (MixingSequences.isName(nameOrFile)) {
-      if (rule != null) {
-        throw new InvalidInputException(
-            "--mixing: " + nameOrFile + " defines its own weights; omit --mixing");
-      }
+      require(
+          rule == null, "%s: %s defines its own weights; omit %1$s", Setting.MIXING, nameOrFile);
       MixingSequence mixing = MixingSequences.byName(nameOrFile, needed(nameOrFile, numNodes));
       return new GossipGraph(mixing.union(nameOrFile), mixing);
     }
     Topology topology = fixed(nameOrFile, numNodes);
     if (rule != null) {
-      Suggestion.requireOneOf("--mixing", rule, MixingRules.names());
+      Suggestion.requireOneOf(Setting.MIXING, rule, MixingRules.names());
     }
     MixingRule chosen = rule == null ? MixingRules.defaultFor(topology) : MixingRules.byName(rule);
     return new GossipGraph(topology, MixingSequence.constant(chosen.weights(topology)));
@@ -80,7 +81,7 @@ public record GossipGraph(Topology topology, MixingSequence mixing) implements S
     if (!Files.exists(file)) {
       List<String> names = new ArrayList<>(Topologies.names());
       names.addAll(MixingSequences.names());
-      Suggestion.requireOneOf("--topology", nameOrFile, names);
+      Suggestion.requireOneOf(Setting.TOPOLOGY, nameOrFile, names);
     }
     return TopologyFile.read(file, numNodes);
   }

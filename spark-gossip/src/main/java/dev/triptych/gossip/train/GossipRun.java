@@ -1,5 +1,6 @@
 package dev.triptych.gossip.train;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.timeline.Timeline;
@@ -115,7 +116,7 @@ final class GossipRun {
   private TrainingRun resumeAndRun() {
     long done = 0;
     if (settings.resumeFrom() != null) {
-      RunCheckpoints.Progress saved = checkpoints("--resume", settings.resumeFrom()).read();
+      RunCheckpoints.Progress saved = checkpoints(Setting.RESUME, settings.resumeFrom()).read();
       done = saved.round();
       clockSeconds = Math.max(clockSeconds, saved.seconds());
       trace.goOnFrom(saved.trace());
@@ -127,11 +128,11 @@ final class GossipRun {
     }
     return run(
         done,
-        checkpoints("--checkpoint-dir", saving.directory()),
+        checkpoints(Setting.CHECKPOINT_DIR, saving.directory()),
         new CheckpointCuts(saving, epochsPerUpdate, totalUpdates, System.nanoTime()));
   }
 
-  private RunCheckpoints checkpoints(String option, String path) {
+  private RunCheckpoints checkpoints(Setting option, String path) {
     NodeParts parts =
         new NodeParts(
             spark, WorkerGroup.of(data, nodes.numTasks()), new NodePartFormat(objective, run));

@@ -3,6 +3,7 @@ package dev.triptych.gossip.train;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
@@ -71,8 +72,9 @@ public record GossipSettings(
         run.numWorkers());
     require(
         (checkpoints == null && resumeFrom == null) || algorithm instanceof RoundAlgorithm,
-        "%s: --gossip-algorithm %s has no rounds between which all nodes could be saved",
-        checkpoints == null ? "--resume" : "--checkpoint-dir",
+        "%s: %s %s has no rounds between which all nodes could be saved",
+        checkpoints == null ? Setting.RESUME : Setting.CHECKPOINT_DIR,
+        Setting.GOSSIP_ALGORITHM,
         algorithm.name());
   }
 }

@@ -1,6 +1,7 @@
 package dev.triptych.gossip.train;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.message.RecordCodec;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.state.StateReader;
@@ -48,7 +49,7 @@ record RunCheckpoints(
    * @param option that names the path
    */
   static RunCheckpoints at(
-      String option,
+      Setting option,
       String path,
       TrainingData data,
       GossipSettings settings,
@@ -126,7 +127,7 @@ record RunCheckpoints(
         return progress;
       }
     } catch (IOException | IllegalArgumentException e) {
-      throw new InvalidInputException("--resume: " + saved + ": " + e.getMessage(), e);
+      throw saved.unreadable(e);
     }
   }
 }

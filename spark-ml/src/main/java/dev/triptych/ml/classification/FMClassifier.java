@@ -8,6 +8,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
 import java.util.function.Supplier;
 import org.apache.spark.ml.classification.FMClassificationModel;
@@ -77,6 +78,8 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
                   "weightCol",
                   fit.objectiveHistory());
       return (FMClassificationModel) model.setSummary(new LaterSummary<>(summary, fit.run()));
+    } catch (Exception e) {
+      throw ParamNames.rethrow(e);
     }
   }
 

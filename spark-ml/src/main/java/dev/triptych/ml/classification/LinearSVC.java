@@ -10,6 +10,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.WarmStart;
 import java.util.function.Supplier;
@@ -76,6 +77,8 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
               new Objective(model, getRegParam()),
               first == null ? null : WarmStart.of(model, first.coefficients(), first.intercept()));
       return withSummary(rows.widened((LinearSVCModel) fit.mllibModel(uid())), dataset, fit);
+    } catch (Exception e) {
+      throw ParamNames.rethrow(e);
     }
   }
 

@@ -11,6 +11,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.WarmStart;
 import java.util.Arrays;
@@ -103,6 +104,8 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
       }
       return withSummary(
           rows.widened((LogisticRegressionModel) fit.mllibModel(uid())), dataset, fit);
+    } catch (Exception e) {
+      throw ParamNames.rethrow(e);
     }
   }
 

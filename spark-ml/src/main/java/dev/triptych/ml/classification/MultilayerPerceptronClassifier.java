@@ -7,6 +7,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
 import java.util.function.Supplier;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationModel;
@@ -82,6 +83,8 @@ public class MultilayerPerceptronClassifier
                   fit.objectiveHistory());
       return (MultilayerPerceptronClassificationModel)
           model.setSummary(new LaterSummary<>(summary, fit.run()));
+    } catch (Exception e) {
+      throw ParamNames.rethrow(e);
     }
   }
 

@@ -6,6 +6,7 @@ import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Objective;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.ParamNames;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.RatingsLoader;
@@ -52,6 +53,14 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeP
     if (getMode().equals("sync")) {
       return super.fit(dataset);
     }
+    try {
+      return fitStochastic(dataset);
+    } catch (Exception e) {
+      throw ParamNames.rethrow(e);
+    }
+  }
+
+  private ALSModel fitStochastic(Dataset<?> dataset) {
     transformSchema(dataset.schema());
     Dataset<Row> table =
         dataset.select(

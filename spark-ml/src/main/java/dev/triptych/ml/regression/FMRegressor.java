@@ -7,6 +7,7 @@ import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.regression.FMRegressionModel;
@@ -64,6 +65,8 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
       }
       Objective objective = new Objective(machine, getRegParam() / 2);
       return (FMRegressionModel) Fit.of(this, rows, objective, start).mllibModel(uid());
+    } catch (Exception e) {
+      throw ParamNames.rethrow(e);
     }
   }
 

@@ -11,6 +11,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.WarmStart;
 import java.util.Arrays;
@@ -103,6 +104,8 @@ public class GeneralizedLinearRegression
               WarmStart.at(distribution.predict(statistics.labelMean()), model, this),
               statistics.factors(isGaussian));
       return withSummary(dataset, rows, fit);
+    } catch (Exception e) {
+      throw ParamNames.rethrow(e);
     }
   }
 

@@ -9,6 +9,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.WarmStart;
 import java.lang.reflect.Constructor;
@@ -93,6 +94,8 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
               new Objective(model, new Regularizer(l2, l1)),
               start(model, statistics.labelMean()));
       return withSummary(rows.widened((LinearRegressionModel) fit.mllibModel(uid())), dataset, fit);
+    } catch (Exception e) {
+      throw ParamNames.rethrow(e);
     }
   }
 

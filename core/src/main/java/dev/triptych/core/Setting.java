@@ -1,0 +1,28 @@
+package dev.triptych.core;
+
+/** A setting that library errors refer to. Front ends spell it through {@link SettingMessage}. */
+public enum Setting implements OptionName {
+  AGGREGATION,
+  ALLOW_DISCONNECTED,
+  BACKUP_WORKERS,
+  CHECKPOINT_DIR,
+  DEPLOYMENT,
+  GOSSIP_ALGORITHM,
+  MIXING,
+  OPTIMIZER,
+  PARALLELISM,
+  REPLICAS,
+  RESUME,
+  SCHEDULE,
+  SERVERS,
+  SHARDS,
+  SYNC_ALGORITHM,
+  TOPOLOGY,
+  WORKERS;
+
+  /** Returns the command-line flag, which is the default spelling. */
+  @Override
+  public String toString() {
+    return "--" + optionName();
+  }
+}
