@@ -4,6 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.OptionName;
+import dev.triptych.core.Setting;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.checkpoint.Checkpoints;
@@ -66,14 +67,14 @@ public record SyncSettings(
     boolean fits =
         algorithm.isStepwise()
             || (algorithm.searchesLines() && aggregation == Aggregation.ALL_REDUCE);
-    if (aggregation != Aggregation.TREE && !fits) {
-      throw new InvalidInputException(
-          "--aggregation %s: --sync-algorithm %s requires %s"
-              .formatted(
-                  aggregation.optionName(),
-                  algorithm.optionName(),
-                  algorithm.searchesLines() ? "tree and all-reduce" : "tree"));
-    }
+    require(
+        aggregation == Aggregation.TREE || fits,
+        "%s %s: %s %s requires %s",
+        Setting.AGGREGATION,
+        aggregation.optionName(),
+        Setting.SYNC_ALGORITHM,
+        algorithm.optionName(),
+        algorithm.searchesLines() ? "tree and all-reduce" : "tree");
     if (backupWorkers < 0 || backupWorkers >= numWorkers) {
       throw new InvalidInputException(
           "--backup-workers: expected fewer than the %d workers, got %d"

@@ -1,6 +1,7 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.minimizer.Coordinates;
 import dev.triptych.core.minimizer.Preconditioned;
@@ -68,8 +69,10 @@ record TrainingPlan(
       settings.run().checkStart(objective);
     }
     if (algorithm == SyncSettings.Algorithm.GD_LINE_SEARCH && objective.regularizer().l1() > 0) {
-      throw new InvalidInputException(
-          "--sync-algorithm gd-line-search: an L1 penalty is not differentiable; choose lbfgs");
+      throw InvalidInputException.of(
+          null,
+          "%s gd-line-search: an L1 penalty is not differentiable; choose lbfgs",
+          Setting.SYNC_ALGORITHM);
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.conditioning.RowSplitting;
 import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.data.CompactBlock;
@@ -231,11 +232,12 @@ public record TrainingData(
   }
 
   private static List<ExampleBlock> dealt(ExampleBlock rows, int numWorkers) {
-    if (rows.numRows() < numWorkers) {
-      throw new InvalidInputException(
-          "--workers: expected at most one for each of the %d examples, got %d"
-              .formatted(rows.numRows(), numWorkers));
-    }
+    InvalidInputException.require(
+        rows.numRows() >= numWorkers,
+        "%s: expected at most one for each of the %d examples, got %d",
+        Setting.WORKERS,
+        rows.numRows(),
+        numWorkers);
     EvenRanges ranges = new EvenRanges(rows.numRows(), numWorkers);
     return IntStream.range(0, numWorkers)
         .mapToObj(w -> IntStream.range((int) ranges.start(w), (int) ranges.start(w + 1)))
