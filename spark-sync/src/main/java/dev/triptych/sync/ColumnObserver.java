@@ -3,6 +3,7 @@ package dev.triptych.sync;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TargetRule;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,16 +28,12 @@ record ColumnObserver(
     double value = peers.offClock(() -> known != null ? known : worker.objective(weights.get()));
     double seconds = peers.timeline.seconds();
     trace.add(new TaskResult.Point(new Progress(updates, seconds, epochs, peers.bytes), value));
-    if (!Double.isFinite(value)) {
-      return StopReason.DIVERGED;
-    }
-    Double target = run.target();
-    if (target != null && value <= target) {
-      return StopReason.TARGET_REACHED;
-    }
-    boolean isOutOfTime =
-        run.budget().maxSeconds() != null
-            && peers.offClock(() -> peers.total(run.isOutOfTime(seconds) ? 1 : 0)) > 0;
-    return isOutOfTime && !isLast ? StopReason.OUT_OF_TIME : null;
+    return TargetRule.stopReason(
+        !Double.isFinite(value),
+        TargetRule.isReached(run.target(), value),
+        () ->
+            run.budget().maxSeconds() != null
+                && peers.offClock(() -> peers.total(run.isOutOfTime(seconds) ? 1 : 0)) > 0
+                && !isLast);
   }
 }

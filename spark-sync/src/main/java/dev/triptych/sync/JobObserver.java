@@ -6,6 +6,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.SnapshotSchedule;
 import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
@@ -90,7 +91,7 @@ final class JobObserver implements Algorithm.Observer {
       boolean isOutOfTime = !isLast && run.isOutOfTime(timeline.seconds());
       Progress here = new Progress(updates, timeline.seconds(), epochs, workers.bytes);
       boolean isReached = keep(here, weights, value, isLast || isOutOfTime);
-      reason = isReached ? StopReason.TARGET_REACHED : isOutOfTime ? StopReason.OUT_OF_TIME : null;
+      reason = TargetRule.stopReason(false, isReached, () -> isOutOfTime);
       timeline.resume(workers.now());
     }
     return reason;
@@ -104,7 +105,7 @@ final class JobObserver implements Algorithm.Observer {
     if (value != null) {
       points.put(updates, new TracePoint(here, value, null));
     }
-    boolean isReached = value != null && target != null && value <= target;
+    boolean isReached = value != null && TargetRule.isReached(target, value);
     if (snapshots.isDue(updates) || isLast || isReached) {
       Snapshot snapshot = new Snapshot(here, weights.get());
       snapshots.keep(updates, snapshot);

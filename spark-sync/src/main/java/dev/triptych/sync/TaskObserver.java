@@ -4,6 +4,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.Worker;
@@ -99,11 +100,10 @@ final class TaskObserver implements Algorithm.Observer {
     Progress progress =
         new Progress(updates, here.timeline().seconds(), epochs, here.result().bytes);
     here.result().trace.add(new TaskResult.Point(progress, value));
-    Double target = run.target();
-    if (target != null && value <= target) {
-      return StopReason.TARGET_REACHED;
-    }
-    boolean isOutOfTime = run.isOutOfTime(lossAndSeconds[1] / here.task().numTasks());
-    return isOutOfTime && !isLast ? StopReason.OUT_OF_TIME : null;
+    double meanSeconds = lossAndSeconds[1] / here.task().numTasks();
+    return TargetRule.stopReason(
+        false,
+        TargetRule.isReached(run.target(), value),
+        () -> !isLast && run.isOutOfTime(meanSeconds));
   }
 }

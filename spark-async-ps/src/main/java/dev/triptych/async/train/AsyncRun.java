@@ -88,9 +88,9 @@ final class AsyncRun {
         Math.max(1, Math.round(run.epochs() * data.numRows() / (double) examplesPerClock));
     long numUpdates =
         settings.consistency().averagesClocks() ? numClocks : numClocks * run.numWorkers();
-    StopReason reason = StopReason.COMPLETED;
+
     long clocks = 0;
-    while (clocks < numClocks && reason == StopReason.COMPLETED) {
+    while (clocks < numClocks) {
       clocks = run.nextStop(clocks, numClocks);
       long budget = clocks * examplesPerClock;
       if (budget <= parameters.examplesBefore() && clocks < numClocks) {
@@ -99,17 +99,17 @@ final class AsyncRun {
       parameters.extend(budget, run.snapshotInterval(0, numUpdates));
       runWorkers();
       boolean reached = evaluate();
-      if (parameters.status().stream().anyMatch(s -> s.progress() == RunPhase.DIVERGED)) {
-        reason = StopReason.DIVERGED;
-      } else if (reached) {
-        reason = StopReason.TARGET_REACHED;
-      } else if (clocks < numClocks && run.isOutOfTime(clockNanos / 1e9)) {
-        reason = StopReason.OUT_OF_TIME;
+      boolean diverged =
+          parameters.status().stream().anyMatch(s -> s.progress() == RunPhase.DIVERGED);
+      boolean isOutOfTime = clocks < numClocks && run.isOutOfTime(clockNanos / 1e9);
+      StopReason reason = TargetRule.stopReason(diverged, reached, () -> isOutOfTime);
+      if (reason != null) {
+        return outcome(reason);
       } else if (PlateauRule.hasConverged(trace, run.budget().tolerance())) {
         break;
       }
     }
-    return outcome(reason);
+    return outcome(StopReason.COMPLETED);
   }
 
   /** Waits for a job of the workers; fails when nothing moves for longer than the bound. */

@@ -9,6 +9,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.gossip.mixing.TopologyReport;
@@ -142,8 +143,8 @@ final class GossipRun {
   private TrainingRun run(
       long first, @Nullable RunCheckpoints checkpoints, @Nullable CheckpointCuts cuts) {
     long done = first;
-    StopReason reason = StopReason.COMPLETED;
-    while (done < totalUpdates && reason == StopReason.COMPLETED) {
+
+    while (done < totalUpdates) {
       long stop = run.nextStop(done, totalUpdates);
       long end = stop;
       if (cuts != null) {
@@ -151,12 +152,10 @@ final class GossipRun {
       }
       boolean reached = segment(done, end);
       done = end;
-      if (divergedAt() != null) {
-        reason = StopReason.DIVERGED;
-      } else if (reached) {
-        reason = StopReason.TARGET_REACHED;
-      } else if (end < totalUpdates && run.isOutOfTime(clockSeconds)) {
-        reason = StopReason.OUT_OF_TIME;
+      boolean isOutOfTime = end < totalUpdates && run.isOutOfTime(clockSeconds);
+      StopReason reason = TargetRule.stopReason(divergedAt() != null, reached, () -> isOutOfTime);
+      if (reason != null) {
+        return result(reason, done);
       } else if (end == stop
           && PlateauRule.hasConverged(trace.points(), run.budget().tolerance())) {
         break;
@@ -170,7 +169,7 @@ final class GossipRun {
         cuts.saved(System.nanoTime());
       }
     }
-    return result(reason, done);
+    return result(StopReason.COMPLETED, done);
   }
 
   /** Trains from one update to another and evaluates; true if a snapshot reaches the target. */
