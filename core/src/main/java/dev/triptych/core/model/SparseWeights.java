@@ -31,26 +31,36 @@ public final class SparseWeights implements Serializable {
     return new SparseWeights(indices, values);
   }
 
+  /** Returns the indices of some features' parameters, followed by those that no feature owns. */
+  public static int[] parameters(Model model, int[] features) {
+    int perFeature = model.parametersPerFeature();
+    int ofFeatures = model.numFeatureParameters();
+    int numOthers = model.numParameters() - ofFeatures;
+    int[] keys = new int[Math.addExact(Math.multiplyExact(features.length, perFeature), numOthers)];
+    int next = 0;
+    for (int feature : features) {
+      for (int p = 0; p < perFeature; p++) {
+        keys[next++] = feature * perFeature + p;
+      }
+    }
+    for (int j = ofFeatures; j < ofFeatures + numOthers; j++) {
+      keys[next++] = j;
+    }
+    return keys;
+  }
+
   /** Returns the weights of some features of a model, followed by its intercepts. */
   public static double[] restrict(IntToDoubleFunction weights, int[] features, Model model) {
-    double[] restricted = new double[model.withNumFeatures(features.length).numParameters()];
-    Arrays.setAll(restricted, k -> weights.applyAsDouble(parameter(k, features, model)));
-    return restricted;
+    return Arrays.stream(parameters(model, features)).mapToDouble(weights).toArray();
   }
 
   /** The inverse of {@link #restrict}; the features must ascend. */
   public static SparseWeights expand(double[] restricted, int[] features, Model model) {
+    int[] parameters = parameters(model, features);
     int[] kept = IntStream.range(0, restricted.length).filter(k -> restricted[k] != 0).toArray();
     return new SparseWeights(
-        Arrays.stream(kept).map(k -> parameter(k, features, model)).toArray(),
+        Arrays.stream(kept).map(k -> parameters[k]).toArray(),
         Arrays.stream(kept).mapToDouble(k -> restricted[k]).toArray());
-  }
-
-  private static int parameter(int restricted, int[] features, Model model) {
-    int width = model.parametersPerFeature();
-    return restricted / width < features.length
-        ? features[restricted / width] * width + restricted % width
-        : model.numFeatureParameters() + restricted - features.length * width;
   }
 
   public int[] indices() {

@@ -9,7 +9,9 @@ import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.SparseWeights;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +49,13 @@ public final class StepSizeProbe {
     this.rows = compact == null ? rows : compact.rows();
     this.model = objective.model().withNumFeatures(this.rows.numFeatures());
     this.objective = compact == null ? objective : objective.restrictedTo(compact.features());
-    this.start = start(objective, seed);
+    InitialWeights initial = objective.initialWeights(seed);
+    int[] features =
+        compact == null ? IntStream.range(0, rows.numFeatures()).toArray() : compact.features();
+    this.start =
+        initial.areZero()
+            ? new double[model.numParameters()]
+            : SparseWeights.restrict(initial::at, features, objective.model());
     this.seed = seed;
   }
 
@@ -150,7 +158,7 @@ public final class StepSizeProbe {
       double stepSize,
       AveragedAdaGrad optimizer,
       OptimizerState state) {
-    int[] positions = positions(batch.keys());
+    int[] positions = SparseWeights.parameters(model, batch.keys());
     double[] touched = new double[positions.length];
     for (int k = 0; k < touched.length; k++) {
       touched[k] = weights[positions[k]];
@@ -158,40 +166,5 @@ public final class StepSizeProbe {
     double[] gradient = new double[positions.length];
     objective.sparseGradient(batch, frequency, touched, gradient);
     optimizer.applySparse(weights, positions, gradient, stepSize, state);
-  }
-
-  /** The parameters of some features, then the shared ones. */
-  private int[] positions(int[] features) {
-    int perFeature = model.parametersPerFeature();
-    int ofFeatures = features.length * perFeature;
-    int shared = model.numParameters() - model.numFeatureParameters();
-    int[] positions = new int[ofFeatures + shared];
-    for (int k = 0; k < ofFeatures; k++) {
-      positions[k] = features[k / perFeature] * perFeature + k % perFeature;
-    }
-    for (int k = 0; k < shared; k++) {
-      positions[ofFeatures + k] = model.numFeatureParameters() + k;
-    }
-    return positions;
-  }
-
-  /** Where the whole model starts, at the sample's features. */
-  private double[] start(Objective whole, long seed) {
-    double[] weights = new double[model.numParameters()];
-    InitialWeights initial = whole.initialWeights(seed);
-    if (initial.areZero()) {
-      return weights;
-    }
-    int perFeature = model.parametersPerFeature();
-    for (int k = 0; k < weights.length; k++) {
-      int feature = k / perFeature;
-      weights[k] =
-          initial.at(
-              k < model.numFeatureParameters()
-                  ? (compact == null ? feature : compact.features()[feature]) * perFeature
-                      + k % perFeature
-                  : whole.model().numFeatureParameters() + k - model.numFeatureParameters());
-    }
-    return weights;
   }
 }

@@ -3,11 +3,11 @@ package dev.triptych.async.train;
 import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.protocol.SnapshotSummary;
-import dev.triptych.async.worker.LocalData;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
@@ -112,7 +112,7 @@ final class ServedEvaluation {
           Model ofBlock = model.withNumFeatures(rows.numFeatures());
           if (block.features() != features) { // The training blocks of a worker share this array.
             features = block.features();
-            int[] keys = LocalData.keysOf(model, features);
+            int[] keys = SparseWeights.parameters(model, features);
             for (int i = 0; i < versions.length; i++) {
               pulled[i] = client.weights(versions[i], keys);
             }

@@ -6,8 +6,8 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.SparseBatch;
 import dev.triptych.core.data.SparseBatcher;
-import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.SparseWeights;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -87,7 +87,7 @@ public record LocalData(
           touched[k] = features[batch.keys()[k]];
         }
       }
-      int[] keys = keysOf(objective.model(), touched);
+      int[] keys = SparseWeights.parameters(objective.model(), touched);
       double[] weights = new double[keys.length];
       return new MiniBatch(
           step,
@@ -104,23 +104,5 @@ public record LocalData(
 
   private int numExamples() {
     return Math.toIntExact(pushEvery * batches.batchSize());
-  }
-
-  /** The parameters of some features, then those that belong to no feature; ascending. */
-  public static int[] keysOf(Model model, int[] features) {
-    int perFeature = model.parametersPerFeature();
-    int ofFeatures = model.numFeatureParameters();
-    int numOthers = model.numParameters() - ofFeatures;
-    int[] keys = new int[Math.addExact(Math.multiplyExact(features.length, perFeature), numOthers)];
-    int next = 0;
-    for (int feature : features) {
-      for (int p = 0; p < perFeature; p++) {
-        keys[next++] = feature * perFeature + p;
-      }
-    }
-    for (int j = ofFeatures; j < ofFeatures + numOthers; j++) {
-      keys[next++] = j;
-    }
-    return keys;
   }
 }
