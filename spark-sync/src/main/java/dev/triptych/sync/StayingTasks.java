@@ -4,7 +4,6 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
@@ -22,7 +21,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.IntFunction;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -208,18 +206,12 @@ final class StayingTasks {
 
   TrainingRun result(List<TaskResult> results) {
     TaskResult first = results.get(0);
-    double[] busySeconds = new double[run.numWorkers()];
-    long[] used = new long[run.numWorkers()];
-    long begun = 0;
+    TaskResult all = new TaskResult(run.numWorkers());
+    all.takeOver(results);
+    long begun = results.stream().flatMapToLong(each -> Arrays.stream(each.begunBatches)).sum();
     // Workers' activities cover the last job only.
     boolean isWhole = point == null && numRestarts == 0;
-    Map<Integer, SpanRecorder> recorders = new TreeMap<>();
-    for (TaskResult result : results) {
-      PartialSum.addTo(busySeconds, result.busySeconds);
-      Arrays.setAll(used, worker -> used[worker] + result.usedBatches[worker]);
-      begun += Arrays.stream(result.begunBatches).sum();
-      recorders.putAll(result.recorders);
-    }
+
     List<TracePoint> trace = trace(first);
     TracePoint last = trace.get(trace.size() - 1);
     progress.progressed(Math.min(run.epochs(), last.epochs()), run.epochs());
@@ -237,13 +229,15 @@ final class StayingTasks {
             null,
             plan.settings().backupWorkers() == 0
                 ? Map.of()
-                : Map.of("droppedGradients", begun - Arrays.stream(used).sum())),
+                : Map.of("droppedGradients", begun - Arrays.stream(all.usedBatches).sum())),
         new TrainingRun.Participants(
             SyncReport.activities(
-                used, busySeconds, isWhole ? first.seconds : first.seconds - clockNanos / 1e9),
-            recorders.isEmpty() || !isWhole
+                all.usedBatches,
+                all.busySeconds,
+                isWhole ? first.seconds : first.seconds - clockNanos / 1e9),
+            all.recorders.isEmpty() || !isWhole
                 ? null
-                : work.program().timeline(List.copyOf(recorders.values())),
+                : work.program().timeline(List.copyOf(all.recorders.values())),
             List.of()));
   }
 
@@ -264,12 +258,9 @@ final class StayingTasks {
         result.weights == null
             ? new double[0]
             : SnapshotEvaluator.testMetrics(objective.model(), data, List.of(result.weights));
-    List<TracePoint> trace = new ArrayList<>();
-    for (TaskResult.Point point : result.trace) {
-      boolean hasMetric = metrics.length > 0 && trace.size() == result.trace.size() - 1;
-      trace.add(
-          new TracePoint(
-              point.progress(), point.objective(), hasMetric ? (Double) metrics[0] : null));
+    List<TracePoint> trace = new ArrayList<>(result.tracePoints());
+    if (metrics.length > 0) {
+      SyncReport.setFinalMetric(trace, metrics[0]);
     }
     return trace;
   }

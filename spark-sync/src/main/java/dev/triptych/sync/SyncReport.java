@@ -19,6 +19,12 @@ import org.jspecify.annotations.Nullable;
 final class SyncReport {
   private SyncReport() {}
 
+  /** Adds the test metric of the final weights to the last point. */
+  static void setFinalMetric(List<TracePoint> trace, @Nullable Double metric) {
+    TracePoint last = trace.remove(trace.size() - 1);
+    trace.add(new TracePoint(last.progress(), last.objective(), metric));
+  }
+
   static TrainingRun.Description description(
       SyncSettings settings, TrainingData data, int numTasks, Map<String, String> recovery) {
     RunSettings run = settings.run();
@@ -61,10 +67,8 @@ final class SyncReport {
     words.put("bytes", "payload between tasks: 2 x (tasks - 1) x scores a step");
     List<TracePoint> trace = new ArrayList<>(run.trace());
     if (weights != null) {
-      TracePoint last = trace.remove(trace.size() - 1);
-      Double metric =
-          SnapshotEvaluator.testMetric(plan.batches().objective().model(), data, weights);
-      trace.add(new TracePoint(last.progress(), last.objective(), metric));
+      setFinalMetric(
+          trace, SnapshotEvaluator.testMetric(plan.batches().objective().model(), data, weights));
     }
     return new TrainingRun(
         new TrainingRun.Description(old.mode(), old.algorithm(), words, old.seed(), old.versions()),
