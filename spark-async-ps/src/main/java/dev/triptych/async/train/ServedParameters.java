@@ -117,18 +117,7 @@ final class ServedParameters implements Parameters {
       return;
     }
     if (saved == null) {
-      int maxSnapshots = run.maxSnapshots(objective.model().numParameters());
-      InitialWeights initial = objective.initialWeights(run.seed());
-      client.open(
-          initial,
-          length ->
-              settings.ofShard(
-                  length,
-                  InitialWeights.zero(),
-                  data.numRows(),
-                  budget,
-                  snapshotInterval,
-                  maxSnapshots));
+      open(client, objective, data, settings, budget, snapshotInterval);
     } else {
       resume(saved, budget);
     }
@@ -147,6 +136,22 @@ final class ServedParameters implements Parameters {
               run.maxWait(),
               examplesBefore());
     }
+  }
+
+  /** Opens a new run on all shards. */
+  static void open(
+      DriverClient client,
+      Objective objective,
+      TrainingData data,
+      AsyncSettings settings,
+      long budget,
+      long interval)
+      throws InterruptedException {
+    int maxSnapshots = settings.run().maxSnapshots(objective.model().numParameters());
+    InitialWeights zero = InitialWeights.zero();
+    client.open(
+        objective.initialWeights(settings.run().seed()),
+        length -> settings.ofShard(length, zero, data.numRows(), budget, interval, maxSnapshots));
   }
 
   /** Servers close a run that is silent for two minutes, as one in Spark's queue would be. */

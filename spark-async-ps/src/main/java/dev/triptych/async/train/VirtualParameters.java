@@ -17,7 +17,6 @@ import dev.triptych.async.worker.WorkerLoop;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.training.RunSettings;
@@ -111,18 +110,7 @@ final class VirtualParameters implements Parameters {
       client.extend(budget);
       return;
     }
-    InitialWeights initial = objective.initialWeights(run.seed());
-    int maxSnapshots = run.maxSnapshots(objective.model().numParameters());
-    client.open(
-        initial,
-        length ->
-            settings.ofShard(
-                length,
-                InitialWeights.zero(),
-                data.numRows(),
-                budget,
-                snapshotInterval,
-                maxSnapshots));
+    ServedParameters.open(client, objective, data, settings, budget, snapshotInterval);
   }
 
   @Override

@@ -136,7 +136,7 @@ final class PairWorker extends NodeWorker {
     tally.now(Activity.WAITING);
     mailbox.awaitAverage();
     tally.now(Activity.COMPUTING);
-    double stepSize = segment.run().stepSize().at(claims.progress() * segment.epochsPerUpdate());
+    double stepSize = segment.stepSize(claims.progress());
     long averages =
         mailbox.step(
             current -> {

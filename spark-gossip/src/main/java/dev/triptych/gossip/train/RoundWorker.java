@@ -3,7 +3,6 @@ package dev.triptych.gossip.train;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.gossip.algorithm.Message;
 import dev.triptych.gossip.algorithm.NodeState;
-import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.gossip.exchange.NodeTransport;
 import dev.triptych.gossip.exchange.RoundMailbox;
 import dev.triptych.gossip.rounds.Epoch;
@@ -20,13 +19,7 @@ final class RoundWorker extends NodeWorker {
 
   RoundWorker(Segment segment, Worker worker) {
     super(segment, worker);
-    this.node =
-        new GossipNode(
-            loadState(),
-            (RoundAlgorithm) segment.settings().algorithm(),
-            segment.settings().graph().mixing(),
-            round -> segment.run().stepSize().at(round * segment.epochsPerUpdate()),
-            gradientOf);
+    this.node = segment.roundNode(loadState(), gradientOf);
     // The segment before has a snapshot of its last round, which is where this one begins.
     this.lastSnapshot = segment.first() == 0 ? -1 : segment.first();
   }

@@ -3,6 +3,8 @@ package dev.triptych.gossip.train;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.algorithm.NodeState;
+import dev.triptych.gossip.algorithm.RoundAlgorithm;
+import dev.triptych.gossip.rounds.GossipNode;
 import java.io.Serializable;
 import java.util.List;
 import java.util.Objects;
@@ -34,6 +36,15 @@ record Segment(
 
   RunSettings run() {
     return settings.run();
+  }
+
+  double stepSize(long update) {
+    return run().stepSize().at(update * epochsPerUpdate);
+  }
+
+  GossipNode roundNode(NodeState state, GossipNode.Gradient gradient) {
+    RoundAlgorithm algorithm = (RoundAlgorithm) settings.algorithm();
+    return new GossipNode(state, algorithm, settings.graph().mixing(), this::stepSize, gradient);
   }
 
   /** Returns a copy of a node's starting state, or null if it was lost with its executor. */

@@ -1,6 +1,6 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.data.BatchSampler;
+import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.training.SnapshotSchedule;
@@ -8,6 +8,7 @@ import dev.triptych.core.virtual.VirtualCluster;
 import dev.triptych.core.virtual.VirtualTime;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.pairing.StepBudget;
+import dev.triptych.spark.data.WorkerRows;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +71,7 @@ final class VirtualNodes implements Nodes {
     final NodeTally tally;
     final SnapshotSchedule<NodeSnapshot> snapshots;
     private final ExampleBlock block;
-    private final BatchSampler sampler;
+    private final BatchStream sampler;
     private final long began;
     private long computeNanos;
 
@@ -83,8 +84,7 @@ final class VirtualNodes implements Nodes {
       this.snapshots = segment.snapshots().schedule();
       this.block = all.blocks.get(number);
       this.sampler =
-          new BatchSampler(
-              block.numRows(), segment.run().batchSize(), segment.run().seed(), number);
+          WorkerRows.of(block).batches(segment.run().batchSize(), segment.run().seed(), number);
       this.began = all.time.now();
     }
 
@@ -103,9 +103,7 @@ final class VirtualNodes implements Nodes {
     }
 
     final void gradient(long step, double[] weights, double[] gradient) {
-      int from = sampler.seek(step);
-      int to = from + sampler.batchSize();
-      segment.objective().batchGradient(block, sampler.rows(), from, to, weights, gradient);
+      segment.objective().batchGradient(sampler, step, 1, weights, gradient);
     }
 
     /** How long a mini-batch takes, in nanoseconds. */

@@ -104,7 +104,7 @@ final class VirtualPairs extends VirtualNodes.Node {
       return;
     }
     computed = false;
-    double alpha = segment.run().stepSize().at((grant.progress() - 1) * segment.epochsPerUpdate());
+    double alpha = segment.stepSize(grant.progress() - 1);
     state.adapt(node.weights(), gradient, alpha);
     steps++;
     tally.batches++;

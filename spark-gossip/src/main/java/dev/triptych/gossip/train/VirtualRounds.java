@@ -31,13 +31,7 @@ final class VirtualRounds extends VirtualNodes.Node {
     this.nodes = nodes;
     this.neighbourhood = neighbourhood;
     this.algorithm = (RoundAlgorithm) segment.settings().algorithm();
-    this.node =
-        new GossipNode(
-            segment.state(number),
-            algorithm,
-            segment.settings().graph().mixing(),
-            round -> segment.run().stepSize().at(round * segment.epochsPerUpdate()),
-            this::gradient);
+    this.node = segment.roundNode(segment.state(number), this::gradient);
     this.inbox = neighbourhood.inbox(number);
     this.lastSnapshot = segment.first() == 0 ? -1 : segment.first();
   }
