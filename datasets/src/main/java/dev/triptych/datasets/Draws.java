@@ -1,5 +1,7 @@
 package dev.triptych.datasets;
 
+import static dev.triptych.core.data.IndexPermutation.mix;
+
 import java.util.SplittableRandom;
 
 /** Random numbers that depend on a seed and a position only. */
@@ -24,12 +26,5 @@ final class Draws {
 
   static double sigmoid(double score) {
     return 1 / (1 + Math.exp(-score));
-  }
-
-  /** SplitMix64's finaliser (Steele, Lea and Flood, OOPSLA 2014). */
-  private static long mix(long z) {
-    long y = (z ^ z >>> 30) * 0xBF58476D1CE4E5B9L;
-    y = (y ^ y >>> 27) * 0x94D049BB133111EBL;
-    return y ^ y >>> 31;
   }
 }

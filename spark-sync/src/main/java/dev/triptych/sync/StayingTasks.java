@@ -14,6 +14,7 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.GangLaunch;
+import dev.triptych.spark.worker.Timeouts;
 import dev.triptych.spark.worker.WatchedJob;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
@@ -120,7 +121,7 @@ final class StayingTasks {
 
   /** Trains, with restarts, and returns the results of the last job. */
   List<TaskResult> run() {
-    int maxLosses = spark.sc().conf().getInt("spark.task.maxFailures", 4);
+    int maxLosses = Timeouts.maxFailures(spark.sc().conf());
     while (true) {
       try {
         return gang.run(this::runJob);

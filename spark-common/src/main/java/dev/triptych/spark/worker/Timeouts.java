@@ -16,6 +16,11 @@ public final class Timeouts {
 
   private Timeouts() {}
 
+  /** Returns how many failures a run tolerates, which is Spark's limit for one task. */
+  public static int maxFailures(SparkConf conf) {
+    return conf.getInt("spark.task.maxFailures", 4);
+  }
+
   /** Returns the default {@code maxWait}: three times {@code spark.network.timeout}. */
   public static Duration defaultMaxWait(SparkConf conf) {
     return Duration.ofSeconds(conf.getTimeAsSeconds("spark.network.timeout", "120s"))

@@ -1,8 +1,8 @@
 package dev.triptych.gossip.exchange;
 
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.apache.spark.util.ThreadUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,13 +24,7 @@ public final class Ticker implements AutoCloseable {
    * @param tick whatever it throws is logged and ends nothing
    */
   public Ticker(String name, long millis, Tick tick) {
-    thread =
-        Executors.newSingleThreadScheduledExecutor(
-            runnable -> {
-              Thread made = new Thread(runnable, name);
-              made.setDaemon(true);
-              return made;
-            });
+    thread = ThreadUtils.newDaemonSingleThreadScheduledExecutor(name);
     var unused =
         thread.scheduleWithFixedDelay(
             () -> {

@@ -1,5 +1,7 @@
 package dev.triptych.gossip.mixing;
 
+import static dev.triptych.core.Arguments.check;
+
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.OptionalInt;
@@ -33,14 +35,14 @@ public final class MixingMatrix implements Serializable {
    *     does not ascend
    */
   public MixingMatrix(String rule, int[][] sources, double[][] weights) {
-    require(sources.length == weights.length && sources.length > 0, "rows differ in number");
+    check(sources.length == weights.length && sources.length > 0, "rows differ in number");
     for (int i = 0; i < sources.length; i++) {
-      require(sources[i].length == weights[i].length, "row " + i + " differs in length");
+      check(sources[i].length == weights[i].length, "row " + i + " differs in length");
       for (int k = 0; k < sources[i].length; k++) {
-        require(
+        check(
             sources[i][k] > (k == 0 ? -1 : sources[i][k - 1]) && sources[i][k] < sources.length,
             "row " + i + " must ascend within the nodes");
-        require(
+        check(
             weights[i][k] != 0 && Double.isFinite(weights[i][k]),
             "row " + i + " holds a weight that is zero or not finite");
       }
@@ -48,12 +50,6 @@ public final class MixingMatrix implements Serializable {
     this.rule = rule;
     this.sources = sources;
     this.weights = weights;
-  }
-
-  private static void require(boolean condition, String message) {
-    if (!condition) {
-      throw new IllegalArgumentException(message);
-    }
   }
 
   /** Name of the rule that gave the weights. */

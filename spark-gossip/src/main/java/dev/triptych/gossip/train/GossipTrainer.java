@@ -8,6 +8,7 @@ import dev.triptych.gossip.rounds.StatesLostException;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.worker.Timeouts;
 
 /**
  * Decentralized training: every worker is a node with weights of its own and averages them with its
@@ -27,7 +28,7 @@ public final class GossipTrainer implements Trainer<GossipSettings> {
   public TrainingRun train(
       Objective objective, TrainingData data, GossipSettings settings, ProgressListener progress) {
     check(data, settings);
-    int maxFailures = data.blocks().context().conf().getInt("spark.task.maxFailures", 4);
+    int maxFailures = Timeouts.maxFailures(data.blocks().context().conf());
     GossipRun run =
         new GossipRun(objective, data, settings, progress, new TaskNodes(data, settings, progress));
     for (int failures = 1; ; failures++) {

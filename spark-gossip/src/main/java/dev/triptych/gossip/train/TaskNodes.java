@@ -16,6 +16,7 @@ import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.GangLaunch;
+import dev.triptych.spark.worker.Timeouts;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +65,7 @@ final class TaskNodes implements Nodes {
 
   @Override
   public SegmentResult train(Segment segment, @Nullable StepBudget budget) {
-    int maxFailures = spark.conf().getInt("spark.task.maxFailures", 4);
+    int maxFailures = Timeouts.maxFailures(spark.conf());
     try {
       for (int failures = 1; ; failures++) {
         boolean mayRepeat = failures < maxFailures;
