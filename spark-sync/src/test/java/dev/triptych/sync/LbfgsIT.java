@@ -45,6 +45,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
 import org.apache.spark.ml.classification.LogisticRegression;
 import org.apache.spark.ml.regression.LinearRegression;
@@ -276,11 +277,7 @@ class LbfgsIT {
   }
 
   private static ExampleBlock everyNth(ExampleBlock all, int n, int rest) {
-    BlockBuilder rows = new BlockBuilder(all.numFeatures());
-    for (int r = rest; r < all.numRows(); r += n) {
-      rows.addRowOf(all, r);
-    }
-    return rows.build();
+    return all.pick(IntStream.iterate(rest, r -> r < all.numRows(), r -> r + n).toArray());
   }
 
   private static ExampleBlock read(String name, String split, LabelKind labels) throws IOException {

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
 
 /**
@@ -46,11 +47,9 @@ public final class Mushrooms {
     ExampleBlock rows = all.build();
     List<ExampleBlock> blocks = new ArrayList<>();
     for (int worker = 0; worker < numWorkers; worker++) {
-      BlockBuilder own = new BlockBuilder(FEATURES);
-      for (int r = worker; r < rows.numRows(); r += numWorkers) {
-        own.addRowOf(rows, r);
-      }
-      blocks.add(own.build());
+      blocks.add(
+          rows.pick(
+              IntStream.iterate(worker, r -> r < rows.numRows(), r -> r + numWorkers).toArray()));
     }
     return blocks;
   }

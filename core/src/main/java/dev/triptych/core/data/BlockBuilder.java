@@ -73,20 +73,6 @@ public final class BlockBuilder {
     endRow(label, rowValues.length);
   }
 
-  /** Adds one row of another block. */
-  public void addRowOf(ExampleBlock block, int row) {
-    dense &= block.isDense();
-    numFeatures = Math.max(numFeatures, block.numFeatures());
-    int length = block.rowLength(row);
-    reserve(length);
-    for (int k = 0; k < length; k++) {
-      columns[numEntries + k] = block.columnAt(row, k);
-      values[numEntries + k] = block.valueAt(row, k);
-    }
-    endRow(block.label(row), length);
-    weigh(block.weight(row));
-  }
-
   /** Gives the row added last a weight; 1 where nobody does. */
   public void weigh(double weight) {
     weights[numRows - 1] = weight;

@@ -102,11 +102,6 @@ public final class StepSizeProbe {
     return best;
   }
 
-  /** One of the trainings by itself; F on the sample at its end. */
-  public static double train(Objective objective, ExampleBlock rows, double stepSize, long seed) {
-    return new StepSizeProbe(objective, rows, seed).objectiveAfter(stepSize);
-  }
-
   /** F on the sample at the averaged weights after a training; infinite if it diverged. */
   private double objectiveAfter(double stepSize) {
     AveragedAdaGrad optimizer = AveragedAdaGrad.of(1);

@@ -7,6 +7,7 @@ import dev.triptych.core.RandomBlocks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -67,11 +68,9 @@ class ExampleBlockPropertyTest {
     whole = dense ? RandomBlocks.densified(whole) : whole;
     List<ExampleBlock> pieces = new ArrayList<>();
     for (int p = 0; p < numPieces; p++) {
-      BlockBuilder builder = new BlockBuilder(6);
-      for (int r = p * numRows / numPieces; r < (p + 1) * numRows / numPieces; r++) {
-        builder.addRowOf(whole, r);
-      }
-      pieces.add(builder.build());
+      pieces.add(
+          whole.pick(
+              IntStream.range(p * numRows / numPieces, (p + 1) * numRows / numPieces).toArray()));
     }
     assertSameRows(ExampleBlock.concat(pieces), whole);
     assertThat(ExampleBlock.concat(pieces).isDense()).isEqualTo(dense);

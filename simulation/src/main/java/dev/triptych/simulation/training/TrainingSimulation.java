@@ -162,7 +162,7 @@ public final class TrainingSimulation {
             servers,
             worker,
             numAttempts++,
-            new LocalData(scenario.objective(), block, sampler, 1)
+            new LocalData(scenario.objective(), sampler.stream(block), 1)
                 .dense(1, new double[partition.numParameters()]),
             () -> timing.nextLong(100_000, 3_000_000),
             this::ended);

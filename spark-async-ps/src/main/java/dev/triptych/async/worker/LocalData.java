@@ -1,6 +1,5 @@
 package dev.triptych.async.worker;
 
-import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
@@ -17,24 +16,8 @@ import org.jspecify.annotations.Nullable;
  * dev.triptych.async.worker.Traffic#pushEvery}): their mean is the mean over all their examples.
  *
  * @param pushEvery H ≥ 1
- * @param block the examples if they were given as one block, else null
- * @param sampler the sampler of that block, else null
  */
-public record LocalData(
-    Objective objective,
-    BatchStream batches,
-    int pushEvery,
-    @Nullable ExampleBlock block,
-    @Nullable BatchSampler sampler) {
-  /** For a worker whose examples are streamed. */
-  public LocalData(Objective objective, BatchStream batches, int pushEvery) {
-    this(objective, batches, pushEvery, null, null);
-  }
-
-  /** For a worker whose examples are one block. */
-  public LocalData(Objective objective, ExampleBlock block, BatchSampler sampler, int pushEvery) {
-    this(objective, sampler.stream(block), pushEvery, block, sampler);
-  }
+public record LocalData(Objective objective, BatchStream batches, int pushEvery) {
 
   /**
    * Mini-batches by step whose gradients are of all parameters. Not thread-safe.

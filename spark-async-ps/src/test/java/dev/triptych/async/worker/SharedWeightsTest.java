@@ -75,7 +75,8 @@ class SharedWeightsTest {
       int batch,
       @Nullable FeatureFrequency frequency) {
     SharedWeights weights = new SharedWeights(new double[FEATURES + 1], optimizer);
-    LocalData data = new LocalData(objective, block, new BatchSampler(ROWS, batch, SEED, 0), 1);
+    LocalData data =
+        new LocalData(objective, new BatchSampler(ROWS, batch, SEED, 0).stream(block), 1);
     LongFunction<MiniBatch> batches =
         frequency == null ? data.dense(1, weights.live()) : data.sparse(null, frequency);
     for (long step = 0; step < STEPS; step++) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.Loss.LabelKind;
@@ -13,6 +12,7 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.SparkSessions;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,18 +26,18 @@ class ClassWeightsIT {
   void aClassThatCountsThreeTimesIsThatClassThreeTimesInTheData() {
     List<ExampleBlock> blocks = GeneratedData.logistic(2, 200, FEATURES, 5);
     Objective objective = new Objective(new LinearModel(new LogisticLoss(), FEATURES, true), 0.01);
-    BlockBuilder repeated = new BlockBuilder(FEATURES);
+    List<ExampleBlock> repeated = new ArrayList<>();
     for (ExampleBlock block : blocks) {
       for (int r = 0; r < block.numRows(); r++) {
         for (int times = 0; times < (block.label(r) > 0 ? 3 : 1); times++) {
-          repeated.addRowOf(block, r);
+          repeated.add(block.pick(new int[] {r}));
         }
       }
     }
     TrainingData data = load(blocks);
     TrainingData weighted = ClassWeights.parse("0=1,1=3", LabelKind.BINARY).weigh(data);
     assertThat(value(objective, weighted.blocks().collect()))
-        .isCloseTo(value(objective, List.of(repeated.build())), within(1e-14))
+        .isCloseTo(value(objective, List.of(ExampleBlock.concat(repeated))), within(1e-14))
         .isNotCloseTo(value(objective, blocks), within(1e-3));
     assertThat(weighted.numRows()).isEqualTo(400);
     assertThat(weighted.test()).isSameAs(data.test());

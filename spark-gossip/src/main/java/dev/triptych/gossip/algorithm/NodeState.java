@@ -140,11 +140,6 @@ public final class NodeState implements Serializable {
     }
   }
 
-  /** What {@link #writeTo} has written of a node with the same model and optimizer as another. */
-  public static NodeState read(int node, NodeState like, StateReader in) throws IOException {
-    return read(node, like.weights.length, like.optimizer, in);
-  }
-
   /** Reads what {@link #writeTo} wrote for a model of this size. */
   public static NodeState read(int node, int numParameters, Optimizer optimizer, StateReader in)
       throws IOException {
