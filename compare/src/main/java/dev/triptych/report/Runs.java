@@ -34,16 +34,9 @@ public final class Runs {
    * @param target objective at which {@code secondsToTarget} is taken, or null
    * @param testMetrics of the final weights, by name; empty without a test set
    * @param graph over which it gossiped, or null
+   * @param slowdown its artificial delays, or null
+   * @param recipe how to train like it, or null
    */
-  public static Run of(
-      TrainingRun run,
-      @Nullable Double target,
-      Map<String, Double> testMetrics,
-      @Nullable Graph graph) {
-    return of(run, target, testMetrics, graph, null, null);
-  }
-
-  /** Also records the run's artificial delays and how to train like it. */
   public static Run of(
       TrainingRun run,
       @Nullable Double target,

@@ -433,8 +433,8 @@ class ReportIT {
             0.5,
             null,
             List.of(
-                Runs.of(TRAINING.diverging(), 0.5, Map.of(), null),
-                Runs.of(TRAINING.sync(0.5), 0.5, Map.of(), null))));
+                Runs.of(TRAINING.diverging(), 0.5, Map.of(), null, null, null),
+                Runs.of(TRAINING.sync(0.5), 0.5, Map.of(), null, null, null))));
 
     open("odd", 1440);
 

@@ -25,7 +25,8 @@ class RunsTest {
 
   @Test
   void pointsThatAreNotFiniteAreLeftOutAndTheUpdateOfDivergenceStays() {
-    Run run = Runs.of(training(Double.NaN, 100), 0.6, Map.of("accuracy", Double.NaN), null);
+    Run run =
+        Runs.of(training(Double.NaN, 100), 0.6, Map.of("accuracy", Double.NaN), null, null, null);
 
     assertThat(run.trace()).extracting(Point::objective).containsExactly(1.0, 0.5);
     assertThat(run.trace().get(1).testMetric()).isNull();
@@ -41,8 +42,8 @@ class RunsTest {
 
   @Test
   void aModeThatCountsNoBytesHasNone() {
-    Run without = Runs.of(training(0.4, 0), null, Map.of(), null);
-    Run with = Runs.of(training(0.4, 100), null, Map.of(), null);
+    Run without = Runs.of(training(0.4, 0), null, Map.of(), null, null, null);
+    Run with = Runs.of(training(0.4, 100), null, Map.of(), null, null, null);
 
     assertThat(without.bytesSent()).isNull();
     assertThat(without.trace()).extracting(Point::bytes).containsOnlyNulls();

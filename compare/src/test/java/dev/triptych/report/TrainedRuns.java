@@ -79,10 +79,10 @@ final class TrainedRuns {
     TrainingRun gossip = gossip(0.5);
     List<Run> runs =
         List.of(
-            Runs.of(sync, null, accuracy(sync), null),
-            Runs.of(async, null, accuracy(async), null),
-            Runs.of(gossip, null, accuracy(gossip), null),
-            Runs.of(fullBatch(), null, Map.of(), null));
+            Runs.of(sync, null, accuracy(sync), null, null, null),
+            Runs.of(async, null, accuracy(async), null, null, null),
+            Runs.of(gossip, null, accuracy(gossip), null, null, null),
+            Runs.of(fullBatch(), null, Map.of(), null, null, null));
     return file(null, optimum, runs);
   }
 

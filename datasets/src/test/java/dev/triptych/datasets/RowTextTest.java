@@ -39,7 +39,7 @@ class RowTextTest {
     ExampleGenerator generator = spec.generator();
     BlockBuilder rows = new BlockBuilder(generator.numFeatures());
     LibsvmParser parser =
-        new LibsvmParser(LabelRule.of(LabelKind.REAL), generator.numFeatures(), false);
+        new LibsvmParser(LabelRule.of(LabelKind.REAL), generator.numFeatures(), false, 1);
     text(spec, 3, 5003)
         .lines()
         .forEach(

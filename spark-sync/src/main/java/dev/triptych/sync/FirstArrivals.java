@@ -23,12 +23,8 @@ final class FirstArrivals {
   /**
    * @param numWorkers N
    * @param numUsed K, from 1 to N
+   * @param firstStep 0 unless the run resumes
    */
-  FirstArrivals(int numWorkers, int numUsed) {
-    this(numWorkers, numUsed, 0);
-  }
-
-  /** Begins at a later step, for a run that resumes. */
   FirstArrivals(int numWorkers, int numUsed, long firstStep) {
     this.current = firstStep;
     check(numUsed >= 1 && numUsed <= numWorkers, "the first %s of %s", numUsed, numWorkers);

@@ -15,7 +15,7 @@ class FirstArrivalsTest {
 
   @Test
   void theFirstKMakeUpTheStepAndLaterOnesChangeNothing() {
-    FirstArrivals arrivals = new FirstArrivals(4, 3);
+    FirstArrivals arrivals = new FirstArrivals(4, 3, 0);
     assertThat(arrivals.arrive(3, 0)).isFalse();
     assertThat(arrivals.arrive(3, 0)).as("told twice").isFalse();
     assertThat(arrivals.arrive(0, 0)).isFalse();
@@ -38,7 +38,7 @@ class FirstArrivalsTest {
     int numSteps = 40_000;
     for (int[] nk : new int[][] {{8, 8}, {8, 7}, {8, 4}, {8, 1}, {3, 2}}) {
       int numWorkers = nk[0];
-      FirstArrivals arrivals = new FirstArrivals(numWorkers, nk[1]);
+      FirstArrivals arrivals = new FirstArrivals(numWorkers, nk[1], 0);
       double total = 0;
       long[] used = new long[numWorkers];
       for (int step = 0; step < numSteps; step++) {

@@ -284,7 +284,7 @@ class LbfgsIT {
     Path file = DatasetMirror.assumePresent(name + "/" + name + "." + split + ".libsvm.gz");
     int features = NUM_FEATURES.get(name);
     BlockBuilder rows = new BlockBuilder(features);
-    LibsvmParser parser = new LibsvmParser(LabelRule.of(labels), features, false);
+    LibsvmParser parser = new LibsvmParser(LabelRule.of(labels), features, false, 1);
     try (InputStream in = new GZIPInputStream(Files.newInputStream(file))) {
       new String(in.readAllBytes(), UTF_8)
           .lines()

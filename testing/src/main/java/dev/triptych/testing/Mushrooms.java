@@ -36,7 +36,7 @@ public final class Mushrooms {
     BlockBuilder all = new BlockBuilder(FEATURES);
     try (InputStream file =
         Objects.requireNonNull(Mushrooms.class.getResourceAsStream("mushrooms.libsvm.gz"))) {
-      LibsvmParser parser = new LibsvmParser(LabelRule.of(LabelKind.BINARY), FEATURES, false);
+      LibsvmParser parser = new LibsvmParser(LabelRule.of(LabelKind.BINARY), FEATURES, false, 1);
       new String(new GZIPInputStream(file).readAllBytes(), StandardCharsets.US_ASCII)
           .lines()
           .forEach(

@@ -31,12 +31,8 @@ public final class LibsvmParser {
    * @param numFeatures d; null when the file decides
    * @param ignoreAbove whether features above d are left out instead of refused: those of a test
    *     set that were never seen in training have weight zero
+   * @param indexBase index of the first feature, 0 or 1
    */
-  public LibsvmParser(LabelRule rule, @Nullable Integer numFeatures, boolean ignoreAbove) {
-    this(rule, numFeatures, ignoreAbove, 1);
-  }
-
-  /** Reads files whose first feature has the index {@code indexBase}, 0 or 1. */
   public LibsvmParser(
       LabelRule rule, @Nullable Integer numFeatures, boolean ignoreAbove, int indexBase) {
     this.indexBase = indexBase;

@@ -25,13 +25,8 @@ public record OwlQn(int memory) {
    * @param evaluation F, the smooth part
    * @param l1 c_j ≥ 0 by parameter; 0 for an intercept
    * @param start not changed
+   * @param slices joins slices of the weights, whose evaluations must add up to F
    */
-  public Minimum minimize(
-      Evaluation evaluation, double[] l1, double[] start, StopRule rule, Watcher watcher) {
-    return minimize(evaluation, l1, start, rule, watcher, Reduction.NONE);
-  }
-
-  /** Minimizes over one slice of the weights; the slices' evaluations must add up to F. */
   public Minimum minimize(
       Evaluation evaluation,
       double[] l1,

@@ -29,7 +29,7 @@ class LibsvmParserPropertyTest {
     }
     LabelRule real = LabelRule.of(LabelKind.REAL);
     BlockBuilder fromLibsvm = new BlockBuilder(numFeatures);
-    LibsvmParser parser = new LibsvmParser(real, numFeatures, false);
+    LibsvmParser parser = new LibsvmParser(real, numFeatures, false, 1);
     libsvm
         .toString()
         .lines()
@@ -48,14 +48,14 @@ class LibsvmParserPropertyTest {
           @CharRange(from = '0', to = '9')
           @Chars({':', ' ', '-', '+', '.', 'e', 'E', '#', ',', '"', '\t', 'x', '\u00e9', '\u0000'})
           String line) {
-    assertReadOrRefused(new LibsvmParser(LabelRule.of(LabelKind.REAL), null, false), line);
-    assertReadOrRefused(new LibsvmParser(LabelRule.of(LabelKind.BINARY), 5, false), line);
-    assertReadOrRefused(new LibsvmParser(LabelRule.of(LabelKind.REAL), 5, true), line);
+    assertReadOrRefused(new LibsvmParser(LabelRule.of(LabelKind.REAL), null, false, 1), line);
+    assertReadOrRefused(new LibsvmParser(LabelRule.of(LabelKind.BINARY), 5, false, 1), line);
+    assertReadOrRefused(new LibsvmParser(LabelRule.of(LabelKind.REAL), 5, true, 1), line);
   }
 
   @Property(tries = 500)
   void arbitraryBytesAreEitherReadOrRefusedInOneLine(@ForAll byte[] bytes) {
-    LibsvmParser parser = new LibsvmParser(LabelRule.of(LabelKind.REAL), null, false);
+    LibsvmParser parser = new LibsvmParser(LabelRule.of(LabelKind.REAL), null, false, 1);
     try {
       parser.addLine(bytes, bytes.length, new BlockBuilder(0));
     } catch (InvalidInputException e) {

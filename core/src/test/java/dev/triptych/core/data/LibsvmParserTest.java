@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LibsvmParserTest {
   @Test
   void commentsAndBlankLinesAreSkippedAndZerosAreNotStored() {
-    LibsvmParser parser = new LibsvmParser(LabelRule.of(LabelKind.REAL), null, false);
+    LibsvmParser parser = new LibsvmParser(LabelRule.of(LabelKind.REAL), null, false, 1);
     BlockBuilder rows = new BlockBuilder(0);
     for (String line :
         new String[] {"# head", "", " 1.5  1:1\t3:-2e-1 7:0 # tail 4:4\r", "   ", "-2"}) {
@@ -60,7 +60,7 @@ class LibsvmParserTest {
         "cat 1:1|field 1: expected a finite label, got \"cat\"",
       })
   void aMalformedLineIsRefusedByFieldAndExpectation(String line, String message) {
-    LibsvmParser parser = new LibsvmParser(LabelRule.of(LabelKind.REAL), 10, false);
+    LibsvmParser parser = new LibsvmParser(LabelRule.of(LabelKind.REAL), 10, false, 1);
     assertThatThrownBy(() -> add(parser, line))
         .isInstanceOf(InvalidInputException.class)
         .hasMessage(message);
@@ -68,31 +68,31 @@ class LibsvmParserTest {
 
   @Test
   void anIndexThatNoArrayHoldsIsRefusedWithoutALimitToo() {
-    LibsvmParser parser = new LibsvmParser(LabelRule.of(LabelKind.REAL), null, false);
+    LibsvmParser parser = new LibsvmParser(LabelRule.of(LabelKind.REAL), null, false, 1);
     assertThatThrownBy(() -> add(parser, "1 2147483648:1"))
         .hasMessage("field 2: expected an index of at most 2147483631, got \"2147483648:1\"");
   }
 
   @Test
   void binaryLabelsAreMinusOneAndOneOrZeroAndOneNeverBoth() {
-    LibsvmParser zeros = new LibsvmParser(LabelRule.of(LabelKind.BINARY), null, false);
+    LibsvmParser zeros = new LibsvmParser(LabelRule.of(LabelKind.BINARY), null, false, 1);
     assertThat(add(zeros, "0 1:1").label(0)).isEqualTo(-1);
     assertThat(add(zeros, "+1 1:1").label(0)).isEqualTo(1);
     assertThatThrownBy(() -> add(zeros, "-1 1:1"))
         .hasMessage(
             "field 1: expected labels 0 and 1 only or -1 and +1 only in one file, got \"-1\"");
-    LibsvmParser signs = new LibsvmParser(LabelRule.of(LabelKind.BINARY), null, false);
+    LibsvmParser signs = new LibsvmParser(LabelRule.of(LabelKind.BINARY), null, false, 1);
     assertThat(add(signs, "-1.0 1:1").label(0)).isEqualTo(-1);
     assertThatThrownBy(() -> add(signs, "0 1:1")).isInstanceOf(InvalidInputException.class);
     assertThatThrownBy(
-            () -> add(new LibsvmParser(LabelRule.of(LabelKind.BINARY), null, false), "2 1:1"))
+            () -> add(new LibsvmParser(LabelRule.of(LabelKind.BINARY), null, false, 1), "2 1:1"))
         .hasMessage("field 1: expected a label -1 or +1 (or 0 and 1), got \"2\"");
   }
 
   @Test
   void mappedLabelsAcceptOnlyWhatIsMapped() {
     LabelRule rule = new LabelRule(LabelKind.BINARY, Map.of(1.0, 1.0, 2.0, -1.0));
-    LibsvmParser parser = new LibsvmParser(rule, null, false);
+    LibsvmParser parser = new LibsvmParser(rule, null, false, 1);
     assertThat(add(parser, "2 1:1").label(0)).isEqualTo(-1);
     assertThatThrownBy(() -> add(parser, "0 1:1"))
         .hasMessage("field 1: expected one of the labels [1, 2], got \"0\"");
@@ -100,7 +100,7 @@ class LibsvmParserTest {
 
   @Test
   void featuresAboveTheTrainingSetsAreLeftOutOfATestSet() {
-    LibsvmParser parser = new LibsvmParser(LabelRule.of(LabelKind.REAL), 3, true);
+    LibsvmParser parser = new LibsvmParser(LabelRule.of(LabelKind.REAL), 3, true, 1);
     ExampleBlock block = add(parser, "1 3:5 4:6 2147483647:1");
     assertThat(block.rowLength(0)).isEqualTo(1);
     assertThat(parser.numFeatures()).isEqualTo(3);

@@ -138,7 +138,8 @@ class QuasiNewtonTest {
           }
           return value;
         };
-    Minimum found = new OwlQn(10).minimize(f, c, new double[6], TIGHT, Watcher.NOBODY);
+    Minimum found =
+        new OwlQn(10).minimize(f, c, new double[6], TIGHT, Watcher.NOBODY, Reduction.NONE);
     assertThat(found.weights()).containsExactly(new double[] {2, -1, 0, 0, 0, 1}, within(1e-8));
     assertThat(found.value()).isCloseTo(2.5 + 1.5 + 0.125 + 0.125, within(1e-12));
   }
@@ -149,7 +150,8 @@ class QuasiNewtonTest {
     double[] c = new double[30];
     Arrays.fill(c, 30);
     c[29] = 0;
-    Minimum found = new OwlQn(10).minimize(f, c, new double[30], TIGHT, Watcher.NOBODY);
+    Minimum found =
+        new OwlQn(10).minimize(f, c, new double[30], TIGHT, Watcher.NOBODY, Reduction.NONE);
     double[] gradient = new double[30];
     f.at(found.weights(), gradient);
 

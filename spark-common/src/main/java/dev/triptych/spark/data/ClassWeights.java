@@ -28,15 +28,6 @@ public record ClassWeights(Map<Double, Double> given) {
     given = Map.copyOf(given);
   }
 
-  /**
-   * Reads {@code balanced}, or {@code CLASS=WEIGHT,...} such as {@code 0=1,1=5}.
-   *
-   * @throws InvalidInputException if it is neither, or such labels are no classes
-   */
-  public static ClassWeights parse(String text, LabelKind kind) {
-    return parse(text, kind, null);
-  }
-
   /** Rejects class weights for a regression. */
   public static void requireClasses(LabelKind kind) {
     require(
@@ -44,7 +35,12 @@ public record ClassWeights(Map<Double, Double> given) {
         "--class-weights: the labels of this problem are numbers, it has no classes");
   }
 
-  /** Reads weights whose classes are named by the data's own label values, if those are given. */
+  /**
+   * Reads {@code balanced}, or {@code CLASS=WEIGHT,...} such as {@code 0=1,1=5}. Classes are named
+   * by the data's own label values, if those are given.
+   *
+   * @throws InvalidInputException if it is neither, or such labels are no classes
+   */
   public static ClassWeights parse(String text, LabelKind kind, @Nullable ClassLabels classes) {
     requireClasses(kind);
     if (text.equals("balanced")) {

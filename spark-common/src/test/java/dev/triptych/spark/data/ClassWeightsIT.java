@@ -35,7 +35,7 @@ class ClassWeightsIT {
       }
     }
     TrainingData data = load(blocks);
-    TrainingData weighted = ClassWeights.parse("0=1,1=3", LabelKind.BINARY).weigh(data);
+    TrainingData weighted = ClassWeights.parse("0=1,1=3", LabelKind.BINARY, null).weigh(data);
     assertThat(value(objective, weighted.blocks().collect()))
         .isCloseTo(value(objective, List.of(ExampleBlock.concat(repeated))), within(1e-14))
         .isNotCloseTo(value(objective, blocks), within(1e-3));
@@ -47,7 +47,7 @@ class ClassWeightsIT {
   @Test
   void balancedClassesHaveTheSameShareOfTheLossAndWeightsWithMeanOne() {
     TrainingData data = load(GeneratedData.logistic(2, 200, FEATURES, 5));
-    TrainingData weighted = ClassWeights.parse("balanced", LabelKind.BINARY).weigh(data);
+    TrainingData weighted = ClassWeights.parse("balanced", LabelKind.BINARY, null).weigh(data);
     double positive = 0;
     double negative = 0;
     for (ExampleBlock block : weighted.blocks().collect()) {
@@ -67,7 +67,7 @@ class ClassWeightsIT {
   @Test
   void aClassThatDoesNotOccurIsRefused() {
     TrainingData data = load(GeneratedData.logistic(2, 20, FEATURES, 5));
-    assertThatThrownBy(() -> ClassWeights.parse("7=2", LabelKind.CLASS).weigh(data))
+    assertThatThrownBy(() -> ClassWeights.parse("7=2", LabelKind.CLASS, null).weigh(data))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageContaining("--class-weights: no example has the label 7");
     data.blocks().unpersist();
@@ -87,7 +87,7 @@ class ClassWeightsIT {
         "REAL | balanced | has no classes",
       })
   void whatIsNoWeightsOfClassesIsRefused(LabelKind kind, String text, String why) {
-    assertThatThrownBy(() -> ClassWeights.parse(text, kind))
+    assertThatThrownBy(() -> ClassWeights.parse(text, kind, null))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageContaining(why);
   }

@@ -45,7 +45,7 @@ class LibsvmFuzzTest extends FuzzTarget {
       assertThat(e.getMessage().lines()).hasSize(1);
       return false;
     }
-    LibsvmParser plain = new LibsvmParser(LabelRule.of(LabelKind.REAL), null, false);
+    LibsvmParser plain = new LibsvmParser(LabelRule.of(LabelKind.REAL), null, false, 1);
     assertThat(parse(plain, row.getBytes(UTF_8))).isEqualTo(row);
     return true;
   }

@@ -23,11 +23,6 @@ public final class RoundInbox {
   private final Map<Long, Message[]> pending = new HashMap<>();
   private long round;
 
-  /** The same senders in every round, see {@link #RoundInbox(LongFunction, long)}. */
-  public RoundInbox(int[] senders, long firstRound) {
-    this(round -> senders, firstRound);
-  }
-
   /**
    * @param senders who sends one message in a round, ascending; always the same for a round
    * @param firstRound the round to be collected first

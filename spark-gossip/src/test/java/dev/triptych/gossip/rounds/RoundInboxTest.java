@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import org.junit.jupiter.api.Test;
 
 class RoundInboxTest {
-  private final RoundInbox inbox = new RoundInbox(new int[] {1, 4, 7}, 0);
+  private final RoundInbox inbox = new RoundInbox(any -> new int[] {1, 4, 7}, 0);
 
   @Test
   void messagesComeOutInTheOrderOfTheSendersWhateverTheOrderOfArrival() {
@@ -66,7 +66,7 @@ class RoundInboxTest {
 
   @Test
   void nodeWithoutNeighboursIsAlwaysComplete() {
-    RoundInbox alone = new RoundInbox(new int[0], 5);
+    RoundInbox alone = new RoundInbox(any -> new int[0], 5);
 
     assertThat(alone.isComplete()).isTrue();
     assertThat(alone.take()).isEmpty();
