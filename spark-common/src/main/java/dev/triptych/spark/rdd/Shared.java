@@ -55,4 +55,11 @@ public final class Shared<T> implements Serializable {
     }
     return value;
   }
+
+  /** Releases the broadcast; no task may read the value afterward. */
+  public void destroy() {
+    if (bytes != null) {
+      bytes.destroy();
+    }
+  }
 }

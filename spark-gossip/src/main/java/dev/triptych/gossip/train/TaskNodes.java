@@ -12,6 +12,7 @@ import dev.triptych.gossip.rounds.MembershipEpochs;
 import dev.triptych.gossip.rounds.StatesLostException;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.worker.Gang;
@@ -211,11 +212,11 @@ final class TaskNodes implements Nodes {
   private SegmentResult runTasks(WorkerGroup workers, Segment segment, DeskAddress driver) {
     SegmentResult all = new SegmentResult();
     try {
-      SegmentBroadcast shared =
-          SegmentBroadcast.of(JavaSparkContext.fromSparkContext(spark), segment);
+      // Each task is a separate job, so a closure would be broadcast once per task.
+      Shared<Segment> shared = new Shared<>(spark, segment, Integer.MAX_VALUE);
       List<Boolean> unused =
           workers.runApart(
-              shared.task(driver),
+              hosted -> new GossipTask(shared.get(), driver).run(hosted),
               result -> {
                 all.add(result);
                 return true;
