@@ -1,5 +1,6 @@
 package dev.triptych.spark;
 
+import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.TracePoint;
 
 /** Hears how far a run is. Implementations return quickly and never throw. */
@@ -22,4 +23,10 @@ public interface ProgressListener {
    * is looked at to see whether a target is reached.
    */
   default void evaluated(TracePoint latest) {}
+
+  /**
+   * A phase of a plan with several begins; its epochs count from zero unless L-BFGS follows its
+   * warm start.
+   */
+  default void began(Phase phase) {}
 }

@@ -37,7 +37,18 @@ public record TrainingRun(
       String algorithm,
       Map<String, String> settings,
       long seed,
-      Map<String, String> versions) {}
+      Map<String, String> versions,
+      ExecutedPlan plan) {
+    /** Describes a run without a plan. */
+    public Description(
+        String mode,
+        String algorithm,
+        Map<String, String> settings,
+        long seed,
+        Map<String, String> versions) {
+      this(mode, algorithm, settings, seed, versions, ExecutedPlan.NONE);
+    }
+  }
 
   /**
    * What was counted in the whole run.
@@ -110,15 +121,28 @@ public record TrainingRun(
   public TrainingRun withSetting(String name, String value) {
     Map<String, String> settings = new LinkedHashMap<>(settings());
     settings.put(name, value);
-    Description changed =
-        new Description(
-            description.mode(),
-            description.algorithm(),
-            settings,
-            description.seed(),
-            description.versions());
+    return with(settings, plan());
+  }
+
+  public ExecutedPlan plan() {
+    return description.plan();
+  }
+
+  /** Returns the same run with the plan that it executed. */
+  public TrainingRun withPlan(ExecutedPlan plan) {
+    return with(settings(), plan);
+  }
+
+  private TrainingRun with(Map<String, String> settings, ExecutedPlan plan) {
+    Description old = description;
     return new TrainingRun(
-        changed, stopReason, divergedAtUpdate, weights, trace, totals, participants);
+        new Description(old.mode, old.algorithm, settings, old.seed, old.versions, plan),
+        stopReason,
+        divergedAtUpdate,
+        weights,
+        trace,
+        totals,
+        participants);
   }
 
   /** The same run with its final weights in other coordinates. */

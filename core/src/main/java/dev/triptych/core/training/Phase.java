@@ -1,0 +1,15 @@
+package dev.triptych.core.training;
+
+import dev.triptych.core.OptionName;
+
+/** The parts of a run that change its weights, in their order. */
+public enum Phase implements OptionName {
+  /** Local AdaGrad passes with averaging, before L-BFGS. */
+  WARM_START,
+  /** The algorithm of the requested mode. */
+  MAIN,
+  /** Synchronous L-BFGS, after mini-batch training. */
+  REFINEMENT,
+  /** Restores the exact zeros of an L1 penalty. */
+  PRUNING
+}
