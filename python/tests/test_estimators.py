@@ -108,3 +108,16 @@ def test_the_trace_says_how_the_objective_fell(data):
     objectives = [row.objective for row in trace.orderBy("seconds").collect()]
     assert len(objectives) > 1
     assert objectives[-1] < objectives[0]
+
+
+@classic_only
+def test_explain_gives_the_plan_that_fit_executes(data):
+    logistic = LogisticRegression(mode="async", numWorkers=2, regParam=0.01)
+    assert "Refinement:  synchronous L-BFGS" in logistic.explain(data)
+
+    plan = logistic.setRefinement(False).explain(data)
+    model = logistic.fit(data)
+
+    assert "Refinement:  none (set explicitly)" in plan
+    assert triptych.plan(model) == plan
+    assert {row.phase for row in triptych.trace(model).collect()} == {"main"}

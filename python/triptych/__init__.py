@@ -19,7 +19,7 @@ from pyspark.sql.utils import is_remote
 
 from triptych._comparison import Comparison, compare
 
-__all__ = ["Comparison", "compare", "jar", "session", "trace"]
+__all__ = ["Comparison", "compare", "jar", "plan", "session", "trace"]
 
 
 def jar() -> str:
@@ -54,6 +54,14 @@ def trace(model: object) -> DataFrame:
     spark = SparkSession.active()
     run = spark._jvm.dev.triptych.ml.RunSummary.of(model._java_obj.summary())
     return DataFrame(run.trace(), spark)
+
+
+def plan(model: object) -> str:
+    """The plan that Triptych executed to train a model, as the estimator's ``explain`` returns it.
+
+    model : what ``fit`` has returned, in this session
+    """
+    return SparkSession.active()._jvm.dev.triptych.ml.RunSummary.of(model._java_obj.summary()).plan()
 
 
 _MOVED = {

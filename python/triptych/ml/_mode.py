@@ -34,7 +34,10 @@ class ModeParams(JavaParams):
     aggregation : ``tree``, ``all-reduce`` or ``reduce-scatter`` for sync mode; by default all-reduce
         for ``lbfgs`` in local mode or with one worker, else tree
     localPasses : maximum passes of local SGD that warm-start ``lbfgs`` (default: none)
-    epochs : passes over the data, counted over all workers together (default: up to 10)
+    epochs : passes over the data, counted over all workers together (default: up to 10);
+        setting it, even to 10, turns off early stopping and the default refinement
+    refinement : whether synchronous L-BFGS finishes a convex model after mini-batch training; by
+        default it does in async and gossip modes unless epochs or optimizer is set
     batchSize : mini-batch size per worker, 0 for full batch; by default chosen from the data
     stepSize : initial step size; by default tuned on a sample
     schedule : step-size decay; the default depends on the optimizer
@@ -61,6 +64,7 @@ class ModeParams(JavaParams):
     aggregation = _param("aggregation", TypeConverters.toString, "gradient aggregation for sync mode")
     localPasses = _param("localPasses", TypeConverters.toInt, "warm-start passes for lbfgs (>= 0)")
     epochs = _param("epochs", TypeConverters.toFloat, "passes over the data (> 0)")
+    refinement = _param("refinement", TypeConverters.toBoolean, "whether L-BFGS follows mini-batch training")
     batchSize = _param("batchSize", TypeConverters.toInt, "mini-batch size, 0 for full batch")
     stepSize = _param("stepSize", TypeConverters.toFloat, "initial step size (> 0)")
     schedule = _param("schedule", TypeConverters.toString, "step-size decay")
@@ -81,7 +85,7 @@ class ModeParams(JavaParams):
     _NAMES = (
         "mode numWorkers seed syncAlgorithm epochs batchSize stepSize schedule optimizer consistency"
         " staleness numServers deployment topology mixing gossipAlgorithm tracePoints maxWait"
-        " aggregation localPasses checkpointDir checkpointSeconds resumeFrom syncParallelism"
+        " aggregation localPasses checkpointDir checkpointSeconds resumeFrom syncParallelism refinement"
     ).split()
 
     def __init__(self, **params: Any) -> None:
@@ -113,6 +117,13 @@ class ModeParams(JavaParams):
             if "Unsupported ML operator" in str(e):  # what a Spark Connect server says
                 raise RuntimeError(_NO_JAR) from None
             raise
+
+    def explain(self, dataset: Any) -> str:
+        """Returns the plan that ``fit`` would execute. Reads the data, but does not train."""
+        if is_remote():
+            raise RuntimeError("explain needs classic PySpark; with Spark Connect, the server logs the plan of a fit")
+        self._transfer_params_to_java()
+        return self._java_obj.explain(dataset._jdf)
 
     def fitMultiple(self, dataset: Any, paramMaps: Any) -> Any:
         """Fits a model for each param map, as in PySpark, but loads the dataset once."""
@@ -175,6 +186,14 @@ class ModeParams(JavaParams):
     def getAggregation(self) -> str:
         """Returns how sync mode sums gradients."""
         return self.getOrDefault(self.aggregation)
+
+    def setRefinement(self: Self, value: bool) -> Self:
+        """Sets whether synchronous L-BFGS finishes a convex model after mini-batch training."""
+        return self._set(refinement=value)
+
+    def getRefinement(self) -> bool:
+        """Returns whether synchronous L-BFGS finishes a convex model, if that was set."""
+        return self.getOrDefault(self.refinement)
 
     def setLocalPasses(self: Self, value: int) -> Self:
         """Sets the maximum passes of local SGD that warm-start L-BFGS."""

@@ -11,6 +11,7 @@ import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.spark.sql.SparkSession;
 
 /** Shows an experiment's progress on standard error, and collects its runs for Spark's web UI. */
@@ -58,17 +59,21 @@ final class ConsoleProgress implements Progress {
   @Override
   public Progress.Step begin(String title, boolean isTimed) {
     // A race has no planned number of epochs, so its bar shows the budget.
+    AtomicReference<String> phase = new AtomicReference<>("");
     TaskProgress bar =
         TaskProgress.ofTraining(
             title,
-            isLimited() ? (used, all) -> timeLeft(budget.secondsLeft()) : TaskProgress.EPOCHS);
+            (done, all) ->
+                isLimited()
+                    ? timeLeft(budget.secondsLeft())
+                    : phase.get() + TaskProgress.EPOCHS.inWords(done, all));
     ProgressListener listener =
         isLimited()
             ? (epochs, all) ->
                 bar.progressed(budget.totalSeconds() - budget.secondsLeft(), budget.totalSeconds())
             : bar;
     listener.progressed(0, 1);
-    LiveRun run = new LiveRun(title, listener, bar::close);
+    LiveRun run = new LiveRun(title, listener, phase::set, bar::close);
     if (isTimed) {
       live.add(run);
     }

@@ -1,5 +1,6 @@
 package dev.triptych.cli;
 
+import dev.triptych.core.training.Decision;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
@@ -46,6 +47,23 @@ record ExperimentJob(Subcommand command, TrainingOptions options, Experiment exp
         if (!session.isOwn()) {
           loaded.data().unpersist();
         }
+      }
+    }
+  }
+
+  /** Prints the plan of a training, and returns the exit status. */
+  int explain() {
+    try (SparkOptions.Session session = options.openSpark()) {
+      ExperimentRunner runner = ConsoleProgress.unlimited(session.spark());
+      LoadedProblem loaded = ConsoleProgress.load(runner, experiment);
+      try {
+        command.out().println(loaded.inWords());
+        command.print(loaded.notes());
+        command.out().println();
+        Decision.text(runner.explain(experiment, loaded)).lines().forEach(command.out()::println);
+        return ExitStatus.OK;
+      } finally {
+        loaded.data().unpersist();
       }
     }
   }

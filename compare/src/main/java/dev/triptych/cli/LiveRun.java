@@ -2,6 +2,7 @@ package dev.triptych.cli;
 
 import static dev.triptych.cli.OptionValues.text;
 
+import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
@@ -11,6 +12,7 @@ import dev.triptych.spark.ProgressListener;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** What is known of a run while it goes on, and when it is done, as HTML. Thread-safe. */
@@ -21,6 +23,8 @@ final class LiveRun implements Progress.Step {
   private final String title;
   private final ProgressListener next;
   private final Runnable onClose;
+  private final Consumer<String> onPhase;
+  private String phase = "";
   private String progress = "";
   private List<TracePoint> trace = new ArrayList<>();
   private @Nullable LiveStatus status;
@@ -30,8 +34,10 @@ final class LiveRun implements Progress.Step {
    *
    * @param title such as {@code async, seed 2 (2 of 5)}
    * @param next hears the same
+   * @param onPhase receives a prefix that names the current phase
    */
-  LiveRun(String title, ProgressListener next, Runnable onClose) {
+  LiveRun(String title, ProgressListener next, Consumer<String> onPhase, Runnable onClose) {
+    this.onPhase = onPhase;
     this.onClose = onClose;
     this.title = title;
     this.next = next;
@@ -40,7 +46,13 @@ final class LiveRun implements Progress.Step {
   @Override
   public synchronized void progressed(double done, double all) {
     next.progressed(done, all);
-    progress = text("epoch %.2f of %s", Math.min(done, all), all);
+    progress = phase + text("epoch %.2f of %s", Math.min(done, all), all);
+  }
+
+  @Override
+  public synchronized void began(Phase current) {
+    phase = current == Phase.MAIN ? "" : current.optionName().replace('-', ' ') + ", ";
+    onPhase.accept(phase);
   }
 
   @Override

@@ -214,10 +214,10 @@ final class Results implements ResultSink {
             run.trainSeconds(),
             conditions.isEmpty() ? "" : " (" + conditions + ")",
             metric)
-        + (refinement == null || run.mode().equals("sync")
+        + (refinement == null
             ? ""
             : text(
-                "%nThis includes %s at the end; set --epochs to train in this mode only.",
+                "%nThis includes %s at the end; add --no-refinement to train in this mode only.",
                 refinement));
   }
 

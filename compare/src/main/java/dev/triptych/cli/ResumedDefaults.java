@@ -44,7 +44,9 @@ final class ResumedDefaults {
       saved = CheckpointDirectory.newestFingerprint(SyncSettings.checkpointFolder(directory), conf);
     }
     if (!isSet(command, "--workers")) {
-      options.run.workers = NumberUtils.toInt(saved.get("workers"), options.run.workers);
+      options.run.workers =
+          NumberUtils.toInt(
+              saved.getOrDefault("workers", saved.get("plan-workers")), options.run.workers);
     }
   }
 

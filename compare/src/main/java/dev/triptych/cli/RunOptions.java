@@ -7,11 +7,11 @@ import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.experiment.RunSpec;
-import dev.triptych.spark.data.RequestedSteps;
 import dev.triptych.spark.worker.Timeouts;
 import java.time.Duration;
 import java.util.Arrays;
@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 
 /** How to train, whatever the mode. */
 final class RunOptions {
-  static final int DEFAULT_WORKERS = 4;
+  static final int DEFAULT_WORKERS = Request.FrontEnd.TRAIN.minWorkers;
 
   private static final Pattern SLOW_WORKER = Pattern.compile("(\\d{1,9}):(\\d+(?:\\.\\d+)?)x?");
 
@@ -52,19 +52,18 @@ final class RunOptions {
       names = "--epochs",
       paramLabel = "E",
       description =
-          "Passes over the data by all workers together (default: up to 10, after which train"
-              + " continues an unconverged linear model with L-BFGS; a comparison runs to"
-              + " --target or to 1%% and 0.1%% relative suboptimality, for at most ten times the"
-              + " fastest time to --target or 1%%).")
+          "Passes over the data by all workers together; turns off early stopping and refinement"
+              + " (default: train runs L-BFGS on a linear model to --tolerance, and anything else for up to 10;"
+              + " a comparison runs to --target or to 1%% and 0.1%% relative suboptimality, for at most ten times"
+              + " the fastest time to --target or 1%%).")
   @Nullable Double epochs;
 
   @Option(
       names = "--batch",
       paramLabel = "B",
       description =
-          "Mini-batch size per worker; 0 for full batch (default: 4 to 128, aiming at 256"
-              + " mini-batches per epoch, or 128 in async mode; up to thousands for linear"
-              + " models on large data).")
+          "Mini-batch size per worker; 0 for full batch (default: 4 to 128 rows, and up to thousands for"
+              + " linear models on large data; see train --explain).")
   @Nullable Integer batch;
 
   @Option(
@@ -210,8 +209,8 @@ final class RunOptions {
 
   /** Returns the checked options as a value. */
   RunSpec spec(boolean followsSlots, SparkConf conf) {
-    RequestedSteps steps =
-        new RequestedSteps(
+    Request.StepSettings steps =
+        new Request.StepSettings(
             optimizer == null ? null : stochasticOptimizer(), stepSize, schedule, batch);
     Duration timeout = maxWait != null ? maxWait : Timeouts.defaultMaxWait(conf);
     return new RunSpec(

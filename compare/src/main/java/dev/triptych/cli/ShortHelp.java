@@ -15,7 +15,10 @@ final class ShortHelp {
   /** Titles, each with its options. */
   private static final String[][] GROUPS = {
     {"Problem", "--data --label-column --ignore-columns --holdout --problem --lambda --intercept"},
-    {"Training", "--modes --workers --budget --epochs --target --seeds --slow-worker --pace"},
+    {
+      "Training",
+      "--modes --workers --budget --epochs --target --seeds --slow-worker --pace --explain"
+    },
     {"Simulated cluster", "--costs --network --sweep"},
     {"General", "--master --conf --out --config --help " + ALL}
   };

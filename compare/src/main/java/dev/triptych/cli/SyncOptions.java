@@ -18,7 +18,7 @@ final class SyncOptions {
       names = "--sync-algorithm",
       paramLabel = "NAME",
       description =
-          "lbfgs (L-BFGS with a local-SGD warm start), gd (full-batch gradient descent),"
+          "lbfgs (L-BFGS, see --local-passes), gd (full-batch gradient descent),"
               + " gd-line-search (gd with line search), sgd (mini-batch SGD), local-sgd (averages"
               + " weights every --local-steps) or svrg (variance-reduced SGD) (default: lbfgs;"
               + " sgd with --optimizer).")
@@ -41,8 +41,8 @@ final class SyncOptions {
           "Gradient aggregation: tree (a Spark job per step), reduce-scatter (long-running"
               + " tasks that each update a slice of the weights; for gd and sgd) or all-reduce"
               + " (long-running tasks that each hold all weights; for gd, sgd and lbfgs). The"
-              + " last two keep model-sized data off the driver (default: tree; a comparison"
-              + " without --epochs adds all-reduce).")
+              + " last two keep model-sized data off the driver (default: tree, except that train uses all-reduce"
+              + " for L-BFGS in local mode; a comparison without --epochs times both).")
   @Nullable Aggregation aggregation;
 
   @Option(
@@ -61,6 +61,21 @@ final class SyncOptions {
               + " and for train in async and gossip modes without --epochs (default: 0.001 on large data).")
   @Nullable Double tolerance;
 
+  @Option(
+      names = "--local-passes",
+      paramLabel = "K",
+      description =
+          "Maximum passes of local AdaGrad that warm-start lbfgs (default: 3, or none where train"
+              + " would have to shuffle large data for them).")
+  @Nullable Integer localPasses;
+
+  @Option(
+      names = "--no-refinement",
+      fallbackValue = "true",
+      description =
+          "train: do not finish a linear or softmax model of async or gossip mode with synchronous L-BFGS.")
+  boolean noRefinement;
+
   private final RunOptions run;
 
   SyncOptions(RunOptions run) {
@@ -73,6 +88,10 @@ final class SyncOptions {
         tolerance() >= 0 && tolerance() < 1,
         "--tolerance: expected a number from 0 to below 1, got %s",
         tolerance());
+    require(
+        localPasses == null || localPasses >= 0,
+        "--local-passes: expected 0 or more, got %d",
+        localPasses);
     OptionValues.requireDistinct("--parallelism", parallelisms);
     int batch = run.batch == null ? 1 : run.batch;
     SyncSettings.check(
@@ -101,7 +120,14 @@ final class SyncOptions {
   /** Returns the checked options as a value. */
   SyncSpec spec(int localSteps) {
     return new SyncSpec(
-        algorithm(), aggregation, backupWorkers, localSteps, tolerance, parallelisms);
+        algorithm(),
+        aggregation,
+        backupWorkers,
+        localSteps,
+        tolerance,
+        parallelisms,
+        localPasses,
+        !noRefinement);
   }
 
   private double tolerance() {

@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Trains in one mode and writes the model, {@code runs.json} and the report. */
 @Command(
@@ -11,10 +12,18 @@ import picocli.CommandLine.Mixin;
 final class TrainCommand extends Subcommand {
   @Mixin final TrainingOptions options = new TrainingOptions(false);
 
+  @Option(
+      names = "--explain",
+      fallbackValue = "true",
+      description = "Read the data and print the training plan; train and write nothing.")
+  boolean explain;
+
   @Override
   public Integer call() throws IOException {
-    return options.helpAll
-        ? printUsage()
-        : new ExperimentJob(this, options, options.experiment(null)).run();
+    if (options.helpAll) {
+      return printUsage();
+    }
+    ExperimentJob job = new ExperimentJob(this, options, options.experiment(null));
+    return explain ? job.explain() : job.run();
   }
 }

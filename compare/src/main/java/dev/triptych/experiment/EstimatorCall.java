@@ -4,10 +4,11 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Transport;
+import dev.triptych.core.plan.Request;
+import dev.triptych.core.training.ExecutedPlan;
+import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.TracePoint;
-import dev.triptych.spark.data.RequestedSteps;
 import dev.triptych.sync.SyncSettings;
-import dev.triptych.sync.SyncTrainer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Translates a variant into the constructor call of a Python estimator. */
-record EstimatorCall(Experiment experiment, LoadedProblem problem, Variant variant) {
+record EstimatorCall(Experiment experiment, Variant variant, ExecutedPlan plan) {
   private static final List<String> WITHOUT_PARAM =
       List.of(
           "--partition",
@@ -63,16 +64,15 @@ record EstimatorCall(Experiment experiment, LoadedProblem problem, Variant varia
     addModeParams(params);
     if (variant.mode() == Mode.SYNC
         && experiment.sync().algorithm() == SyncSettings.Algorithm.LBFGS) {
-      boolean startsLocally =
-          experiment.run().steps().optimizer() == null
-              && !variant.isModelParallel()
-              && SyncTrainer.canStartLocally(problem.objective(), problem.data());
-      params.put("localPasses", startsLocally ? VariantTrainer.LOCAL_PASSES : null);
+      int localPasses =
+          Objects.requireNonNullElse(
+              experiment.sync().localPasses(), Request.FrontEnd.COMPARE.localPasses);
+      params.put("localPasses", plan.phases().containsValue(Phase.WARM_START) ? localPasses : null);
       // Without an intercept, only the command line preconditions a model-parallel run.
       boolean takesOtherSteps = variant.isModelParallel() && !model.intercept();
       params.put("maxIter", end == null || takesOtherSteps ? null : end.updates() + 1);
     } else {
-      RequestedSteps steps = experiment.run().steps();
+      Request.StepSettings steps = experiment.run().steps();
       params.put("optimizer", steps.optimizer() == null ? null : steps.optimizer().name());
       params.put("stepSize", steps.stepSize());
       params.put("schedule", steps.schedule() == null ? null : steps.schedule().optionName());

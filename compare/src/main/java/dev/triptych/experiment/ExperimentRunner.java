@@ -2,15 +2,20 @@ package dev.triptych.experiment;
 
 import dev.triptych.async.train.StandaloneServers;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.Planner;
+import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.worker.TaskSlots;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
+import org.jspecify.annotations.Nullable;
 
 /** Loads and runs experiments on a Spark session, within one time budget. */
 public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress progress) {
@@ -52,14 +57,27 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
     boolean isSimulated = experiment.simulated() != null;
     LoadedProblem problem = isSimulated ? loaded.gathered(experiment.run().workers()) : loaded;
     Experiment resolved = experiment.withWorkers(problem.data().numWorkers());
-    try (TrainingSession session =
-        new TrainingSession(
-            problem.objective(), problem.data(), resolved.run().steps(), resolved.run().seed())) {
+    try (TrainingSession session = problem.newSession(resolved.run().seed())) {
       return new Trials(this, resolved, problem, session, sink).run();
     } finally {
       if (isSimulated) {
         problem.data().unpersist();
       }
+    }
+  }
+
+  /** Returns the plan of a training, after preparing its data. */
+  public List<Decision> explain(Experiment experiment, LoadedProblem problem) {
+    Experiment resolved = experiment.withWorkers(problem.data().numWorkers());
+    Variant variant = Variant.all(resolved).get(0);
+    if (variant.mode() == Mode.MLLIB) {
+      return List.of(new Decision("Solver", "MLlib", Choice.SET));
+    }
+    try (TrainingSession session = problem.newSession(resolved.run().seed())) {
+      return new VariantTrainer(resolved, problem, session, ResultSink.NONE)
+          .plan(variant, resolved.run().settings(), true)
+          .plan()
+          .decisions();
     }
   }
 
@@ -81,26 +99,31 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
     }
     LoadedProblem loaded =
         ProblemLoader.load(
-            spark, experiment, workers(experiment, slots), rowLimit(experiment, slots), progress);
+            spark,
+            experiment,
+            fixedWorkers(experiment, slots),
+            slots,
+            rowLimit(experiment, slots),
+            progress);
     ModelMemory.check(experiment, loaded);
     return loaded;
   }
 
-  /**
-   * Returns one worker per slot, unless the user chose their number or a graph needs the default.
-   */
-  static int workers(Experiment experiment, int slots) {
-    int minimum = experiment.run().workers();
-    if (!experiment.run().followsSlots() || slots <= minimum) {
-      return minimum;
+  /** Returns the number of workers unless the planner may choose it. */
+  private static @Nullable Choice<Integer> fixedWorkers(Experiment experiment, int slots) {
+    int given = experiment.run().workers();
+    if (!experiment.run().followsSlots()) {
+      boolean isSet = experiment.arguments().options().containsKey("--workers");
+      return new Choice<>(
+          given, isSet ? Choice.SET : experiment.simulated() != null ? "default" : Planner.RESUMED);
     }
     try {
-      if (experiment.modes().contains(Mode.GOSSIP)) {
+      if (slots > given && experiment.modes().contains(Mode.GOSSIP)) {
         experiment.gossip().checkGraph(slots);
       }
-      return slots;
+      return null;
     } catch (InvalidInputException e) {
-      return minimum;
+      return new Choice<>(given, "the graph cannot have a node per task slot");
     }
   }
 

@@ -5,13 +5,14 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Softmax;
+import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.ml.training.Stopping;
 import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.Level;
@@ -55,7 +56,7 @@ record Goal(double start, double optimum, boolean isApproximate) {
       TrainingSession session,
       double maxSeconds,
       ProgressListener progress) {
-    Objective objective = session.objective();
+    Objective objective = session.objective(experiment.run().steps());
     RunSettings settings = experiment.run().settings();
     Double known = loaded.problem().optimum();
     if (known != null) {
@@ -78,19 +79,28 @@ record Goal(double start, double optimum, boolean isApproximate) {
             && experiment.sync().aggregations(experiment.isRace()).contains(Aggregation.ALL_REDUCE);
     Aggregation aggregation =
         loaded.isLocal() || usesAllReduce ? Aggregation.ALL_REDUCE : Aggregation.TREE;
-    boolean isLarge = Stopping.isLarge(loaded.data());
-    double tolerance = isLarge ? TOLERANCE_OF_LARGE_DATA : TOLERANCE;
+    boolean isLarge = CostModel.isLongPass(loaded.data().numStored());
+    boolean isWide = isWide(experiment, loaded);
+    // The warm start and its preconditioner gain early and lose only at high precision.
+    int localPasses = isLarge ? Request.FrontEnd.COMPARE.localPasses : 0;
+    Request request =
+        new Requests(experiment)
+            .ofOptimum(
+                isWide,
+                aggregation,
+                localPasses,
+                MAX_PASSES,
+                isLarge ? TOLERANCE_OF_LARGE_DATA : TOLERANCE);
     SyncSettings.Algorithm lbfgs = SyncSettings.Algorithm.LBFGS;
     TrainingMethod method =
         new TrainingMethod.Sync(
-            isWide(experiment, loaded)
+            isWide
                 ? Trainers.modelParallel(experiment, session, null)
                 : Trainers.of(experiment).sync(),
             lbfgs,
-            // The warm start and its preconditioner gain early and lose only at high precision.
-            isLarge ? VariantTrainer.LOCAL_PASSES : 0,
-            steps -> new SyncSettings(steps, lbfgs, tolerance).with(aggregation).withoutWeights());
-    TrainingRun found = session.train(method, run, progress);
+            localPasses,
+            steps -> new SyncSettings(steps, lbfgs).withoutWeights());
+    TrainingRun found = session.plan(request, method, run).train(run.budget(), progress);
     return found.stopReason() == StopReason.DIVERGED
         ? null
         : of(

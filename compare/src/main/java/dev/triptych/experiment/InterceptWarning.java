@@ -5,32 +5,33 @@ import dev.triptych.core.model.InterceptGain;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Softmax;
-import dev.triptych.spark.data.TrainingData;
+import dev.triptych.core.plan.DataSummary;
 import dev.triptych.spark.read.InputNotes;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.IntStream;
 
 /** Warns when a model without an intercept fits the user's data clearly worse than one with. */
 final class InterceptWarning {
   /** Bounds the driver's work: stored values in the sample, times parameters per feature. */
   private static final double MAX_SAMPLED_VALUES = 200_000;
 
-  private static final double MAX_SAMPLED_ROWS = 5000;
-
   private InterceptWarning() {}
 
-  static void addTo(InputNotes notes, Model model, double lambda, TrainingData data) {
+  static void addTo(InputNotes notes, Model model, double lambda, DataSummary data) {
     if (model.hasIntercepts() || !(model instanceof LinearModel || model instanceof Softmax)) {
       return;
     }
-    double share =
-        Math.min(
-            1,
-            Math.min(
-                MAX_SAMPLED_ROWS / data.numRows(),
-                MAX_SAMPLED_VALUES / data.numStored() / model.parametersPerFeature()));
+    ExampleBlock all = Objects.requireNonNull(data.sample());
+    double affordable =
+        MAX_SAMPLED_VALUES / (double) all.numStored() / model.parametersPerFeature();
+    int numRows = (int) Math.ceil(Math.min(1, affordable) * all.numRows());
     ExampleBlock sample =
-        ExampleBlock.concat(
-            data.sample((int) Math.ceil(share * (double) data.numRows() / data.numWorkers())));
+        all.pick(
+            IntStream.range(0, numRows)
+                .map(i -> (int) ((long) i * all.numRows() / numRows))
+                .toArray());
+    double share = numRows / (double) data.numRows();
     if (sample.numStored() == 0) {
       return;
     }

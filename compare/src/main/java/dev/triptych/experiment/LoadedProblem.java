@@ -1,9 +1,11 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.model.Objective;
+import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.Ratings;
+import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.read.InputNotes;
 import java.util.Locale;
@@ -13,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * A problem ready to be trained.
  *
  * @param objective what is minimized
- * @param data on what, persisted in Spark
+ * @param summarized on what, persisted in Spark
  * @param input how raw rows became the data
  * @param notes what to tell the user about the input
  * @param problem its facts for {@code runs.json}
@@ -21,11 +23,19 @@ import org.jspecify.annotations.Nullable;
  */
 public record LoadedProblem(
     Objective objective,
-    TrainingData data,
+    SummarizedData summarized,
     LoadedInput input,
     InputNotes notes,
     RunsFile.Problem problem,
     RunsFile.Data facts) {
+
+  public TrainingData data() {
+    return summarized.data();
+  }
+
+  TrainingSession newSession(long seed) {
+    return new TrainingSession(objective, summarized, null, seed);
+  }
 
   /** Returns the users and items of a matrix factorization, else null. */
   public @Nullable Ratings ratings() {
@@ -33,19 +43,25 @@ public record LoadedProblem(
   }
 
   boolean isLocal() {
-    return data.blocks().context().isLocal();
+    return data().blocks().context().isLocal();
   }
 
   /** The same for a simulation with so many workers. */
   LoadedProblem gathered(int numWorkers) {
-    return new LoadedProblem(objective, data.gathered(numWorkers), input, notes, problem, facts);
+    return new LoadedProblem(
+        objective,
+        SummarizedData.of(data().gathered(numWorkers), "simulated"),
+        input,
+        notes,
+        problem,
+        facts);
   }
 
   /** The same, its optimum known. */
   LoadedProblem withOptimum(double optimum) {
     return new LoadedProblem(
         objective,
-        data,
+        summarized,
         input,
         notes,
         new RunsFile.Problem(

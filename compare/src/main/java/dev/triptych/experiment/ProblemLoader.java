@@ -9,8 +9,9 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.Request;
 import dev.triptych.report.RunsFile;
-import dev.triptych.spark.data.Access;
 import dev.triptych.spark.data.ClassWeights;
 import dev.triptych.spark.data.DataDistribution;
 import dev.triptych.spark.data.InputLoader;
@@ -19,15 +20,14 @@ import dev.triptych.spark.data.LoadPlan;
 import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.Scale;
+import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.InputSchema;
-import dev.triptych.sync.Parallelism;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.spark.api.java.JavaRDD;
@@ -41,13 +41,12 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
   /** Simulated workers need no tasks; their shares are cut later. */
   private static final int TASKS_OF_SIMULATION = 4;
 
-  /**
-   * Loads the problem for {@code numWorkers}, or for fewer if the data is tiny and that is allowed.
-   */
+  /** Loads the problem for these workers, or for as many as the planner chooses. */
   static LoadedProblem load(
       SparkSession spark,
       Experiment experiment,
-      int numWorkers,
+      @Nullable Choice<Integer> workers,
+      int numSlots,
       RowLimit limit,
       Progress progress) {
     ProblemSpec problem = experiment.problem();
@@ -58,13 +57,17 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
     String scaling =
         isRatings ? "none" : Objects.requireNonNullElse(problem.scale(), named.defaultScale());
     boolean dependsOnLabels = problem.partition().kind() == DataDistribution.Kind.DIRICHLET;
+    if (workers != null && experiment.simulated() != null && !dependsOnLabels) {
+      workers = new Choice<>(Math.min(workers.value(), TASKS_OF_SIMULATION), workers.reason());
+    }
+    Request request =
+        new Requests(experiment)
+            .of(Variant.all(experiment).get(0), run.settings().budget(), workers);
     InputLoader loader =
         new InputLoader(
             spark,
             new LoadOptions(
-                experiment.simulated() != null && !dependsOnLabels
-                    ? Math.min(numWorkers, TASKS_OF_SIMULATION)
-                    : numWorkers,
+                workers != null ? workers.value() : Math.max(run.workers(), numSlots),
                 problem.partition(),
                 run.seed(),
                 problem.numFeatures(),
@@ -75,25 +78,9 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
             problem.columns(),
             problem.holdoutShare() == null ? null : new Holdout(problem.holdoutShare(), run.seed()),
             new InputNotes(),
-            new LoadPlan(
-                access(experiment), numWorkers > run.workers() ? run.workers() : 0, limit));
+            new LoadPlan(request, numSlots, !run.stragglers().isNone(), limit));
     ProblemLoader load = new ProblemLoader(experiment, loader, named, scaling);
     return isRatings ? load.ratings() : load.examples();
-  }
-
-  private static Access access(Experiment experiment) {
-    RunSpec run = experiment.run();
-    if (experiment.compares()
-        || !experiment.modes().equals(List.of(Mode.SYNC))
-        || experiment.sync().algorithm().drawsMiniBatches()
-        || experiment.sync().has(Parallelism.MODEL)
-        || !run.stragglers().isNone()) {
-      return Access.MINI_BATCHES;
-    }
-    if (run.target() != null) {
-      return Access.FULL_PASSES_AFTER_WARM_START; // The steps that a comparison has timed.
-    }
-    return run.followsSlots() ? Access.FULL_PASSES_ON_ALL_SLOTS : Access.FULL_PASSES;
   }
 
   private LoadedProblem examples() {
@@ -103,19 +90,23 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
     if (problem.numClasses() != null && spec.name().equals(ModelSpec.SOFTMAX)) {
       input = withClasses(input, problem.numClasses());
     }
-    TrainingData data = input.data();
+    SummarizedData data = input.summarized();
     if (problem.classWeights() != null) {
       // Catalog datasets are documented with their mapped labels.
       data =
-          ClassWeights.parse(
-                  problem.classWeights(),
-                  spec.labelKind(),
-                  named.catalogued() == null ? new ClassLabels(input.schema().classes()) : null)
-              .weigh(data);
+          data.with(
+                  ClassWeights.parse(
+                          problem.classWeights(),
+                          spec.labelKind(),
+                          named.catalogued() == null
+                              ? new ClassLabels(input.schema().classes())
+                              : null)
+                      .weigh(data.data()))
+              .profiled(false);
     }
-    Model model = spec.build(data.numFeatures(), input.schema().classes().size());
+    Model model = spec.build(data.data().numFeatures(), input.schema().classes().size());
     if (named.generated() == null && named.catalogued() == null && !spec.isUserDefined()) {
-      InterceptWarning.addTo(loader.notes(), model, spec.lambda(), data);
+      InterceptWarning.addTo(loader.notes(), model, spec.lambda(), data.summary());
     }
     if (input.scaling() != null && spec.isUserDefined() && !(model instanceof LinearModel)) {
       loader
@@ -157,17 +148,18 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
             true,
             ratings.mean(),
             problem.model().initScale());
-    return problem(model, ratings.data(), input, null, sizes);
+    return problem(model, input.summarized(), input, null, sizes);
   }
 
   private LoadedProblem problem(
       Model model,
-      TrainingData data,
+      SummarizedData summarized,
       LoadedInput input,
       @Nullable Double optimum,
       Map<String, String> found) {
     ProblemSpec problem = experiment.problem();
     ModelSpec spec = problem.model();
+    TrainingData data = summarized.data();
     JavaRDD<ExampleBlock> tests = data.test();
     Long numTestRows =
         tests == null ? null : tests.map(block -> (long) block.numRows()).reduce(Long::sum);
@@ -181,7 +173,7 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
     details.putAll(found);
     return new LoadedProblem(
         new Objective(model, Regularizer.elasticNet(spec.lambda(), spec.elasticNet())),
-        data,
+        summarized,
         input,
         loader.notes(),
         new RunsFile.Problem(
@@ -218,6 +210,6 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
             schema.decimal(),
             schema.missingValues(),
             schema.indexBase());
-    return new LoadedInput(input.data(), extended, input.scaling(), input.ratings());
+    return new LoadedInput(input.summarized(), extended, input.scaling(), input.ratings());
   }
 }

@@ -36,7 +36,7 @@ record Recipes(
           "modes seeds budget no-control slow-worker pace compute-delay snapshots no-weights workers"
               + " epochs aggregation parallelism transport gossip-algorithm costs network sweep compression sparsify record-order replay-order");
   private static final Set<String> SYNC =
-      names("sync-algorithm backup-workers tolerance local-steps");
+      names("sync-algorithm backup-workers tolerance local-steps local-passes");
   private static final Set<String> ASYNC =
       names(
           "shards servers spare-servers deployment consistency staleness delay-rule kkt-filter push-every replicas progress-interval wire");
@@ -99,7 +99,7 @@ record Recipes(
       words.add("--no-weights"); // Only tree aggregation can save such a model.
     }
     words.removeIf(String::isEmpty);
-    EstimatorCall estimator = new EstimatorCall(experiment, problem, variant);
+    EstimatorCall estimator = new EstimatorCall(experiment, variant, run.plan());
     return new Recipe(
         hasSharedData ? String.join(" ", words) : null,
         estimator.text(

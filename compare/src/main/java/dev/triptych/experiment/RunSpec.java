@@ -2,11 +2,11 @@ package dev.triptych.experiment;
 
 import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
-import dev.triptych.spark.data.RequestedSteps;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +22,7 @@ public record RunSpec(
     boolean followsSlots,
     @Nullable Double epochs,
     @Nullable Double target,
-    RequestedSteps steps,
+    Request.StepSettings steps,
     long seed,
     Stragglers stragglers,
     Duration maxWait,

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param aggregation null for the default
  * @param tolerance null for the default
  * @param parallelisms one for a training; a comparison runs each
+ * @param localPasses null for the default
+ * @param mayRefine whether L-BFGS may finish a training in another mode
  */
 public record SyncSpec(
     SyncSettings.Algorithm algorithm,
@@ -21,7 +23,9 @@ public record SyncSpec(
     int backupWorkers,
     int localSteps,
     @Nullable Double tolerance,
-    List<Parallelism> parallelisms) {
+    List<Parallelism> parallelisms,
+    @Nullable Integer localPasses,
+    boolean mayRefine) {
   boolean has(Parallelism parallelism) {
     return parallelisms.contains(parallelism);
   }

@@ -1,11 +1,11 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.ml.training.Stopping;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.Protocol;
 import dev.triptych.report.RunsFile;
@@ -91,7 +91,7 @@ final class Trials {
     this.variants = Variant.all(experiment);
     this.goal = experiment.compares() && experiment.run().target() == null ? goal() : null;
     this.secondsLeftAfterWarmUp = (1 - MAX_WARM_UP_SHARE) * budget.trainingSecondsLeft();
-    this.limits = new RunLimits(experiment, goal, Stopping.isLarge(problem.data()));
+    this.limits = new RunLimits(experiment, goal, CostModel.isLongPass(problem.data().numStored()));
     this.log =
         new RunLog(
             experiment, problem, goal, new Recipes(experiment, problem, goal, hasSharedData()));

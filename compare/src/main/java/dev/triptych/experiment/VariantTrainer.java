@@ -4,10 +4,10 @@ import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
 import dev.triptych.async.train.WeightsSink;
-import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.RunSettings;
@@ -15,8 +15,7 @@ import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
-import dev.triptych.ml.training.ConvergencePolicy;
-import dev.triptych.ml.training.Stopping;
+import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.peer.MllibTrainer;
@@ -35,9 +34,6 @@ import org.slf4j.LoggerFactory;
 
 /** Trains the variants of an experiment on one loaded problem. Not thread-safe. */
 final class VariantTrainer {
-  /** After three, L-BFGS progresses faster than further local passes. */
-  static final int LOCAL_PASSES = 3;
-
   private static final Logger LOG = LoggerFactory.getLogger(ExperimentRunner.class);
   private static final double DEFAULT_SLOWDOWN = 5;
   private static final int WARM_UP_STEPS = 6;
@@ -72,20 +68,17 @@ final class VariantTrainer {
 
   /** Runs a variant untimed, with its real steps, for about {@code seconds} at most. */
   void warmUp(Variant variant, double seconds, ProgressListener progress) {
-    TrainingMethod method = method(variant, false);
     RunSettings settings = experiment.run().settings().with(Stragglers.none());
-    int batchSize = session.withSteps(method, settings).batchSize();
+    PlannedRun planned = plan(variant, settings, false);
+    int batchSize = planned.plan().steps().batchSize().value();
     boolean isFull = takesFullPasses(variant);
     // A time limit splits a run into jobs, but also makes its trace cheaper.
-    Double limit = isFull || Stopping.isLarge(problem.data()) ? (Double) seconds : null;
+    Double limit =
+        isFull || CostModel.isLongPass(problem.data().numStored()) ? (Double) seconds : null;
     long start = System.nanoTime();
     double perEpoch =
         WarmUp.run(
-            epochs -> {
-              TrainingRun run =
-                  session.train(method, settings, new Budget(epochs, null, limit, 4), progress);
-              return secondsPerEpoch(run);
-            },
+            epochs -> secondsPerEpoch(planned.train(new Budget(epochs, null, limit, 4), progress)),
             isFull ? WARM_UP_FULL_PASSES : WARM_UP_STEPS * problem.data().epochsPerStep(batchSize),
             isFull ? Math.min(settings.epochs(), WARM_UP_FULL_PASSES) : settings.epochs(),
             () -> seconds - (double) (System.nanoTime() - start) / 1e9);
@@ -139,42 +132,34 @@ final class VariantTrainer {
       return DivergenceRule.judge(
           new MllibTrainer().train(problem.objective(), problem.data(), settings, progress));
     }
-    TrainingMethod method = method(variant, keep);
-    if (experiment.compares()) {
-      return timed(variant, method, settings, progress);
-    }
-    SyncSpec sync = experiment.sync();
-    ConvergencePolicy policy =
-        new ConvergencePolicy(
-            experiment.run().epochs() == null && !experiment.gossip().allowDisconnected(),
-            Stopping.of(
-                problem.objective(),
-                problem.data(),
-                new StopRule(Integer.MAX_VALUE, sync.effectiveTolerance()),
-                sync.tolerance() != null),
-            "--epochs",
-            "--optimizer and --step-size",
-            warning -> LOG.warn("{}: {}", variant.label(), warning));
-    return session.fit(method, settings, policy, progress);
+    PlannedRun planned = plan(variant, settings, keep);
+    return experiment.compares()
+        ? timed(variant, planned, budget, progress)
+        : planned.fit(progress, warning -> LOG.warn("{}: {}", variant.label(), warning));
+  }
+
+  /** Prepares the data for a variant, and plans its run. */
+  PlannedRun plan(Variant variant, RunSettings settings, boolean keep) {
+    return session.plan(
+        new Requests(experiment).of(variant, settings.budget(), null),
+        method(variant, keep),
+        settings);
   }
 
   /** Trainers check their time every half epoch, so a slower mode is limited by its epochs. */
   private TrainingRun timed(
-      Variant variant, TrainingMethod method, RunSettings settings, ProgressListener progress) {
-    Budget budget = settings.budget();
+      Variant variant, PlannedRun planned, Budget budget, ProgressListener progress) {
     Double perEpoch = secondsPerEpoch.get(variant.label());
     double epochs =
         budget.maxSeconds() == null || perEpoch == null
             ? 1
             : EPOCH_MARGIN * budget.maxSeconds() / perEpoch;
     if (epochs >= Math.min(0.5, budget.epochs()) || !experiment.isAdaptive()) {
-      return session.train(method, settings, progress);
+      return planned.train(budget, progress);
     }
     TrainingRun run =
-        session
+        planned
             .train(
-                method,
-                settings,
                 new Budget(
                     Math.max(1e-6, epochs),
                     budget.target(),
@@ -206,7 +191,7 @@ final class VariantTrainer {
           new TrainingMethod.Sync(
               variant.isModelParallel() ? modelParallel(keep) : trainers.sync(),
               experiment.sync().algorithm(),
-              LOCAL_PASSES,
+              0,
               run -> syncSettings(variant, run, keep));
       case ASYNC ->
           new TrainingMethod.Async(
@@ -237,10 +222,9 @@ final class VariantTrainer {
     return sparseWeights;
   }
 
-  /** Returns true if the convergence check of {@code train} needs the weights on the driver. */
+  /** Returns true if the last phases of {@code train} may need the weights on the driver. */
   private boolean checksWeights() {
-    return !experiment.compares()
-        && problem.objective().model().numParameters() <= ConvergencePolicy.MAX_PROBED_PARAMETERS;
+    return !experiment.compares() && hasFewWeights();
   }
 
   private boolean hasFewWeights() {
@@ -291,9 +275,7 @@ final class VariantTrainer {
     if (!checksWeights() && (!keep || !wanted)) {
       return all.withWeightsTo(WeightsSink.none());
     }
-    // Only the driver can convert weights back from conditioned variables.
-    boolean mayBeConditioned = model.numParameters() <= TrainingSession.MAX_CONDITIONED_PARAMETERS;
-    if (served == null || hasFewWeights() || mayBeConditioned || !(model instanceof LinearModel)) {
+    if (served == null || hasFewWeights() || !(model instanceof LinearModel)) {
       return all; // Saved or evaluated on the driver.
     }
     return all.withWeightsTo(served);

@@ -27,6 +27,7 @@ import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.Scale;
+import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.table.InputSchema;
 import dev.triptych.testing.SparkSessions;
@@ -82,7 +83,7 @@ class ServedModelIT {
     // Halving is exact, and shows that the weights are saved for unscaled features.
     LoadedInput input =
         new LoadedInput(
-            data,
+            SummarizedData.of(data, ""),
             InputSchema.ofVectors(FEATURES, List.of("0", "1"), 1),
             FeatureScaling.factor(FEATURES, 0.5),
             null);

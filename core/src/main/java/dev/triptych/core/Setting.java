@@ -7,7 +7,9 @@ public enum Setting implements OptionName {
   BACKUP_WORKERS,
   CHECKPOINT_DIR,
   DEPLOYMENT,
+  EPOCHS,
   GOSSIP_ALGORITHM,
+  MAX_ITERATIONS,
   MIXING,
   OPTIMIZER,
   PARALLELISM,
@@ -16,6 +18,7 @@ public enum Setting implements OptionName {
   SCHEDULE,
   SERVERS,
   SHARDS,
+  STEP_SIZE,
   SYNC_ALGORITHM,
   TOPOLOGY,
   WORKERS;

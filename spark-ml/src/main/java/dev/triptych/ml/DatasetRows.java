@@ -5,26 +5,28 @@ import static org.apache.spark.sql.functions.col;
 import static org.apache.spark.sql.functions.lit;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.core.OptionName;
+import dev.triptych.core.conditioning.DataProfile;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureIndex;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.data.LabelReader;
 import dev.triptych.core.data.LabelRule;
+import dev.triptych.core.data.OccurringFeatures;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.plan.Layout;
+import dev.triptych.core.plan.Request;
 import dev.triptych.ml.DatasetStatistics.BlockSummary;
-import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.spark.data.BlockTransform;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.PackedRows;
-import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.VectorRows;
 import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.rdd.TreeReduction;
-import dev.triptych.sync.SyncSettings;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -55,15 +57,6 @@ import scala.Predef;
  * its words.
  */
 public final class DatasetRows implements AutoCloseable {
-  /** Weights of more features do not fit the cache of a processor's core. */
-  private static final int MOST_FEATURES_IN_CACHE = 1 << 16;
-
-  /** Multiplications that take no longer than starting a Spark job. */
-  private static final double WORK_OF_A_SHORT_PASS = 1e7;
-
-  /** Those of a pass in one process that is not worth dealing the rows anew. */
-  private static final double WORK_OF_A_SHORT_LOCAL_PASS = 2e6;
-
   private final ModeParams<?> params;
 
   private final Dataset<Row> table;
@@ -72,7 +65,6 @@ public final class DatasetRows implements AutoCloseable {
   private @Nullable PackedRows packed;
   private int @Nullable [] columns;
   private @Nullable DatasetStatistics statistics;
-  private @Nullable TrainingData training;
 
   private DatasetRows(
       ModeParams<?> params,
@@ -200,17 +192,20 @@ public final class DatasetRows implements AutoCloseable {
     }
     Predef.require(labels.numRows() > 0, () -> "Nothing has been added to this summarizer.");
     FeatureStatistics features = BlockSummary.featuresOf(parts);
-    if (numFeatures > MOST_FEATURES_IN_CACHE
-        && isLinear()
-        && numStored < labels.numRows() * (double) numFeatures) {
+    boolean dropsAbsent =
+        CostModel.isWide(numFeatures)
+            && isLinear()
+            && numStored < labels.numRows() * (double) numFeatures;
+    if (dropsAbsent && parts.stream().allMatch(part -> part.hasOnlyOnes)) {
       FeatureHistogram occurring = rows.histogram(numFeatures);
       columns = occurring.features();
-      if (parts.stream().allMatch(part -> part.hasOnlyOnes)) {
-        features = FeatureStatistics.ofOnes(labels.numRows(), occurring.counts());
-      }
-    }
-    if (features == null) {
-      features = rows.statistics(renumbering(), columns == null ? numFeatures : columns.length);
+      features = FeatureStatistics.ofOnes(labels.numRows(), occurring.counts());
+    } else if (dropsAbsent) {
+      OccurringFeatures occurring = rows.occurring(numFeatures);
+      columns = occurring.features();
+      features = occurring.statistics();
+    } else if (features == null) {
+      features = rows.statistics(numFeatures);
     }
     return new DatasetStatistics(
         numFeatures,
@@ -248,45 +243,27 @@ public final class DatasetRows implements AutoCloseable {
   }
 
   /**
-   * The rows as training wants them: weights scaled to a mean of 1, classes 0 and 1 as −1 and +1
-   * where the model wants those. L-BFGS takes them where they lie, if they lie evenly; other
-   * algorithms need them shuffled. There are as many workers as the params say, else as Spark runs
-   * side by side, at most one for each row.
+   * Assigns the rows to workers as the planner says, without running a job. Row weights are scaled
+   * to a mean of 1, and classes 0 and 1 become −1 and +1 where the model wants those.
    *
-   * @param factors what the values of a column are multiplied with
    * @throws InvalidInputException if a label is none for the model
    */
-  TrainingData deal(double[] factors, Model model) {
+  SummarizedData assign(Request request, Model model) {
     DatasetStatistics seen = statistics();
     PackedRows rows = Objects.requireNonNull(packed);
-    boolean isScaled = Arrays.stream(factors).anyMatch(factor -> factor != 1);
-    FeatureStatistics features = isScaled ? seen.features().scaled(factors) : seen.features();
-    BlockTransform unscaled = preparation(model.labelKind(), seen);
-    BlockTransform scaling = isScaled ? scaling(factors) : block -> block;
-    BlockTransform scaled = block -> scaling.apply(unscaled.apply(block));
-    int numWorkers = numWorkers(rows, seen, model);
-    boolean dense = rows.isDense(factors.length, 0);
-    LoadOptions options = LoadOptions.of(numWorkers, params.getSeed(), model.labelKind());
-    if (takesFullPasses()
-        && rows.canOccupy(numWorkers)
-        && (!params.isDefined(params.numWorkers()) || numWorkers <= rows.numPartitions())) {
-      training = rows.inPlace(numWorkers, scaled, features);
-      boolean isCostlyView = isScaled || columns != null || rows.spansMoreExecutorsThan(numWorkers);
-      if (isCostlyView && !(isForLbfgs() && TrainingSession.prefersColumnOrder(model, training))) {
-        training = training.materialized();
-      }
-    } else if (isScaled && !dense && !takesFullPasses() && rows.isLarge(numWorkers)) {
-      // Scaling a block once per epoch is cheap, and scaled values would not compress.
-      training = rows.shuffled(options, unscaled, factors.length, false).view(scaling, features);
-    } else {
-      training = rows.shuffled(options, scaled, factors.length, dense).withStatistics(features);
-    }
-    return training;
-  }
-
-  private BlockTransform scaling(double[] factors) {
-    Shared<double[]> shared = new Shared<>(spark(), factors, factors.length);
-    return block -> block.scaleColumns(shared.get());
+    Layout layout =
+        rows.layout(
+            request,
+            model.numFeatures(),
+            model.parametersPerFeature(),
+            false,
+            spark().defaultParallelism());
+    return rows.assigned(
+        layout,
+        LoadOptions.of(layout.workers().value(), params.getSeed(), model.labelKind()),
+        preparation(model.labelKind(), seen),
+        columns != null,
+        new DataProfile(seen.labels(), seen.features()));
   }
 
   /** Leaves out features that never occur. */
@@ -317,33 +294,9 @@ public final class DatasetRows implements AutoCloseable {
     return table.sparkSession().sparkContext();
   }
 
-  private boolean takesFullPasses() {
-    return params.getMode().equals("sync")
-        && !params.isModelParallel() // Its workers must agree on the order of the rows.
-        && !(isForLbfgs() && params.getLocalPasses() > 0)
-        && !OptionName.parse(SyncSettings.Algorithm.class, params.getSyncAlgorithm())
-            .drawsMiniBatches();
-  }
-
   /** Whether weights of features that never occur are 0. */
   private boolean isLinear() {
     return params instanceof HasStandardization || params instanceof GeneralizedLinearRegression;
-  }
-
-  boolean isForLbfgs() {
-    return params.getMode().equals("sync") && params.getSyncAlgorithm().equals("lbfgs");
-  }
-
-  private int numWorkers(PackedRows rows, DatasetStatistics seen, Model model) {
-    if (params.isDefined(params.numWorkers())) {
-      return params.getNumWorkers();
-    }
-    boolean isLocal = spark().isLocal();
-    double work = (double) seen.numStored() * model.parametersPerFeature();
-    if (isForLbfgs() && work < (isLocal ? WORK_OF_A_SHORT_LOCAL_PASS : WORK_OF_A_SHORT_PASS)) {
-      return isLocal ? Math.min(rows.numPartitions(), rows.parallelism()) : 1;
-    }
-    return rows.parallelism();
   }
 
   private static ExampleBlock withSigns(ExampleBlock block) {
@@ -363,9 +316,6 @@ public final class DatasetRows implements AutoCloseable {
   public void close() {
     if (packed != null) {
       packed.close();
-    }
-    if (training != null) {
-      training.unpersist();
     }
   }
 }

@@ -132,18 +132,14 @@ public record DatasetStatistics(
         features = features == null ? new FeatureStatistics(numFeatures) : features;
         features.add(block);
       }
-      double[] values = new double[block.numRows()];
-      Arrays.setAll(values, block::label);
-      double[] weights = new double[values.length];
-      Arrays.setAll(weights, block::weight);
-      labels.add(ExampleBlock.dense(1, values, values).withWeights(weights));
+      labels.addLabels(block);
       if (haveClasses) {
-        for (int r = 0; r < values.length; r++) {
-          int label = (int) values[r];
+        for (int r = 0; r < block.numRows(); r++) {
+          int label = (int) block.label(r);
           if (label >= classWeights.length) {
             classWeights = Arrays.copyOf(classWeights, label + 1);
           }
-          classWeights[label] += weights[r];
+          classWeights[label] += block.weight(r);
         }
       }
     }

@@ -1,9 +1,12 @@
 package dev.triptych.ml;
 
+import dev.triptych.core.conditioning.FeatureTransform;
+import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.model.MllibModels;
 import java.util.Arrays;
@@ -26,7 +29,7 @@ public record Fit(Model model, double[] weights, TrainingRun run) {
    * @param start weights of the features as the data set has them, or null to start as the model
    *     does
    */
-  public static Fit of(
+  public static Solver<Fit> of(
       ModeParams<?> params, DatasetRows rows, Objective objective, double @Nullable [] start) {
     double[] factors = new double[objective.model().numFeatures()];
     Arrays.fill(factors, 1);
@@ -44,7 +47,7 @@ public record Fit(Model model, double[] weights, TrainingRun run) {
    *     does
    * @param factors by column, see {@link DatasetStatistics#factors}
    */
-  public static Fit of(
+  public static Solver<Fit> of(
       ModeParams<?> params,
       DatasetRows rows,
       Objective objective,
@@ -57,27 +60,26 @@ public record Fit(Model model, double[] weights, TrainingRun run) {
     if (start != null) {
       trained = trained.startingFrom(columns.weightsFrom(start, model));
     }
-    double[] ofValues = factors;
-    if (rows.columns() != null
-        && rows.isForLbfgs()
-        && Arrays.stream(factors).allMatch(factor -> factor > 0)) {
-      // Of wide rows the values stay, and the penalty changes instead: that is one number a column.
-      trained = trained.ofScaledFeatures(Arrays.stream(factors).map(f -> 1 / f).toArray());
-      ofValues = Arrays.stream(factors).map(f -> 1).toArray();
-    }
-    TrainingRun run =
-        new ModeTraining(params, trained, rows.deal(ofValues, trained.model())).train();
-    double[] weights = trained.original(run.collectedWeights());
-    return new Fit(model, columns.weightsTo(weights, model), run);
+    // A feature that never occurs needs no factor.
+    FeatureStatistics features = rows.statistics().features();
+    double[] effective = new double[factors.length];
+    Arrays.setAll(effective, j -> features.min(j) == 0 && features.max(j) == 0 ? 1 : factors[j]);
+    Objective problem = trained;
+    return ModeTraining.of(
+            params,
+            problem,
+            request -> rows.assign(request, problem.model()),
+            FeatureTransform.unlessOnes(effective))
+        .map(run -> new Fit(model, columns.weightsTo(run.collectedWeights(), model), run));
   }
 
   /** Trains on data whose feature j is multiplied by {@code factors[j]} already. */
-  public static Fit of(
+  public static Solver<Fit> of(
       ModeParams<?> params, TrainingData data, Objective objective, double[] factors) {
     Model model = objective.model();
-    TrainingRun run = new ModeTraining(params, objective, data).train();
     TrainedColumns columns = new TrainedColumns(null, factors);
-    return new Fit(model, columns.weightsTo(run.collectedWeights(), model), run);
+    return ModeTraining.of(params, objective, request -> SummarizedData.of(data, "ratings"), null)
+        .map(run -> new Fit(model, columns.weightsTo(run.collectedWeights(), model), run));
   }
 
   /** MLlib's own model of these weights, of the class that goes with the kind of model. */

@@ -10,6 +10,7 @@ import dev.triptych.sync.Parallelism;
 import dev.triptych.sync.SyncSettings;
 import java.util.Arrays;
 import java.util.List;
+import org.apache.spark.ml.param.BooleanParam;
 import org.apache.spark.ml.param.DoubleParam;
 import org.apache.spark.ml.param.IntParam;
 import org.apache.spark.ml.param.LongParam;
@@ -188,8 +189,29 @@ public interface ModeParams<E> extends Params {
     return new DoubleParam(
         this,
         "epochs",
-        "passes over the data (> 0), counted over all workers together; not used by lbfgs",
+        "passes over the data (> 0), counted over all workers together; not used by lbfgs;"
+            + " setting it, even to 10, turns off early stopping and the default refinement",
         ParamValidators.gt(0));
+  }
+
+  /**
+   * Whether synchronous L-BFGS finishes a convex model after mini-batch training. If not set, it
+   * does in modes async and gossip unless {@code epochs} or {@code optimizer} is set.
+   */
+  default E setRefinement(boolean value) {
+    return with(refinement(), value);
+  }
+
+  default boolean getRefinement() {
+    return (boolean) getOrDefault(refinement());
+  }
+
+  default BooleanParam refinement() {
+    return new BooleanParam(
+        this,
+        "refinement",
+        "whether synchronous L-BFGS finishes a convex model after mini-batch training;"
+            + " if not set, it does in async and gossip modes unless epochs or optimizer is set");
   }
 
   /** Examples per worker and mini-batch, 0 for all; not set: chosen by the size of the data. */

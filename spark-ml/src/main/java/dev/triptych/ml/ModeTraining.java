@@ -14,7 +14,11 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.Method;
+import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.StopReason;
@@ -26,14 +30,14 @@ import dev.triptych.gossip.mixing.MixingSequences;
 import dev.triptych.gossip.train.GossipGraph;
 import dev.triptych.gossip.train.GossipSettings;
 import dev.triptych.gossip.train.GossipTrainer;
-import dev.triptych.ml.training.ConvergencePolicy;
+import dev.triptych.ml.training.Methods;
 import dev.triptych.ml.training.ModelFootprint;
-import dev.triptych.ml.training.Stopping;
+import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.Checkpoints;
-import dev.triptych.spark.data.RequestedSteps;
+import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.worker.Timeouts;
 import dev.triptych.sync.Aggregation;
@@ -41,45 +45,70 @@ import dev.triptych.sync.ModelParallelTrainer;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
 import java.time.Duration;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Trains in the mode that an estimator's params name. */
-record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data) {
+/** Translates an estimator's params into a request and a trainer, and executes the plan. */
+record ModeTraining(ModeParams<?> params) {
   private static final Logger LOG = LoggerFactory.getLogger(ModeTraining.class);
 
-  /** More than an iteration ever takes: its line search is bounded too. */
-  private static final double PASSES_PER_ITERATION = 50;
-
   /**
-   * One run.
+   * Returns the solver of an objective. Its run throws {@code IllegalStateException} if it
+   * diverges.
    *
-   * @throws IllegalStateException if it diverged
+   * @param factors null, or by feature: the objective refers to the values times these
    */
-  TrainingRun train() {
-    boolean isLbfgs =
-        params.getMode().equals("sync") && algorithm() == SyncSettings.Algorithm.LBFGS;
-    RunSettings settings =
-        settings(isLbfgs ? 1 + PASSES_PER_ITERATION * params.getMaxIter() : params.getEpochs());
-    ConvergencePolicy policy =
-        new ConvergencePolicy(
-            !params.isSet(params.epochs()),
-            stopping(),
-            isLbfgs ? "maxIter" : "epochs",
-            "optimizer and stepSize",
-            warning -> LOG.warn("{}: {}", params.uid(), warning));
-    RequestedSteps steps = isLbfgs ? RequestedSteps.NONE : requested();
-    TrainingRun run;
-    try (TrainingSession session = new TrainingSession(objective, data, steps, params.getSeed())) {
+  static Solver<TrainingRun> of(
+      ModeParams<?> params,
+      Objective objective,
+      Function<Request, SummarizedData> rows,
+      double @Nullable [] factors) {
+    ModeTraining training = new ModeTraining(params);
+    return new Solver<>(
+        () -> training.withPlan(objective, rows, factors, training::fit),
+        () -> training.withPlan(objective, rows, factors, run -> run.plan().decisions()));
+  }
+
+  private <T> T withPlan(
+      Objective objective,
+      Function<Request, SummarizedData> rows,
+      double @Nullable [] factors,
+      Function<PlannedRun, T> action) {
+    Request request = request();
+    SummarizedData input = rows.apply(request);
+    TrainingData data = input.data();
+    try (TrainingSession session =
+        new TrainingSession(objective, input, factors, params.getSeed())) {
       TrainingMethod method =
           switch (params.getMode()) {
-            case "sync" -> params.isModelParallel() ? modelParallel(session) : sync();
-            case "gossip" -> gossip();
-            default -> async();
+            case "sync" ->
+                params.isModelParallel()
+                    ? modelParallel(session, objective)
+                    : sync(objective, data);
+            case "gossip" -> gossip(objective, data);
+            default -> async(objective, data);
           };
-      run = session.fit(method, settings, policy, ProgressListener.SILENT);
+      return action.apply(session.plan(request, method, settings(data)));
     }
+  }
+
+  private TrainingRun fit(PlannedRun planned) {
+    Solver.log(params, planned.plan().decisions());
+    ProgressListener phases =
+        new ProgressListener() {
+          @Override
+          public void progressed(double epochsDone, double epochs) {}
+
+          @Override
+          public void began(Phase phase) {
+            LOG.info("{}: phase {} begins", params.uid(), phase.optionName());
+          }
+        };
+    TrainingRun run =
+        planned.fit(
+            phases, warning -> LOG.warn("{}: {}", params.uid(), warning.spelled(ParamNames.NAMES)));
     if (run.stopReason() == StopReason.DIVERGED) {
       throw new IllegalStateException(
           params.uid()
@@ -90,34 +119,48 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
     return run;
   }
 
-  private Stopping stopping() {
-    return Stopping.of(
-        objective,
-        data,
-        new StopRule(params.getMaxIter(), params.getTol()),
-        params.hasParam("tol") && params.isSet(params.getParam("tol")));
+  private Request request() {
+    Method method =
+        switch (params.getMode()) {
+          case "sync" -> Methods.sync(algorithm(), params.isModelParallel());
+          case "gossip" -> Methods.gossip(GossipAlgorithms.byName(params.getGossipAlgorithm()));
+          default -> Methods.async(consistency(), Transport.SOCKET, 1);
+        };
+    return new Request(
+        Request.FrontEnd.ESTIMATOR,
+        method,
+        params.isDefined(params.numWorkers())
+            ? new Choice<>(params.getNumWorkers(), Choice.SET)
+            : null,
+        // L-BFGS uses maxIter and tol instead of the step params and epochs.
+        method.isLbfgs() ? Request.StepSettings.NONE : steps(),
+        new Request.Limits(
+            params.isSet(params.epochs()) && !method.isLbfgs() ? (Double) params.getEpochs() : null,
+            params.getEpochs(),
+            new StopRule(params.getMaxIter(), params.getTol()),
+            params.hasParam("tol") && params.isSet(params.getParam("tol")),
+            null),
+        params.isDefined(params.localPasses()) ? (Integer) params.getLocalPasses() : null,
+        params.isDefined(params.aggregation()) ? params.getAggregation() : null,
+        params.isDefined(params.refinement()) ? (Boolean) params.getRefinement() : null);
   }
 
-  /**
-   * By default L-BFGS gets no local passes, so that maxIter and the objective history mean what
-   * MLlib's do.
-   */
-  private TrainingMethod sync() {
+  private TrainingMethod sync(Objective objective, TrainingData data) {
     SyncSettings.Algorithm algorithm = algorithm();
+    boolean isLbfgs = algorithm == SyncSettings.Algorithm.LBFGS;
     Aggregation aggregation =
         params.isDefined(params.aggregation())
             ? OptionName.parse(Aggregation.class, params.getAggregation())
-            : algorithm == SyncSettings.Algorithm.LBFGS
+            : isLbfgs
                 ? TrainingMethod.Sync.fastestAggregation(objective.model(), data)
                 : Aggregation.TREE;
-    ModelFootprint.sync(algorithm == SyncSettings.Algorithm.LBFGS, aggregation)
-        .check("sync", objective.model(), data);
+    ModelFootprint.sync(isLbfgs, aggregation).check("sync", objective.model(), data);
     return new TrainingMethod.Sync(
         new SyncTrainer(),
         algorithm,
         params.getLocalPasses(),
         run ->
-            new SyncSettings(run, algorithm, stopping().lbfgs())
+            new SyncSettings(run, algorithm)
                 .with(aggregation)
                 .withDurability(checkpoints(), resumeFrom()));
   }
@@ -126,7 +169,7 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
     return OptionName.parse(SyncSettings.Algorithm.class, params.getSyncAlgorithm());
   }
 
-  private TrainingMethod modelParallel(TrainingSession session) {
+  private TrainingMethod modelParallel(TrainingSession session, Objective objective) {
     ModelParallelTrainer.check(objective.model());
     ModelParallelTrainer.check(algorithm(), 0, checkpoints() != null || resumeFrom() != null);
     require(
@@ -139,10 +182,10 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
         session.modelParallelTrainer(null),
         algorithm(),
         0,
-        run -> new SyncSettings(run, algorithm(), stopping().lbfgs()));
+        run -> new SyncSettings(run, algorithm()));
   }
 
-  private TrainingMethod async() {
+  private TrainingMethod async(Objective objective, TrainingData data) {
     Consistency consistency = consistency();
     Deployment deployment = OptionName.parse(Deployment.class, params.getDeployment());
     ModelFootprint.async(true).check("async", objective.model(), data);
@@ -170,7 +213,7 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
     };
   }
 
-  private TrainingMethod gossip() {
+  private TrainingMethod gossip(Objective objective, TrainingData data) {
     GossipAlgorithm algorithm = GossipAlgorithms.byName(params.getGossipAlgorithm());
     String topology = params.getTopology();
     boolean namesMixing =
@@ -199,8 +242,8 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
   }
 
   /** Steps as the params ask for them. */
-  private RequestedSteps requested() {
-    return new RequestedSteps(
+  private Request.StepSettings steps() {
+    return new Request.StepSettings(
         params.isSet(params.optimizer())
             ? Optimizers.byName(params.getOptimizer()).orElseThrow()
             : null,
@@ -212,17 +255,17 @@ record ModeTraining(ModeParams<?> params, Objective objective, TrainingData data
   }
 
   /** A run whose steps are still to be chosen. */
-  private RunSettings settings(double epochs) {
+  private RunSettings settings(TrainingData data) {
     return new RunSettings(
         data.numWorkers(),
-        Budget.of(epochs, params.getTracePoints()),
+        Budget.of(params.getEpochs(), params.getTracePoints()),
         new Steps(0, StepSize.constant(1), new AdaGrad()),
         params.getSeed(),
         Stragglers.none(),
-        maxWait());
+        maxWait(data));
   }
 
-  private Duration maxWait() {
+  private Duration maxWait(TrainingData data) {
     if (params.isDefined(params.maxWait())) {
       return Duration.ofMillis((long) Math.ceil(1000 * params.getMaxWait()));
     }

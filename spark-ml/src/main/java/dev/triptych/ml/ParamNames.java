@@ -5,20 +5,23 @@ import dev.triptych.core.SettingMessage;
 import java.util.Map;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 
-/** Makes library errors name the estimators' params. Internal; public for the subpackages. */
-public final class ParamNames {
+/** Makes library errors name the estimators' params. */
+final class ParamNames {
   static final Map<Setting, String> NAMES =
       Map.ofEntries(
           Map.entry(Setting.AGGREGATION, "aggregation"),
           Map.entry(Setting.CHECKPOINT_DIR, "checkpointDir"),
           Map.entry(Setting.DEPLOYMENT, "deployment"),
+          Map.entry(Setting.EPOCHS, "epochs"),
           Map.entry(Setting.GOSSIP_ALGORITHM, "gossipAlgorithm"),
+          Map.entry(Setting.MAX_ITERATIONS, "maxIter"),
           Map.entry(Setting.MIXING, "mixing"),
           Map.entry(Setting.OPTIMIZER, "optimizer"),
           Map.entry(Setting.PARALLELISM, "syncParallelism"),
           Map.entry(Setting.RESUME, "resumeFrom"),
           Map.entry(Setting.SCHEDULE, "schedule"),
           Map.entry(Setting.SERVERS, "numServers"),
+          Map.entry(Setting.STEP_SIZE, "stepSize"),
           Map.entry(Setting.SYNC_ALGORITHM, "syncAlgorithm"),
           Map.entry(Setting.TOPOLOGY, "topology"),
           Map.entry(Setting.WORKERS, "numWorkers"));
@@ -29,7 +32,7 @@ public final class ParamNames {
    * Throws the first error in the causal chain that names a setting, with param names, or else the
    * failure itself. Never returns.
    */
-  public static RuntimeException rethrow(Exception failure) {
+  static RuntimeException rethrow(Exception failure) {
     for (Throwable cause : ExceptionUtils.getThrowables(failure)) {
       if (cause instanceof SettingMessage.Carrier carrier) {
         RuntimeException spelled = carrier.spelled(NAMES);

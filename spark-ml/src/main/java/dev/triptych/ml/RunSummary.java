@@ -1,5 +1,6 @@
 package dev.triptych.ml;
 
+import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import java.util.ArrayList;
@@ -40,6 +41,11 @@ public record RunSummary(TrainingRun run) {
     return new RunSummary(run);
   }
 
+  /** Returns the plan that the run executed, as the estimator's {@code explain} prints it. */
+  public String plan() {
+    return Decision.text(run.plan().decisions());
+  }
+
   /** Remembers the run for {@link #of}. */
   static void remember(Object summary, TrainingRun run) {
     RUNS.put(summary, run);
@@ -49,7 +55,7 @@ public record RunSummary(TrainingRun run) {
    * The trace, one row per evaluated snapshot: {@code seconds} on the training clock, {@code
    * epochs}, {@code updates}, {@code objective} (as the estimator minimizes it), {@code bytes} sent
    * so far, and {@code consensusDistance} (gossip) and {@code maxStaleness} (async), null where
-   * they mean nothing.
+   * they mean nothing, and the {@code phase} of the plan.
    */
   public Dataset<Row> trace() {
     List<Row> rows = new ArrayList<>();
@@ -62,13 +68,14 @@ public record RunSummary(TrainingRun run) {
               point.objective(),
               point.bytes(),
               point.consensusDistance(),
-              point.maxStaleness()));
+              point.maxStaleness(),
+              run.plan().phaseOf(point).optionName()));
     }
     StructType schema =
         StructType.fromDDL(
             "seconds DOUBLE NOT NULL, epochs DOUBLE NOT NULL, updates BIGINT NOT NULL, objective"
                 + " DOUBLE NOT NULL, bytes BIGINT NOT NULL, consensusDistance DOUBLE, maxStaleness"
-                + " INT");
+                + " INT, phase STRING NOT NULL");
     return SparkSession.active().createDataFrame(rows, schema);
   }
 }

@@ -22,15 +22,20 @@ public final class WarmStart {
    * where the model has no intercept, or the optimizer has to start at 0.
    */
   public static double @Nullable [] at(double intercept, Model model, ModeParams<?> params) {
-    boolean startsAtZero =
-        params.isSet(params.optimizer())
-            && Optimizers.byName(params.getOptimizer()).orElseThrow().ownsWeights();
-    if (!model.hasIntercepts() || startsAtZero) {
+    if (!model.hasIntercepts() || startsAtZero(params)) {
       return null;
     }
     double[] weights = new double[model.numParameters()];
     weights[model.numFeatures()] = intercept;
     return weights;
+  }
+
+  /** Returns true if the optimizer computes the weights from its own state, which starts at 0. */
+  public static boolean startsAtZero(ModeParams<?> params) {
+    boolean isLbfgs = params.getMode().equals("sync") && params.getSyncAlgorithm().equals("lbfgs");
+    return !isLbfgs
+        && params.isSet(params.optimizer())
+        && Optimizers.byName(params.getOptimizer()).orElseThrow().ownsWeights();
   }
 
   /** As {@link #of(Model, Matrix, Vector)}, from a model with one score. */

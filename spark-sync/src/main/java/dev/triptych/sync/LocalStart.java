@@ -2,10 +2,8 @@ package dev.triptych.sync;
 
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.spark.data.Access;
 import dev.triptych.spark.data.TrainingData;
 import java.io.Serializable;
-import org.jspecify.annotations.Nullable;
 
 /**
  * How L-BFGS gets a good start: in a few passes every worker trains on its own examples, and after
@@ -18,29 +16,14 @@ import org.jspecify.annotations.Nullable;
  * @param stepsPerPass mini-batches of every worker in a pass
  */
 record LocalStart(MiniBatches batches, int numPasses, int stepsPerPass) implements Serializable {
-  /** Null where the settings ask for none, or the problem does not gain from it. */
-  static @Nullable LocalStart of(
-      Objective objective, TrainingData data, SyncSettings settings, boolean knowsCurvature) {
+  static LocalStart of(
+      Objective objective, TrainingData data, SyncSettings settings, int numPasses) {
     RunSettings run = settings.run();
-    // The first look at the gradient is a pass too.
-    long mostPasses = Math.round(run.epochs()) - 1;
-    if (settings.localPasses() < 1
-        || mostPasses < 1
-        || run.batchSize() == 0
-        || !suits(objective, data)) {
-      return null;
-    }
     int stepsPerPass = (int) Math.max(1, Math.round(1 / data.epochsPerStep(run.batchSize())));
     MiniBatches batches = MiniBatches.of(objective, data, settings, run.batchSize());
     return new LocalStart(
         new MiniBatches(objective, run, run.batchSize(), batches.shares(), 1.0 / stepsPerPass),
-        knowsCurvature ? 1 : (int) Math.min(settings.localPasses(), mostPasses),
+        numPasses,
         stepsPerPass);
-  }
-
-  static boolean suits(Objective objective, TrainingData data) {
-    return !data.isInPlace()
-        && objective.regularizer().l1() == 0
-        && objective.model().numParameters() <= Access.MAX_WARM_STARTED_PARAMETERS;
   }
 }

@@ -33,6 +33,7 @@ final class QuasiNewton implements Algorithm {
   private final long maxPasses;
   private int passes;
   private boolean isRestart;
+  private double firstValue = Double.NaN;
   private @Nullable StopReason stopped;
 
   QuasiNewton(Workers workers, TrainingPlan plan) {
@@ -137,7 +138,10 @@ final class QuasiNewton implements Algorithm {
           stopped =
               observer.see(
                   before + iteration, passes, () -> coordinates.weights(point), value, false);
-          boolean goesOn = stopped == null && passes < maxPasses;
+          firstValue = Double.isNaN(firstValue) ? value : firstValue;
+          // A restart has forgotten where the trial began.
+          boolean failsTrial = !isRestart && settings.stop().failsTrial(passes, firstValue, value);
+          boolean goesOn = stopped == null && passes < maxPasses && !failsTrial;
           if (goesOn && before + iteration > 0) {
             observer.offer(before + iteration, passes, () -> List.of(coordinates.weights(point)));
           }

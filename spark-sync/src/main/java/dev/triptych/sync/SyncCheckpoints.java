@@ -99,7 +99,7 @@ final class SyncCheckpoints {
       if (Objects.requireNonNull(directory)
           .write(
               Math.round(epochs * plan.numRows()),
-              fingerprint,
+              Objects.requireNonNull(plan.settings().checkpoints()).manifest(fingerprint),
               1,
               (part, out) -> out.write(point))) {
         numWritten++;

@@ -145,6 +145,21 @@ public record SyncSettings(
         resumeFrom);
   }
 
+  /** Returns the same settings with another rule for {@code lbfgs}. */
+  public SyncSettings with(StopRule rule) {
+    return new SyncSettings(
+        run,
+        algorithm,
+        aggregation,
+        weightsWanted,
+        backupWorkers,
+        localSteps,
+        localPasses,
+        rule,
+        checkpoints,
+        resumeFrom);
+  }
+
   /** The same, with so many mini-batches dropped in each step. */
   public SyncSettings withBackupWorkers(int number) {
     return new SyncSettings(

@@ -1,6 +1,7 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.plan.LbfgsPlan;
 import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
@@ -30,7 +31,7 @@ public final class SyncTrainer implements Trainer<SyncSettings> {
 
   /** Returns true if L-BFGS would begin with the local passes that its settings allow. */
   public static boolean canStartLocally(Objective objective, TrainingData data) {
-    return LocalStart.suits(objective, data);
+    return LbfgsPlan.obstacleToWarmStart(objective, data.isInPlace(), 1) == null;
   }
 
   /** Each step is a Spark job. */

@@ -7,10 +7,11 @@ import dev.triptych.core.minimizer.Coordinates;
 import dev.triptych.core.minimizer.Preconditioned;
 import dev.triptych.core.model.Curvature;
 import dev.triptych.core.model.InitialWeights;
-import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.plan.LbfgsPlan;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.worker.WatchedJob;
 import java.io.Serializable;
@@ -37,29 +38,31 @@ record TrainingPlan(
     @Nullable Curvature curvature,
     Coordinates coordinates)
     implements Serializable {
-  /** One pass for the gradient, one for the second derivatives, and two steps. */
-  private static final int LEAST_PASSES_WITH_CURVATURE = 3;
-
   static TrainingPlan of(Objective objective, TrainingData data, SyncSettings settings) {
     check(objective, settings);
     TrainingPlan plain = unprepared(objective, data, settings);
-    boolean isLbfgs = settings.algorithm() == SyncSettings.Algorithm.LBFGS;
-    boolean isLong = settings.run().epochs() > LEAST_PASSES_WITH_CURVATURE;
-    Curvature curvature =
-        isLbfgs && isLong ? Curvature.of(objective, data.numRows(), data.numStored()) : null;
-    if (curvature != null && !curvature.isCheap() && settings.localPasses() == 0) {
-      curvature = null; // worth it only where the first percents count
+    if (settings.algorithm() != SyncSettings.Algorithm.LBFGS) {
+      return plain;
     }
-    LocalStart localStart =
-        isLbfgs ? LocalStart.of(objective, data, settings, curvature != null) : null;
+    RunSettings run = settings.run();
+    LbfgsPlan lbfgs =
+        LbfgsPlan.of(
+            objective,
+            SummarizedData.of(data, "").summary(),
+            settings.localPasses(),
+            run.batchSize(),
+            run.epochs());
+    int warmStartPasses = lbfgs.warmStartPasses().value();
     return new TrainingPlan(
         settings,
         plain.batches,
         plain.all,
         data.numRows(),
-        localStart,
-        curvature,
-        curvature == null ? coordinates(objective, data, settings) : new Coordinates.Weights());
+        warmStartPasses == 0 ? null : LocalStart.of(objective, data, settings, warmStartPasses),
+        lbfgs.hessian(),
+        lbfgs.isDiagonal()
+            ? preconditioner(objective, statistics(data, run))
+            : new Coordinates.Weights());
   }
 
   /** Throws {@link InvalidInputException} if the algorithm cannot minimize the objective. */
@@ -96,27 +99,17 @@ record TrainingPlan(
         settings, batches.with(slice), all.with(slice), numRows, null, null, own);
   }
 
-  /**
-   * Looks at the data for better coordinates where the loss depends on affine scores: a Spark job.
-   * Without an intercept there is nothing to take up the means; scaling alone brings 1 % of the way
-   * sooner and 1e-9 later, so it goes with {@link LocalStart}, whose aim is the former.
-   */
-  private static Coordinates coordinates(
-      Objective objective, TrainingData data, SyncSettings settings) {
-    return isPreconditioned(objective.model(), settings)
-        ? preconditioner(
-            objective,
-            WatchedJob.run(
-                JavaSparkContext.fromSparkContext(data.blocks().context()),
-                "statistics of " + data.numFeatures() + " features",
-                settings.run().maxWait(),
-                data::featureStatistics))
-        : new Coordinates.Weights();
+  private static FeatureStatistics statistics(TrainingData data, RunSettings run) {
+    return WatchedJob.run(
+        JavaSparkContext.fromSparkContext(data.blocks().context()),
+        "statistics of " + data.numFeatures() + " features",
+        run.maxWait(),
+        data::featureStatistics);
   }
 
   static boolean isPreconditioned(Model model, SyncSettings settings) {
     return settings.algorithm() == SyncSettings.Algorithm.LBFGS
-        && (model.hasIntercepts() || (settings.localPasses() > 0 && model instanceof LinearModel));
+        && LbfgsPlan.hasDiagonalPreconditioner(model, settings.localPasses());
   }
 
   static Coordinates preconditioner(Objective objective, FeatureStatistics features) {

@@ -1,9 +1,11 @@
 package dev.triptych.core.conditioning;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Objective;
 import java.io.Serializable;
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +29,10 @@ final class ColumnTransform implements Serializable {
   final int[] centered;
   final double[] means;
 
-  private ColumnTransform(double[] factors, int[] centered, double[] means) {
+  final String reason;
+
+  private ColumnTransform(double[] factors, int[] centered, double[] means, String reason) {
+    this.reason = reason;
     this.factors = factors;
     this.centered = centered;
     this.means = means;
@@ -42,7 +47,7 @@ final class ColumnTransform implements Serializable {
    */
   static @Nullable ColumnTransform of(
       DataProfile profile, Objective objective, boolean mayCenter, boolean rareColumnsCount) {
-    Moments columns = profile.features;
+    FeatureStatistics columns = profile.features();
     if (columns == null) {
       return null;
     }
@@ -58,15 +63,15 @@ final class ColumnTransform implements Serializable {
         factors[j] = 1;
         continue;
       }
-      boolean isCommon = 2 * columns.numNonZeros(j) > profile.numRows;
-      double mean = columns.mean(j, profile.totalWeight);
+      boolean isCommon = 2 * columns.numNonZeros(j) > columns.numRows();
+      double mean = columns.mean(j);
       if (mayCenter && isCommon && !columns.isIndicator(j)) {
-        square = columns.variance(j, profile.totalWeight);
+        square = columns.variance(j);
         hasOffset |= Math.abs(mean) > MAX_OFFSET * Math.sqrt(square);
         centered.add(j);
         means.add(Rounding.relativeTo(Math.sqrt(square), mean));
       }
-      double size = Math.sqrt(square + 4 * objective.lambda());
+      double size = Math.sqrt(square + 4 * objective.penaltyCurvature(j));
       factors[j] = Rounding.relativeTo(1 / size, 1 / size);
       largest = Math.max(largest, size);
       if (isCommon || rareColumnsCount) {
@@ -74,9 +79,18 @@ final class ColumnTransform implements Serializable {
       }
     }
     // The intercept counts as a column of size 1.
-    return hasOffset || Math.max(1, largest) > MAX_RATIO * smallest || largest < TINY
-        ? new ColumnTransform(factors, centered.build().toArray(), means.build().toArray())
-        : null;
+    double ratio = Math.max(1, largest) / smallest;
+    if (!hasOffset && ratio <= MAX_RATIO && largest >= TINY) {
+      return null;
+    }
+    String reason =
+        hasOffset
+            ? "a column has a large offset"
+            : ratio > MAX_RATIO
+                ? String.format(Locale.ROOT, "scales differ by a factor of %,.0f", ratio)
+                : "all values are tiny";
+    return new ColumnTransform(
+        factors, centered.build().toArray(), means.build().toArray(), reason);
   }
 
   ExampleBlock apply(ExampleBlock block) {

@@ -1,6 +1,7 @@
 package dev.triptych.core.conditioning;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureStatistics;
 import java.io.Serializable;
 import org.jspecify.annotations.Nullable;
 
@@ -14,36 +15,30 @@ public final class DataProfile implements Serializable {
 
   private static final double LARGE_VALUE = 100;
 
-  final @Nullable Moments features;
-  final Moments labels = new Moments(1);
-  long numRows;
-  double totalWeight;
-  private double squaredWeights;
+  final FeatureStatistics labels;
+  private final @Nullable FeatureStatistics features;
 
   /** Creates an empty profile; with {@code numFeatures} 0 it covers only labels and weights. */
   public DataProfile(int numFeatures) {
-    features = numFeatures == 0 ? null : new Moments(numFeatures);
+    this(new FeatureStatistics(1), numFeatures == 0 ? null : new FeatureStatistics(numFeatures));
+  }
+
+  /** Takes over the statistics of the labels, as one feature, and those of the features, if any. */
+  public DataProfile(FeatureStatistics labels, @Nullable FeatureStatistics features) {
+    this.labels = labels;
+    this.features = features;
   }
 
   /** Adds the rows of a block. */
   public void add(ExampleBlock block) {
-    numRows += block.numRows();
-    for (int r = 0; r < block.numRows(); r++) {
-      double weight = block.weight(r);
-      totalWeight += weight;
-      squaredWeights += weight * weight;
-      labels.add(0, block.label(r), weight);
-      for (int k = 0; features != null && k < block.rowLength(r); k++) {
-        features.add(block.columnAt(r, k), block.valueAt(r, k), weight);
-      }
+    labels.addLabels(block);
+    if (features != null) {
+      features.add(block);
     }
   }
 
   /** Adds the rows of another profile of the same width, and returns this one. */
   public DataProfile merge(DataProfile other) {
-    numRows += other.numRows;
-    totalWeight += other.totalWeight;
-    squaredWeights += other.squaredWeights;
     labels.merge(other.labels);
     if (features != null && other.features != null) {
       features.merge(other.features);
@@ -51,10 +46,22 @@ public final class DataProfile implements Serializable {
     return this;
   }
 
+  public FeatureStatistics labels() {
+    return labels;
+  }
+
+  public @Nullable FeatureStatistics features() {
+    return features;
+  }
+
+  DataProfile scaled(double[] factors) {
+    return features == null ? this : new DataProfile(labels, features.scaled(factors));
+  }
+
   /** Returns true if a mostly non-zero column has values that stall unconditioned training. */
   public boolean hasLargeColumn() {
-    for (int j = 0; features != null && j < features.numColumns(); j++) {
-      if (2 * features.numNonZeros(j) > numRows
+    for (int j = 0; features != null && j < features.numFeatures(); j++) {
+      if (2 * features.numNonZeros(j) > features.numRows()
           && features.meanSquareOfNonZeros(j) > LARGE_VALUE * LARGE_VALUE) {
         return true;
       }
@@ -64,6 +71,6 @@ public final class DataProfile implements Serializable {
 
   /** Returns true if a few rows hold most of the weight; see {@link RowSplitting}. */
   public boolean hasHeavyTailedWeights() {
-    return totalWeight * totalWeight / squaredWeights < MIN_EFFECTIVE_SHARE * (double) numRows;
+    return labels.effectiveSampleSize() < MIN_EFFECTIVE_SHARE * (double) labels.numRows();
   }
 }

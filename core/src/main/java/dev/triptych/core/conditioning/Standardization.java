@@ -1,6 +1,7 @@
 package dev.triptych.core.conditioning;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.loss.HuberLoss;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.PoissonLoss;
@@ -67,8 +68,8 @@ public final class Standardization implements Serializable {
     boolean isTable = isAffine(model) && model.numFeatures() <= MAX_TABLE_COLUMNS;
     ColumnTransform columns = ColumnTransform.of(profile, objective, mayCenter, isTable);
 
-    double mean = profile.labels.mean(0, profile.totalWeight);
-    double deviation = Math.sqrt(profile.labels.variance(0, profile.totalWeight));
+    double mean = profile.labels.mean(0);
+    double deviation = Math.sqrt(profile.labels.variance(0));
     boolean isSquared = loss instanceof SquaredLoss;
     boolean mayShift = hasIntercept && (isSquared || loss instanceof HuberLoss);
     double offset = mayShift ? Rounding.relativeTo(deviation, mean) : 0;
@@ -86,6 +87,20 @@ public final class Standardization implements Serializable {
 
   private static boolean isFarFromOne(double size) {
     return Math.max(size, 1 / size) > ColumnTransform.MAX_RATIO;
+  }
+
+  boolean changesColumns() {
+    return columns != null;
+  }
+
+  String reason() {
+    return columns != null ? columns.reason : "the labels are far from unit size";
+  }
+
+  FeatureStatistics apply(FeatureStatistics features) {
+    return columns == null
+        ? features
+        : features.centered(columns.centered, columns.means).scaled(columns.factors);
   }
 
   /** Returns σ. */
@@ -120,9 +135,10 @@ public final class Standardization implements Serializable {
         new Objective(standardizedModel(), new Regularizer(penalty.l2(), penalty.l1() / labelUnit));
     double[] bySlot = new double[model.parametersPerFeature()];
     Arrays.setAll(bySlot, p -> slotUnit(p) / labelUnit);
-    if (!penalty.isNone() && (columns != null || bySlot[bySlot.length - 1] != 1)) {
+    if (!penalty.isNone()
+        && (columns != null || objective.isOfScaledFeatures() || bySlot[bySlot.length - 1] != 1)) {
       double[] byFeature = new double[model.numFeatures()];
-      Arrays.setAll(byFeature, this::factor);
+      Arrays.setAll(byFeature, j -> factor(j) * objective.featureScale(j));
       result = result.ofScaledWeights(byFeature, bySlot);
     }
     if (!isAffine(model)) {

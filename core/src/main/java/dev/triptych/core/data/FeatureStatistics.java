@@ -3,6 +3,8 @@ package dev.triptych.core.data;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.Iterator;
+import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Minimum, maximum, weighted mean and weighted standard deviation of every feature, zeros that are
@@ -21,6 +23,9 @@ public final class FeatureStatistics implements Serializable {
   private final double[] squares;
   private final double[] minima;
   private final double[] maxima;
+  // Of the zeros among the stored entries; null until there is one, as in dense blocks.
+  private long @Nullable [] zeroCounts;
+  private double @Nullable [] zeroWeights;
 
   public FeatureStatistics(int numFeatures) {
     counts = new long[numFeatures];
@@ -106,8 +111,29 @@ public final class FeatureStatistics implements Serializable {
     return total;
   }
 
+  /** Adds the labels of a block as the values of feature 0. */
+  public void addLabels(ExampleBlock block) {
+    double[] labels = new double[block.numRows()];
+    Arrays.setAll(labels, block::label);
+    double[] rowWeights = new double[labels.length];
+    Arrays.setAll(rowWeights, block::weight);
+    add(ExampleBlock.dense(1, labels, labels).withWeights(rowWeights));
+  }
+
+  private void addZeros(int j, long count, double weight) {
+    if (zeroCounts == null || zeroWeights == null) {
+      zeroCounts = new long[counts.length];
+      zeroWeights = new double[counts.length];
+    }
+    zeroCounts[j] += count;
+    zeroWeights[j] += weight;
+  }
+
   /** Adds {@code count} equal values of this total weight. */
   private void add(int j, double x, long count, double weight) {
+    if (x == 0) {
+      addZeros(j, count, weight);
+    }
     counts[j] += count;
     double delta = x - means[j];
     weights[j] += weight;
@@ -164,9 +190,15 @@ public final class FeatureStatistics implements Serializable {
         counts[j] += other.counts[j];
         minima[j] = Math.min(minima[j], other.minima[j]);
         maxima[j] = Math.max(maxima[j], other.maxima[j]);
+        copyZeros(other, j, j);
       }
     }
     return this;
+  }
+
+  /** Returns the stored entries of all rows with a weight above 0. */
+  public long numStored() {
+    return Arrays.stream(counts).sum();
   }
 
   /** Σ c. */
@@ -189,14 +221,9 @@ public final class FeatureStatistics implements Serializable {
    * @param factors not negative
    */
   public FeatureStatistics scaled(double[] factors) {
-    FeatureStatistics scaled = new FeatureStatistics(counts.length);
-    scaled.numRows = numRows;
-    scaled.weightSum = weightSum;
-    scaled.squaredWeightSum = squaredWeightSum;
+    FeatureStatistics scaled = renumbered(j -> j, counts.length);
     for (int j = 0; j < counts.length; j++) {
       if (counts[j] > 0) {
-        scaled.counts[j] = counts[j];
-        scaled.weights[j] = weights[j];
         scaled.means[j] = means[j] * factors[j];
         scaled.squares[j] = squares[j] * factors[j] * factors[j];
         scaled.minima[j] = minima[j] * factors[j];
@@ -204,6 +231,82 @@ public final class FeatureStatistics implements Serializable {
       }
     }
     return scaled;
+  }
+
+  /** Returns the statistics after subtracting a constant from some features, in all rows. */
+  public FeatureStatistics centered(int[] features, double[] shifts) {
+    FeatureStatistics centered = features.length == 0 ? this : renumbered(j -> j, counts.length);
+    for (int c = 0; c < features.length; c++) {
+      int j = features[c];
+      centered.counts[j] = numRows;
+      centered.weights[j] = weightSum;
+      centered.means[j] = mean(j) - shifts[c];
+      centered.squares[j] = sumOfSquares(j);
+      centered.minima[j] = min(j) - shifts[c];
+      centered.maxima[j] = max(j) - shifts[c];
+      centered.addZeros(j, numNonZeros(j) - counts[j], nonZeroWeight(j) - weights[j]);
+    }
+    return centered;
+  }
+
+  /** Returns a copy of this width in which feature j has the given position. */
+  public FeatureStatistics renumbered(IntUnaryOperator position, int width) {
+    FeatureStatistics copy = new FeatureStatistics(width);
+    copy.numRows = numRows;
+    copy.weightSum = weightSum;
+    copy.squaredWeightSum = squaredWeightSum;
+    for (int j = 0; j < counts.length; j++) {
+      int k = position.applyAsInt(j);
+      copy.counts[k] = counts[j];
+      copy.weights[k] = weights[j];
+      copy.means[k] = means[j];
+      copy.squares[k] = squares[j];
+      copy.minima[k] = minima[j];
+      copy.maxima[k] = maxima[j];
+      copy.copyZeros(this, j, k);
+    }
+    return copy;
+  }
+
+  private void copyZeros(FeatureStatistics source, int from, int to) {
+    if (source.zeroCounts != null && source.zeroWeights != null) {
+      addZeros(to, source.zeroCounts[from], source.zeroWeights[from]);
+    }
+  }
+
+  /** Counts the rows in which a feature is not zero, in dense and sparse storage alike. */
+  public long numNonZeros(int feature) {
+    return counts[feature] - (zeroCounts == null ? 0 : zeroCounts[feature]);
+  }
+
+  private double nonZeroWeight(int feature) {
+    return weights[feature] - (zeroWeights == null ? 0 : zeroWeights[feature]);
+  }
+
+  /** Returns the weighted mean of x² over the non-zero values, or 0 if there are none. */
+  public double meanSquareOfNonZeros(int feature) {
+    return numNonZeros(feature) == 0
+        ? 0
+        : (squares[feature] + weights[feature] * means[feature] * means[feature])
+            / nonZeroWeight(feature);
+  }
+
+  /** Returns true if all non-zero values are equal, as in a one-hot column. */
+  public boolean isIndicator(int feature) {
+    double extreme = minima[feature] + maxima[feature];
+    return minima[feature] == maxima[feature]
+        || (minima[feature] * maxima[feature] == 0
+            && Math.abs(meanSquareOfNonZeros(feature) / (extreme * extreme) - 1) < 1e-9);
+  }
+
+  /** Returns the weighted population variance, zeros included. */
+  public double variance(int feature) {
+    return numRows == 0 ? 0 : sumOfSquares(feature) / weightSum;
+  }
+
+  /** Returns (Σ c)² / Σ c². */
+  public double effectiveSampleSize() {
+    return weightSum * weightSum / squaredWeightSum;
   }
 
   /** Σ c x / Σ c over all rows, zeros included. */
@@ -229,10 +332,13 @@ public final class FeatureStatistics implements Serializable {
     if (numRows < 2) {
       return 0;
     }
+    return Math.sqrt(sumOfSquares(feature) / (weightSum - squaredWeightSum / weightSum));
+  }
+
+  private double sumOfSquares(int feature) {
     double stored = weights[feature];
     // Exactly none where every row stores the feature, so that a constant has deviation 0.
     double zeros = counts[feature] == numRows ? 0 : weightSum - stored;
-    double sum = squares[feature] + means[feature] * means[feature] * (zeros * stored / weightSum);
-    return Math.sqrt(sum / (weightSum - squaredWeightSum / weightSum));
+    return squares[feature] + means[feature] * means[feature] * (zeros * stored / weightSum);
   }
 }

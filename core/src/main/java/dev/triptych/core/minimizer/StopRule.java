@@ -19,14 +19,29 @@ import org.jspecify.annotations.Nullable;
  *     than 5 then never do
  * @param isRestart whether the minimizer continues from an iterate without its curvature pairs. Its
  *     first steps are then short, so values count as converged only after 20 of them
+ * @param minTrialGain the run ends if its first {@link #TRIAL_PASSES} passes lower F by less than
+ *     this share; 0 for no trial
  */
-public record StopRule(int maxIterations, double tolerance, boolean extrapolates, boolean isRestart)
+public record StopRule(
+    int maxIterations,
+    double tolerance,
+    boolean extrapolates,
+    boolean isRestart,
+    double minTrialGain)
     implements Serializable {
+  /** Passes of L-BFGS that show whether a point is far from the minimum. */
+  public static final int TRIAL_PASSES = 6;
+
   private static final int REMEMBERED = 20;
   private static final double SMALLEST_GRADIENT = 1e-8;
   private static final double MAX_ORDINARY_UNIT = 10;
 
   private static final int SHORT_WINDOW = 5;
+
+  /** The rule without a trial. */
+  public StopRule(int maxIterations, double tolerance, boolean extrapolates, boolean isRestart) {
+    this(maxIterations, tolerance, extrapolates, isRestart, 0);
+  }
 
   /** The rule for a minimizer that starts afresh. */
   public StopRule(int maxIterations, double tolerance, boolean extrapolates) {
@@ -41,6 +56,18 @@ public record StopRule(int maxIterations, double tolerance, boolean extrapolates
   public StopRule {
     check(maxIterations >= 0, "maxIterations must not be negative");
     check(tolerance >= 0, "tolerance must not be negative, got %s", tolerance);
+  }
+
+  /** Returns the same rule with a trial. */
+  public StopRule withTrial(double minGain) {
+    return new StopRule(maxIterations, tolerance, extrapolates, isRestart, minGain);
+  }
+
+  /** Returns true if the trial is over and has gained too little. */
+  public boolean failsTrial(int passes, double firstValue, double value) {
+    return minTrialGain > 0
+        && passes >= TRIAL_PASSES
+        && firstValue - value < minTrialGain * Math.abs(firstValue);
   }
 
   /**

@@ -96,6 +96,16 @@ public final class Objective implements Serializable {
     return start == null ? scaled : scaled.startingFrom(scaled.times(start, -1));
   }
 
+  /** Drops the scale if no penalty needs it; {@link #original} then returns weights unchanged. */
+  public Objective withoutUnusedScale() {
+    return regularizer.isNone() ? new Objective(model, regularizer, null, null, start) : this;
+  }
+
+  /** Returns s_j of {@link #ofScaledFeatures}, or 1. */
+  public double featureScale(int feature) {
+    return scale == null ? 1 : scale[feature];
+  }
+
   /** Whether it is one of {@link #ofScaledFeatures}. */
   public boolean isOfScaledFeatures() {
     return scale != null;

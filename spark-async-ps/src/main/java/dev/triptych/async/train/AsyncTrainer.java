@@ -63,8 +63,7 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
     SparkContext spark = data.blocks().context();
     try {
       TaskSlots.await(spark, run.numWorkers(), run.maxWait());
-      PushFormat format =
-          PushFormat.choose(objective, data, run, run.batchSize() * settings.traffic().pushEvery());
+      PushFormat format = PushFormat.choose(objective, data, settings);
       if (settings.transport() != Transport.SOCKET) {
         settings.transport().checkMaster(spark.isLocal(), spark.master());
         try (SharedParameters memory = new SharedParameters(objective, data, settings, format)) {

@@ -56,7 +56,7 @@ final class Checkpointer implements AutoCloseable {
     this.settings = settings;
     this.client = client;
     this.numRows = numRows;
-    this.fingerprint = fingerprint;
+    this.fingerprint = settings.manifest(fingerprint);
     this.maxWait = maxWait;
     lastExamples = examplesBefore;
     timer.scheduleWithFixedDelay(this::saveIfDue, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);

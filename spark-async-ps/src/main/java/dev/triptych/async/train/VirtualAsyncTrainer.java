@@ -3,7 +3,6 @@ package dev.triptych.async.train;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.spark.ProgressListener;
@@ -25,9 +24,8 @@ public record VirtualAsyncTrainer(Costs costs) implements Trainer<AsyncSettings>
         settings.transport() == Transport.SOCKET,
         "--transport %s: shared memory cannot be simulated; expected socket",
         settings.transport().optionName());
-    RunSettings run = settings.run();
-    PushFormat format =
-        PushFormat.choose(objective, data, run, run.batchSize() * settings.traffic().pushEvery());
+
+    PushFormat format = PushFormat.choose(objective, data, settings);
     try (VirtualParameters parameters =
         new VirtualParameters(objective, data, settings, format, costs)) {
       return new AsyncRun(data, settings, progress, format, parameters).train().run();

@@ -21,9 +21,17 @@ import org.jspecify.annotations.Nullable;
  *     keeps its meaning; whoever wants the sum multiplies it by H (Goyal et al., Accurate, Large
  *     Minibatch SGD, 2017). Local steps between pushes, as in Downpour SGD (Dean et al., NIPS 2012)
  *     with n_push = n_fetch = H, are not made here. H = 1 is bit for bit plain SGD
+ * @param sparseMessages whether workers pull and push only the weights that a mini-batch touches;
+ *     null leaves it to the planner
  */
-public record Traffic(ValueFormat values, boolean kktFilter, int pushEvery)
+public record Traffic(
+    ValueFormat values, boolean kktFilter, int pushEvery, @Nullable Boolean sparseMessages)
     implements Serializable {
+  /** Leaves the choice of sparse or dense messages to the planner. */
+  public Traffic(ValueFormat values, boolean kktFilter, int pushEvery) {
+    this(values, kktFilter, pushEvery, null);
+  }
+
   public Traffic {
     require(pushEvery >= 1, "at least one mini-batch a push, got %d", pushEvery);
   }
@@ -35,17 +43,22 @@ public record Traffic(ValueFormat values, boolean kktFilter, int pushEvery)
 
   /** The same with another format of values. */
   public Traffic withValues(ValueFormat other) {
-    return new Traffic(other, kktFilter, pushEvery);
+    return new Traffic(other, kktFilter, pushEvery, sparseMessages);
   }
 
   /** The same with or without the filter. */
   public Traffic withKktFilter(boolean on) {
-    return new Traffic(values, on, pushEvery);
+    return new Traffic(values, on, pushEvery, sparseMessages);
   }
 
   /** The same with another number of mini-batches behind each push. */
   public Traffic withPushEvery(int other) {
-    return new Traffic(values, kktFilter, other);
+    return new Traffic(values, kktFilter, other, sparseMessages);
+  }
+
+  /** Returns the same traffic with sparse or dense messages. */
+  public Traffic withSparseMessages(boolean areSparse) {
+    return new Traffic(values, kktFilter, pushEvery, areSparse);
   }
 
   /**

@@ -4,6 +4,8 @@ import static dev.triptych.core.Arguments.check;
 
 import java.io.Serializable;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,11 +14,30 @@ import org.jspecify.annotations.Nullable;
  * @param directory on any file system that Hadoop knows
  * @param every time between the beginnings of two checkpoints, or null
  * @param everyEpochs epochs between two checkpoints; 0 if time counts
+ * @param plan lines that each manifest stores besides its fingerprint
  */
-public record Checkpoints(String directory, @Nullable Duration every, double everyEpochs)
+public record Checkpoints(
+    String directory, @Nullable Duration every, double everyEpochs, Map<String, String> plan)
     implements Serializable {
+  /** Creates checkpoints without a plan. */
+  public Checkpoints(String directory, @Nullable Duration every, double everyEpochs) {
+    this(directory, every, everyEpochs, Map.of());
+  }
+
   public Checkpoints {
     boolean timed = every != null && !every.isNegative() && !every.isZero();
     check(timed != (everyEpochs > 0), "expected a checkpoint interval in either time or epochs");
+  }
+
+  /** Returns the same checkpoints with these lines in their manifests. */
+  public Checkpoints withPlan(Map<String, String> lines) {
+    return new Checkpoints(directory, every, everyEpochs, lines);
+  }
+
+  /** Returns all that a manifest stores. */
+  public Map<String, String> manifest(Map<String, String> fingerprint) {
+    Map<String, String> all = new HashMap<>(plan);
+    all.putAll(fingerprint);
+    return all;
   }
 }

@@ -14,7 +14,6 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
@@ -33,8 +32,14 @@ public final class Fingerprint {
   /** Like {@link #of}, but the same however the rows are ordered and assigned to workers. */
   public static Map<String, String> ignoringRowOrder(
       Objective objective, TrainingData data, RunSettings run) {
-    long sum = data.workers().map(Fingerprint::sumOfRowHashes).reduce(Long::sum);
-    return of(objective, data, run, "%016x".formatted(sum));
+    return of(objective, data, run, ofRows(data, true));
+  }
+
+  /** Returns the checksum of the rows that a manifest holds as {@code data}; a Spark job. */
+  public static String ofRows(TrainingData data, boolean ignoresOrder) {
+    return ignoresOrder
+        ? "%016x".formatted(data.workers().map(Fingerprint::sumOfRowHashes).reduce(Long::sum))
+        : contentOf(data);
   }
 
   private static long sumOfRowHashes(WorkerRows rows) {
@@ -70,12 +75,6 @@ public final class Fingerprint {
     words.put("seed", String.valueOf(run.seed()));
     words.replaceAll((name, value) -> value.replace('\n', ' '));
     return words;
-  }
-
-  /** Returns true if two runs transformed their data alike and tuned to the same step size. */
-  public static boolean haveSameVariables(Map<String, String> a, Map<String, String> b) {
-    return Objects.equals(a.get("data"), b.get("data"))
-        && Objects.equals(a.get("step-size"), b.get("step-size"));
   }
 
   private static String contentOf(TrainingData data) {

@@ -7,6 +7,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.plan.Layout;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.ReadFailure;
 import java.util.List;
@@ -84,7 +85,7 @@ public final class DataLoader {
     return ReadFailure.unwrapped(
         () -> {
           Loaded training = deal(Input.of(blocks), options, LoadPlan.COMPLETE);
-          return test == null ? training.data : training.withTest(Input.of(test));
+          return test == null ? training.data() : training.withTest(Input.of(test));
         });
   }
 
@@ -172,18 +173,22 @@ public final class DataLoader {
 
   /** A training set, with the transform that gave its rows their scale and layout. */
   record Loaded(
-      TrainingData data,
+      SummarizedData summarized,
       InputIndex index,
       @Nullable FeatureScaling scaling,
       BlockTransform transform) {
+    TrainingData data() {
+      return summarized.data();
+    }
+
     /** Test rows stay in their partitions, and are transformed like the training rows. */
     TrainingData withTest(Input input) {
       try (PackedRows rows = PackedRows.read(input, false)) {
         require(
-            rows.index.numFeatures() <= data.numFeatures(),
+            rows.index.numFeatures() <= data().numFeatures(),
             "%s: expected at most %s features like the training set, got %s",
             input.name(),
-            data.numFeatures(),
+            data().numFeatures(),
             rows.index.numFeatures());
         JavaRDD<ExampleBlock> test =
             rows.blocks()
@@ -191,17 +196,27 @@ public final class DataLoader {
                 .setName("test set")
                 .persist(StorageLevel.MEMORY_AND_DISK());
         Caching.fill(test.rdd(), test::count);
-        return data.withTest(test);
+        return data().withTest(test);
       }
     }
   }
 
   static Loaded deal(Input input, LoadOptions requested, LoadPlan plan) {
-    Access access = plan.access();
+
     boolean isIid = requested.distribution().kind() == DataDistribution.Kind.IID;
     PackedRows rows = PackedRows.read(input, !isIid);
     try {
-      LoadOptions options = plan.adapt(requested, rows.index.numRows());
+      int width = Objects.requireNonNullElse(requested.numFeatures(), rows.index.numFeatures());
+      Layout layout = plan.layout(rows, width, requested);
+      LoadOptions options =
+          new LoadOptions(
+              layout.workers().value(),
+              requested.distribution(),
+              requested.seed(),
+              requested.numFeatures(),
+              requested.scale(),
+              requested.labels(),
+              requested.labelColumn());
       int numFeatures = checkedWidth(input.name(), rows.index, options);
       Scaling scaling = scaling(rows, numFeatures, options.scale());
       boolean dense = rows.isDense(numFeatures, scaling.added);
@@ -211,28 +226,18 @@ public final class DataLoader {
               : new Shared<>(input.blocks().context(), scaling.rule, numFeatures);
       BlockTransform transform =
           block -> (rule == null ? block : rule.get().apply(block)).withLayout(numFeatures, dense);
-      int numWorkers =
-          access == Access.FULL_PASSES_ON_ALL_SLOTS ? rows.parallelism() : options.numWorkers();
-      // Small data is always shuffled, so that results do not depend on how its files are split.
-      boolean staysInPlace =
-          !access.drawsMiniBatches(numFeatures)
-              && isIid
-              && rows.isLarge(options.numWorkers())
-              && rows.canOccupy(numWorkers)
-              && (access == Access.FULL_PASSES_ON_ALL_SLOTS || numWorkers <= rows.numPartitions());
-      if (!staysInPlace) {
-        return new Loaded(
-            rows.shuffled(options, transform, numFeatures, dense),
-            rows.index,
-            scaling.rule,
-            transform);
+      PackedRows.Assignment assignment =
+          rows.assign(layout, options, transform, numFeatures, dense, dense || rule != null);
+      long numBytes = assignment.uncachedBytes();
+      WorkerBlocks blocks =
+          numBytes == 0 ? assignment.blocks() : assignment.blocks().copy(numBytes);
+      SummarizedData data =
+          ReadFailure.unwrapped(
+              () -> SummarizedData.fill(blocks, numFeatures, layout, plan.request()));
+      if (numBytes > 0) {
+        rows.close();
       }
-      WorkerBlocks blocks = rows.grouped(numWorkers).view(transform);
-      if (dense || rule != null || rows.spansMoreExecutorsThan(numWorkers)) {
-        blocks = blocks.replaceStorage(rows.index.numBytes());
-      }
-      return new Loaded(
-          TrainingData.measured(blocks, numFeatures), rows.index, scaling.rule, transform);
+      return new Loaded(data, rows.index, scaling.rule, transform);
     } catch (Exception e) {
       rows.close();
       throw e;

@@ -1,11 +1,16 @@
 package dev.triptych.spark.data;
 
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureHistogram;
+import dev.triptych.core.data.FeatureIndex;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.data.OccurringFeatures;
+import dev.triptych.core.plan.CostModel;
+import java.util.Iterator;
 
 /** Per-feature summaries of a data set. Each is one Spark job with one result on the driver. */
 final class FeatureSums {
-  private static final long STATISTICS_BYTES = 48;
+  static final long STATISTICS_BYTES = 48;
   private static final int MAX_NARROW = 1 << 12;
 
   private FeatureSums() {}
@@ -23,16 +28,23 @@ final class FeatureSums {
         2.0 * STATISTICS_BYTES * numFeatures,
         2.0 * STATISTICS_BYTES * numFeatures);
     return data.summarize(
-        blocks -> {
-          if (countsOnes) {
-            return FeatureStatistics.ofWide(blocks, numFeatures);
-          }
-          FeatureStatistics statistics = new FeatureStatistics(numFeatures);
-          blocks.forEachRemaining(statistics::add);
-          return statistics;
-        },
+        blocks -> statistics(blocks, numFeatures, countsOnes),
         FeatureStatistics::merge,
         STATISTICS_BYTES * numFeatures);
+  }
+
+  static FeatureStatistics statistics(Iterator<ExampleBlock> blocks, int numFeatures) {
+    return statistics(blocks, numFeatures, numFeatures > MAX_NARROW);
+  }
+
+  private static FeatureStatistics statistics(
+      Iterator<ExampleBlock> blocks, int numFeatures, boolean countsOnes) {
+    if (countsOnes) {
+      return FeatureStatistics.ofWide(blocks, numFeatures);
+    }
+    FeatureStatistics statistics = new FeatureStatistics(numFeatures);
+    blocks.forEachRemaining(statistics::add);
+    return statistics;
   }
 
   static FeatureHistogram histogram(WorkerBlocks data, int numFeatures, long numStored) {
@@ -40,5 +52,21 @@ final class FeatureSums {
         blocks -> FeatureHistogram.of(blocks, numFeatures),
         FeatureHistogram::merge,
         (Integer.BYTES + Long.BYTES) * Math.min(numFeatures, numStored));
+  }
+
+  /** Each worker counts its features, and then reads its rows again for their statistics. */
+  static OccurringFeatures occurring(WorkerBlocks data, int numFeatures, long numStored) {
+    long perWorker = Math.min(numFeatures, numStored / data.layout.groups().length);
+    return data.summarizeWorkers(
+        rows -> {
+          FeatureHistogram own = FeatureHistogram.of(rows.iterator(), numFeatures);
+          FeatureIndex index = new FeatureIndex(own.features());
+          int width = own.features().length;
+          HeapLimit.check("computing feature statistics", width, 2.0 * STATISTICS_BYTES * width);
+          return new OccurringFeatures(
+              own, statistics(rows.map(index::renumber).iterator(), width));
+        },
+        OccurringFeatures::merge,
+        STATISTICS_BYTES * Math.min(perWorker, CostModel.MAX_COLLECTED_WEIGHTS));
   }
 }

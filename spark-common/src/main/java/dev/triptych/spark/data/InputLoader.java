@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -188,7 +187,13 @@ public record InputLoader(
       DataLoader.Loaded loaded, InputSchema schema, LabelRule rule, @Nullable Input heldOut) {
     LoadedInput withTest(@Nullable Input test) {
       return new LoadedInput(
-          test == null ? loaded.data() : loaded.withTest(test), schema, loaded.scaling(), null);
+          new SummarizedData(
+              test == null ? loaded.data() : loaded.withTest(test),
+              loaded.summarized().summary(),
+              0),
+          schema,
+          loaded.scaling(),
+          null);
     }
   }
 
@@ -281,16 +286,10 @@ public record InputLoader(
       return List.of(hasZeros ? "0" : "-1", "1");
     }
     int largest =
-        loaded
-            .data()
-            .blocks()
-            .map(
-                block ->
-                    IntStream.range(0, block.numRows())
-                        .map(r -> (int) block.label(r))
-                        .max()
-                        .orElse(0))
-            .reduce(Math::max);
+        (int)
+            Objects.requireNonNull(loaded.summarized().profiled(false).summary().profile())
+                .labels()
+                .max(0);
     return ClassLabels.numbered(Math.max(2, largest + 1)).names();
   }
 

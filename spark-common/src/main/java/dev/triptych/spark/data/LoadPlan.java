@@ -1,29 +1,25 @@
 package dev.triptych.spark.data;
 
+import dev.triptych.core.plan.Layout;
+import dev.triptych.core.plan.Request;
 import dev.triptych.spark.read.RowLimit;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What a load may adapt to the size of its input.
+ * What a load is for.
  *
- * @param fallbackWorkers replaces the number of workers if that leaves each with only a few rows; 0
- *     if the user chose the number
+ * @param request lets the planner lay out the rows; null shuffles them to the workers of the {@link
+ *     LoadOptions}, which suits every algorithm
  */
-public record LoadPlan(Access access, int fallbackWorkers, RowLimit limit) {
+public record LoadPlan(
+    @Nullable Request request, int numSlots, boolean hasStragglers, RowLimit limit) {
   /** Loads every row for the requested workers, in a form that suits every algorithm. */
-  public static final LoadPlan COMPLETE = new LoadPlan(Access.MINI_BATCHES, 0, RowLimit.NONE);
+  public static final LoadPlan COMPLETE = new LoadPlan(null, 0, false, RowLimit.NONE);
 
-  private static final int MIN_ROWS_PER_WORKER = 16;
-
-  LoadOptions adapt(LoadOptions options, long numRows) {
-    return fallbackWorkers == 0 || numRows >= (long) MIN_ROWS_PER_WORKER * options.numWorkers()
-        ? options
-        : new LoadOptions(
-            fallbackWorkers,
-            options.distribution(),
-            options.seed(),
-            options.numFeatures(),
-            options.scale(),
-            options.labels(),
-            options.labelColumn());
+  Layout layout(PackedRows rows, int numFeatures, LoadOptions options) {
+    boolean isIid = options.distribution().kind() == DataDistribution.Kind.IID;
+    return request == null
+        ? Layout.given(options.numWorkers(), false, "as loaded")
+        : rows.layout(request, numFeatures, 1, hasStragglers || !isIid, numSlots);
   }
 }

@@ -11,12 +11,16 @@ import org.jspecify.annotations.Nullable;
  * @param ratings users and items for matrix factorization, or null
  */
 public record LoadedInput(
-    TrainingData data,
+    SummarizedData summarized,
     InputSchema schema,
     @Nullable FeatureScaling scaling,
     @Nullable Ratings ratings) {
+  public TrainingData data() {
+    return summarized.data();
+  }
+
   /** Wraps ratings. */
   public static LoadedInput of(Ratings ratings, InputSchema schema) {
-    return new LoadedInput(ratings.data(), schema, null, ratings);
+    return new LoadedInput(SummarizedData.of(ratings.data(), "ratings"), schema, null, ratings);
   }
 }

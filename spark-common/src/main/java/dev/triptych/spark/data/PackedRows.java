@@ -2,28 +2,30 @@ package dev.triptych.spark.data;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.conditioning.DataProfile;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.data.OccurringFeatures;
+import dev.triptych.core.plan.Layout;
+import dev.triptych.core.plan.Planner;
+import dev.triptych.core.plan.Request;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.Placement;
 import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.spark.read.ReadFailure;
-import java.util.Arrays;
+import dev.triptych.spark.worker.TaskSlots;
 import java.util.List;
+import java.util.Objects;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.rdd.DeterministicLevel;
 import org.apache.spark.storage.StorageLevel;
 
 /**
  * The input, read once and cached as small blocks in its own partitions. Every loader goes from
- * here to {@link TrainingData}, either {@linkplain #inPlace in place} or through a {@link
- * WorkerShuffle}.
+ * here to {@link TrainingData}, either in place or through a {@link WorkerShuffle}.
  */
 public final class PackedRows implements AutoCloseable {
-  /** A partition with more than this many times a worker's even share would leave cores idle. */
-  private static final double MAX_SHARE = 1.5;
-
   private static final double DENSE_ABOVE = 0.5;
 
   final InputIndex index;
@@ -79,17 +81,22 @@ public final class PackedRows implements AutoCloseable {
     return cached.getNumPartitions();
   }
 
-  /** Returns true if the partitions are small enough to occupy this many workers. */
-  public boolean canOccupy(int numWorkers) {
-    return Arrays.stream(index.rowsPerPartition())
-        .allMatch(
-            rows ->
-                (double) rows <= Math.max(1, MAX_SHARE * (double) index.numRows() / numWorkers));
-  }
-
-  /** Returns true if each of this many workers would have several blocks. */
-  public boolean isLarge(int numWorkers) {
-    return WorkerShuffle.blocksPerWorker(index.numRows(), index.numEntries(), numWorkers) > 1;
+  /** Asks the planner how to assign these rows to workers. */
+  public Layout layout(
+      Request request,
+      int numFeatures,
+      int weightsPerFeature,
+      boolean needsExactShares,
+      int numSlots) {
+    return Planner.layout(
+        request,
+        new Layout.Input(
+            index.rowsPerPartition(),
+            numFeatures,
+            index.numEntries(),
+            weightsPerFeature,
+            needsExactShares),
+        TaskSlots.resources(cached.context(), numSlots));
   }
 
   /** Returns true if more than half of all values are stored, once a transform has added some. */
@@ -103,9 +110,15 @@ public final class PackedRows implements AutoCloseable {
     return FeatureSums.histogram(grouped(parallelism()), numFeatures, index.numEntries());
   }
 
-  /** Computes the statistics of the transformed features; a Spark job. */
-  public FeatureStatistics statistics(BlockTransform transform, int numFeatures) {
-    return FeatureSums.statistics(grouped(parallelism()).view(transform), numFeatures);
+  /** Computes the statistics of all features; a Spark job. */
+  public FeatureStatistics statistics(int numFeatures) {
+    return FeatureSums.statistics(grouped(parallelism()), numFeatures);
+  }
+
+  /** Computes the statistics of the features that occur; a Spark job. */
+  public OccurringFeatures occurring(int numFeatures) {
+    return ReadFailure.unwrapped(
+        () -> FeatureSums.occurring(grouped(parallelism()), numFeatures, index.numEntries()));
   }
 
   /**
@@ -139,40 +152,71 @@ public final class PackedRows implements AutoCloseable {
   }
 
   /** Returns true if this many workers in place would read partitions from other executors. */
-  public boolean spansMoreExecutorsThan(int numWorkers) {
+  private boolean spansMoreExecutorsThan(int numWorkers) {
     return Placement.locations(cached).stream().distinct().count() > numWorkers;
   }
 
-  /** Returns a view for full passes, which takes over the cache. Runs no job. */
-  public TrainingData inPlace(
-      int maxWorkers, BlockTransform transform, FeatureStatistics transformed) {
-    WorkerBlocks blocks = grouped(maxWorkers).view(transform);
-    return TrainingData.of(
-            blocks.toJavaRDD(),
-            transformed.numFeatures(),
-            blocks.layout.rowsPerWorker(),
-            index.numEntries(),
-            transformed.meanSquaredNorm())
-        .withStatistics(transformed);
-  }
+  /** The workers' transformed blocks, and the size of the cache that they need, if any. */
+  record Assignment(WorkerBlocks blocks, long uncachedBytes) {}
 
-  /** Shuffles the transformed rows to the workers, caches them there and releases this cache. */
-  public TrainingData shuffled(
-      LoadOptions options, BlockTransform transform, int numFeatures, boolean dense) {
+  /**
+   * Assigns the rows to workers without running a job. The result takes over this cache.
+   *
+   * @param isCostly whether the transform is too slow to repeat in every pass
+   */
+  Assignment assign(
+      Layout layout,
+      LoadOptions options,
+      BlockTransform transform,
+      int numFeatures,
+      boolean dense,
+      boolean isCostly) {
+    int numWorkers = layout.workers().value();
+    if (layout.inPlace().value()) {
+      return new Assignment(
+          grouped(numWorkers).view(transform),
+          isCostly || spansMoreExecutorsThan(numWorkers) ? index.numBytes() : 0);
+    }
     require(
-        index.numRows() >= options.numWorkers(),
+        index.numRows() >= numWorkers,
         "data: expected at least one example per worker, got %s examples for %s workers",
         index.numRows(),
-        options.numWorkers());
-    long numBytes = dense ? Double.BYTES * index.numRows() * numFeatures : index.numBytes();
+        numWorkers);
     WorkerBlocks blocks =
         WorkerShuffle.of(index, options, numFeatures, dense)
             .apply(cached, index, options, transform, aggregationDepth);
-    try {
-      return ReadFailure.unwrapped(() -> TrainingData.measured(blocks.copy(numBytes), numFeatures));
-    } finally {
-      close();
-    }
+    return new Assignment(
+        new WorkerBlocks(
+            blocks.parts, blocks.layout, ownsCache ? List.of(cached.rdd()) : List.of()),
+        dense ? Double.BYTES * index.numRows() * numFeatures : index.numBytes());
+  }
+
+  /**
+   * Returns the rows of an estimator, whose profile is known, for the planner to prepare. Runs no
+   * job.
+   *
+   * @param isCostly whether the transform is too slow to repeat in every pass
+   */
+  public SummarizedData assigned(
+      Layout layout,
+      LoadOptions options,
+      BlockTransform transform,
+      boolean isCostly,
+      DataProfile profile) {
+    FeatureStatistics features = Objects.requireNonNull(profile.features());
+    int numFeatures = features.numFeatures();
+    Assignment assignment =
+        assign(layout, options, transform, numFeatures, isDense(numFeatures, 0), isCostly);
+    WorkerBlocks blocks = assignment.blocks;
+    TrainingData data =
+        TrainingData.of(
+            blocks.toJavaRDD(),
+            numFeatures,
+            blocks.layout.rowsPerWorker(),
+            index.numEntries(),
+            features.meanSquaredNorm());
+    return SummarizedData.of(
+        data.withStatistics(features), layout, profile, null, assignment.uncachedBytes);
   }
 
   @Override

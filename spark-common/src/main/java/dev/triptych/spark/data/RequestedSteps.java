@@ -6,6 +6,8 @@ import dev.triptych.core.optimizer.AutoStepSize;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.StepPlan;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +26,6 @@ public record RequestedSteps(
     @Nullable Double stepSize,
     StepSize.@Nullable Schedule schedule,
     @Nullable Integer batchSize) {
-  private static final int USUAL_BATCH = 128;
 
   /** Leaves everything to be chosen. */
   public static final RequestedSteps NONE = new RequestedSteps(null, null, null, null);
@@ -53,16 +54,16 @@ public record RequestedSteps(
   public RunSettings byScale(
       RunSettings run, Objective objective, TrainingData data, boolean plainly) {
     Optimizer rule = optimizer != null ? optimizer : plainly ? new Sgd() : new AdaGrad();
-    double curvature =
-        objective.model().curvatureBound(data.meanSquaredNorm()) + objective.lambda();
+    double stepSize =
+        StepPlan.stepSizeByScale(rule, objective, SummarizedData.of(data, "").summary());
     StepSize usual =
         new StepSize(
-            plainly ? StepSize.Schedule.CONSTANT : AutoStepSize.schedule(rule.name()),
-            AutoStepSize.of(
-                rule.name(),
-                Math.max(curvature, 1e-12),
-                data.meanSquaredNorm(),
-                (double) data.numStored() / data.numRows()));
-    return over(run.with(new Steps(USUAL_BATCH, usual, rule)));
+            plainly ? StepSize.Schedule.CONSTANT : AutoStepSize.schedule(rule.name()), stepSize);
+    return over(run.with(new Steps(StepPlan.USUAL_BATCH, usual, rule)));
+  }
+
+  /** Returns these steps for the planner. */
+  public Request.StepSettings settings() {
+    return new Request.StepSettings(optimizer, stepSize, schedule, batchSize);
   }
 }

@@ -9,6 +9,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.plan.Layout;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.rdd.TreeReduction;
 import java.util.Arrays;
@@ -45,7 +46,7 @@ public record TrainingData(
     @Nullable FeatureStatistics known) {
 
   /** Typical bytes per stored value, for choosing a storage level. */
-  private static final int ROW_ORDER_BYTES = 8;
+  static final int ROW_ORDER_BYTES = 8;
 
   private static final int COLUMN_ORDER_BYTES = 3;
 
@@ -69,36 +70,11 @@ public record TrainingData(
 
   /** Adds up what must be known of the blocks; a Spark job, which fills their cache. */
   static TrainingData measured(WorkerBlocks blocks, int numFeatures) {
-    long[] rowsPerWorker = blocks.layout.rowsPerWorker();
-    long numStored = 0;
-    double squaredNorms = 0;
-    JavaRDD<double[]> sums = blocks.workers().map(TrainingData::storedAndSquaredNorms);
-    // In the order of the workers, so that the sum is the same each time.
-    for (double[] ofBlock : Caching.fill(blocks, sums::collect)) {
-      numStored += (long) ofBlock[0];
-      squaredNorms += ofBlock[1];
-    }
-    return of(
-        blocks.toJavaRDD(),
-        numFeatures,
-        rowsPerWorker,
-        numStored,
-        squaredNorms / Arrays.stream(rowsPerWorker).sum());
+    Layout layout = Layout.given(blocks.layout.groups().length, false, "");
+    return SummarizedData.fill(blocks, numFeatures, layout, null).data();
   }
 
-  private static double[] storedAndSquaredNorms(WorkerRows rows) {
-    double[] sums = new double[2];
-    rows.forEach(
-        block -> {
-          sums[0] += block.numStored();
-          for (int r = 0; r < block.numRows(); r++) {
-            sums[1] += block.weight(r) * block.squaredNorm(r);
-          }
-        });
-    return sums;
-  }
-
-  private WorkerBlocks grouped() {
+  WorkerBlocks grouped() {
     return WorkerBlocks.of(blocks, rowsPerWorker);
   }
 
@@ -264,7 +240,7 @@ public record TrainingData(
     return with(test, statistics);
   }
 
-  private TrainingData with(
+  TrainingData with(
       @Nullable JavaRDD<ExampleBlock> testBlocks, @Nullable FeatureStatistics statistics) {
     return new TrainingData(
         blocks,
@@ -319,11 +295,7 @@ public record TrainingData(
 
   /** Returns a persisted copy of the training examples after {@link RowSplitting}; a Spark job. */
   public TrainingData withHeavyRowsSplit() {
-    WorkerBlocks split =
-        new WorkerBlocks(
-            grouped().parts.map(RowSplitting::split),
-            grouped().layout.withRowsTimes(RowSplitting.GROWTH),
-            List.of());
+    WorkerBlocks split = grouped().withHeavyRowsSplit();
     return measured(split.copy(numStored * RowSplitting.GROWTH * ROW_ORDER_BYTES), numFeatures)
         .with(test, null);
   }

@@ -8,6 +8,8 @@ import dev.triptych.core.optimizer.AutoStepSize;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.optimizer.StepSizeProbe;
+import dev.triptych.core.plan.DataSummary;
+import dev.triptych.core.plan.StepPlan;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import java.util.List;
@@ -30,13 +32,6 @@ public record Tuning(int batchSize, double stepSize, double @Nullable [] scale) 
   private static final int MOST_SCALED = 1 << 14;
   private static final int MOST_SCALED_SPARSE = 1 << 9;
 
-  /** Stored entries of the sample, which comes to the driver. */
-  private static final double MOST_ENTRIES = 1 << 22;
-
-  private static final int BATCHES_PER_PASS = 256;
-  private static final int SMALLEST_BATCH = 4;
-  private static final int LARGEST_BATCH = 128;
-
   /**
    * Tunes for the data as it is, on a sample: a Spark job, then some seconds at most in this
    * process.
@@ -56,9 +51,7 @@ public record Tuning(int batchSize, double stepSize, double @Nullable [] scale) 
 
   private static Tuning of(Objective objective, TrainingData data, long seed, boolean isLegacy) {
     double meanStored = (double) data.numStored() / data.numRows();
-    int numRows = (int) Math.min(StepSizeProbe.ROWS, MOST_ENTRIES / Math.max(1, meanStored));
-    int rowsPerWorker = Math.max(1, numRows / data.numWorkers());
-    List<ExampleBlock> parts = data.sample(rowsPerWorker);
+    List<ExampleBlock> parts = data.sample(DataSummary.sampledRows(meanStored, data.numWorkers()));
     ExampleBlock sample = ExampleBlock.concat(parts);
     double[] scale =
         isLegacy && canBeScaled(objective, data) ? scale(sample, objective.lambda()) : null;
@@ -133,7 +126,7 @@ public record Tuning(int batchSize, double stepSize, double @Nullable [] scale) 
    * @param numInFlight gradients that are computed at the same time and applied one after the other
    */
   public RunSettings asynchronous(RunSettings run, int numInFlight) {
-    return steps(run, numInFlight, stepSize, Math.min(LARGEST_BATCH, 2 * batchSize));
+    return steps(run, numInFlight, stepSize, Math.min(StepPlan.USUAL_BATCH, 2 * batchSize));
   }
 
   /**
@@ -153,7 +146,6 @@ public record Tuning(int batchSize, double stepSize, double @Nullable [] scale) 
 
   /** So many that a pass has 256 steps, between 4 and 128. */
   public static int batchSize(TrainingData data) {
-    long even = data.numRows() / (BATCHES_PER_PASS * data.numWorkers());
-    return (int) Math.max(SMALLEST_BATCH, Math.min(LARGEST_BATCH, even));
+    return StepPlan.smallBatch(data.numRows(), data.numWorkers());
   }
 }

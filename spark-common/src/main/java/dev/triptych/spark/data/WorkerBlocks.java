@@ -1,15 +1,18 @@
 package dev.triptych.spark.data;
 
+import dev.triptych.core.conditioning.RowSplitting;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.rdd.TreeReduction;
 import java.io.Reader;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.function.Function;
 import org.apache.spark.rdd.RDD;
 import org.apache.spark.storage.StorageLevel;
 import scala.jdk.javaapi.CollectionConverters;
@@ -65,6 +68,12 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
             .toJavaRDD(),
         layout,
         storage);
+  }
+
+  /** Returns a view after {@link RowSplitting}. */
+  WorkerBlocks withHeavyRowsSplit() {
+    return new WorkerBlocks(
+        parts.map(RowSplitting::split), layout.withRowsTimes(RowSplitting.GROWTH), storage);
   }
 
   /** Returns a copy that is cached on first use and released independently of this one. */
@@ -124,14 +133,27 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
 
   /** Summarizes each worker's blocks and merges the results in order; a Spark job. */
   <T> T summarize(BlockSummarizer<T> summarizer, TreeReduction.Merge<T> merge, long bytesEach) {
-    Reader<ExampleBlock, T> reader =
-        (worker, members) -> {
+    return summarizeWorkers(rows -> summarizer.summarize(rows.iterator()), merge, bytesEach);
+  }
+
+  /** The same for a summary that reads the rows more than once. */
+  <T> T summarizeWorkers(
+      Function<WorkerRows, T> summarizer, TreeReduction.Merge<T> merge, long bytesEach) {
+    JavaRDD<WorkerRows> workers = workers();
+    Reader<WorkerRows, T> reader =
+        (group, members) -> {
           try (HeapReservation unused = new HeapReservation(2 * bytesEach)) {
-            return List.of(summarizer.summarize(inSequence(worker, members))).iterator();
+            T total = null;
+            for (WorkerRows rows : members.get(0)) { // Several in a simulation.
+              total =
+                  total == null ? summarizer.call(rows) : merge.apply(total, summarizer.call(rows));
+            }
+            return List.of(Objects.requireNonNull(total)).iterator();
           }
         };
     return TreeReduction.reduce(
-        new GroupedRdd<>(parts, layout.groups(), reader, List.of()).toJavaRDD(),
+        new GroupedRdd<>(workers, consecutive(workers.getNumPartitions(), 1), reader, List.of())
+            .toJavaRDD(),
         merge,
         bytesEach,
         layout.aggregationDepth());

@@ -3,9 +3,11 @@ package dev.triptych.spark.data;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.BlockSource;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.spark.rdd.GroupedRdd;
 import java.lang.ref.SoftReference;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -75,6 +77,10 @@ public final class WorkerRows implements BlockSource {
     if (numBytes <= MAX_RETAINED_BYTES) {
       retained = new SoftReference<>(all);
     }
+  }
+
+  Iterator<ExampleBlock> iterator() {
+    return GroupedRdd.inSequence(0, partitions);
   }
 
   /** Returns a view in which every block is transformed as it is loaded. */

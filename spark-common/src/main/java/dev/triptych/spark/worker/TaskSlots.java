@@ -1,10 +1,12 @@
 package dev.triptych.spark.worker;
 
+import dev.triptych.core.plan.Resources;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.scheduler.SchedulingMode;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -126,5 +128,14 @@ public final class TaskSlots {
   /** Slots of the executors that are there now. */
   public static int now(SparkContext spark) {
     return spark.maxNumConcurrentTasks(spark.resourceProfileManager().defaultResourceProfile());
+  }
+
+  /** Describes the cluster to the planner. */
+  public static Resources resources(SparkContext spark, int numSlots) {
+    return new Resources(
+        spark.isLocal(),
+        spark.isLocal() && spark.getSchedulingMode().equals(SchedulingMode.FIFO()),
+        Math.max(1, numSlots),
+        Runtime.getRuntime().maxMemory());
   }
 }

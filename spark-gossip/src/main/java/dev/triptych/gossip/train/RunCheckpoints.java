@@ -18,6 +18,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * A run between two rounds as files: one part per node with all that the node remembers and has
@@ -64,7 +65,9 @@ record RunCheckpoints(
     return new RunCheckpoints(
         CheckpointDirectory.at(
             option, folder, "part", data.blocks().context().hadoopConfiguration()),
-        fingerprint,
+        option == Setting.RESUME
+            ? fingerprint
+            : Objects.requireNonNull(settings.checkpoints()).manifest(fingerprint),
         parts,
         states,
         tallies);

@@ -8,8 +8,8 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
-import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
+import dev.triptych.ml.Solver;
 import java.util.function.Supplier;
 import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.ml.classification.FMClassificationTrainingSummary;
@@ -49,38 +49,49 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
 
   @Override
   public FMClassificationModel train(Dataset<?> dataset) {
-    try (DatasetRows rows = DatasetRows.of(this, dataset, 2)) {
-      DatasetStatistics statistics = rows.statistics();
-      if (statistics.hasOnlyConstantFeatures()) {
-        return super.train(dataset);
-      }
-      FactorizationMachine machine =
-          new FactorizationMachine(
-              new LogisticLoss(),
-              statistics.numFeatures(),
-              getFactorSize(),
-              getFitLinear(),
-              getFitIntercept(),
-              0,
-              Math.sqrt(3) * getInitStd());
-      Fit fit = Fit.of(this, rows, new Objective(machine, getRegParam()), null);
-      FMClassificationModel model = (FMClassificationModel) fit.mllibModel(uid());
-      var summaryModel =
-          copyValues(model.copy(ParamMap.empty()), ParamMap.empty()).findSummaryModel();
-      String labels = getLabelCol();
-      Supplier<FMClassificationTrainingSummary> summary =
-          () ->
-              new FMClassificationTrainingSummaryImpl(
-                  summaryModel._1().transform(dataset),
-                  summaryModel._2(),
-                  summaryModel._3(),
-                  labels,
-                  "weightCol",
-                  fit.objectiveHistory());
-      return (FMClassificationModel) model.setSummary(new LaterSummary<>(summary, fit.run()));
-    } catch (Exception e) {
-      throw ParamNames.rethrow(e);
+    return Solver.fit(DatasetRows.of(this, dataset, 2), rows -> solver(dataset, rows));
+  }
+
+  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
+  public String explain(Dataset<?> dataset) {
+    transformSchema(dataset.schema());
+    return Solver.explain(DatasetRows.of(this, dataset, 2), rows -> solver(dataset, rows));
+  }
+
+  private Solver<FMClassificationModel> solver(Dataset<?> dataset, DatasetRows rows) {
+
+    DatasetStatistics statistics = rows.statistics();
+    if (statistics.hasOnlyConstantFeatures()) {
+      return Solver.mllib(this, "all features are constant", () -> super.train(dataset));
     }
+    FactorizationMachine machine =
+        new FactorizationMachine(
+            new LogisticLoss(),
+            statistics.numFeatures(),
+            getFactorSize(),
+            getFitLinear(),
+            getFitIntercept(),
+            0,
+            Math.sqrt(3) * getInitStd());
+    return Fit.of(this, rows, new Objective(machine, getRegParam()), null)
+        .map(fit -> withSummary(dataset, fit));
+  }
+
+  private FMClassificationModel withSummary(Dataset<?> dataset, Fit fit) {
+    FMClassificationModel model = (FMClassificationModel) fit.mllibModel(uid());
+    var summaryModel =
+        copyValues(model.copy(ParamMap.empty()), ParamMap.empty()).findSummaryModel();
+    String labels = getLabelCol();
+    Supplier<FMClassificationTrainingSummary> summary =
+        () ->
+            new FMClassificationTrainingSummaryImpl(
+                summaryModel._1().transform(dataset),
+                summaryModel._2(),
+                summaryModel._3(),
+                labels,
+                "weightCol",
+                fit.objectiveHistory());
+    return (FMClassificationModel) model.setSummary(new LaterSummary<>(summary, fit.run()));
   }
 
   @Override

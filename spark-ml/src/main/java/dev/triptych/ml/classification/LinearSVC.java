@@ -10,8 +10,8 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
-import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
+import dev.triptych.ml.Solver;
 import dev.triptych.ml.WarmStart;
 import java.util.function.Supplier;
 import org.apache.spark.ml.classification.LinearSVCModel;
@@ -56,30 +56,36 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
 
   @Override
   public LinearSVCModel train(Dataset<?> dataset) {
-    try (DatasetRows rows = DatasetRows.of(this, dataset, 2)) {
-      DatasetStatistics statistics = rows.statistics();
-      if (statistics.hasOnlyConstantFeatures()) {
-        return super.train(dataset);
-      }
-      int numClasses = statistics.numClasses(dataset.schema().apply(getLabelCol()));
-      Predef.require(
-          numClasses == 2,
-          () ->
-              "LinearSVC only supports binary classification. %d classes detected in %s"
-                  .formatted(numClasses, labelCol()));
-      LinearSVCModel first = initialModel;
-      LinearModel model =
-          new LinearModel(loss(), rows.modelWidth(first != null), getFitIntercept());
-      Fit fit =
-          Fit.of(
-              this,
-              rows,
-              new Objective(model, getRegParam()),
-              first == null ? null : WarmStart.of(model, first.coefficients(), first.intercept()));
-      return withSummary(rows.widened((LinearSVCModel) fit.mllibModel(uid())), dataset, fit);
-    } catch (Exception e) {
-      throw ParamNames.rethrow(e);
+    return Solver.fit(DatasetRows.of(this, dataset, 2), rows -> solver(dataset, rows));
+  }
+
+  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
+  public String explain(Dataset<?> dataset) {
+    transformSchema(dataset.schema());
+    return Solver.explain(DatasetRows.of(this, dataset, 2), rows -> solver(dataset, rows));
+  }
+
+  private Solver<LinearSVCModel> solver(Dataset<?> dataset, DatasetRows rows) {
+
+    DatasetStatistics statistics = rows.statistics();
+    if (statistics.hasOnlyConstantFeatures()) {
+      return Solver.mllib(this, "all features are constant", () -> super.train(dataset));
     }
+    int numClasses = statistics.numClasses(dataset.schema().apply(getLabelCol()));
+    Predef.require(
+        numClasses == 2,
+        () ->
+            "LinearSVC only supports binary classification. %d classes detected in %s"
+                .formatted(numClasses, labelCol()));
+    LinearSVCModel first = initialModel;
+    LinearModel model = new LinearModel(loss(), rows.modelWidth(first != null), getFitIntercept());
+    return Fit.of(
+            this,
+            rows,
+            new Objective(model, getRegParam()),
+            first == null ? null : WarmStart.of(model, first.coefficients(), first.intercept()))
+        .map(
+            fit -> withSummary(rows.widened((LinearSVCModel) fit.mllibModel(uid())), dataset, fit));
   }
 
   /**

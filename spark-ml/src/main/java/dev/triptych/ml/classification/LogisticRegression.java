@@ -11,8 +11,8 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
-import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
+import dev.triptych.ml.Solver;
 import dev.triptych.ml.WarmStart;
 import java.util.Arrays;
 import java.util.Locale;
@@ -67,46 +67,55 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
 
   @Override
   public LogisticRegressionModel train(Dataset<?> dataset) {
+    return Solver.fit(DatasetRows.of(this, dataset, null), rows -> solver(dataset, rows));
+  }
+
+  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
+  public String explain(Dataset<?> dataset) {
+    transformSchema(dataset.schema());
+    return Solver.explain(DatasetRows.of(this, dataset, null), rows -> solver(dataset, rows));
+  }
+
+  private Solver<LogisticRegressionModel> solver(Dataset<?> dataset, DatasetRows rows) {
     if (usingBoundConstrainedOptimization()) {
       requireModeSync("bounds on coefficients and intercepts");
-      return super.train(dataset);
+      return Solver.mllib(this, "the coefficients have bounds", () -> super.train(dataset));
     }
-    try (DatasetRows rows = DatasetRows.of(this, dataset, null)) {
-      DatasetStatistics statistics = rows.statistics();
-      if (statistics.hasOnlyConstantFeatures()) {
-        return super.train(dataset);
-      }
-      double[] classWeights = statistics.classWeights();
-      int numClasses = statistics.numClasses(dataset.schema().apply(getLabelCol()));
-      boolean multinomial = isMultinomial(numClasses);
-      requireThresholds(numClasses);
-      if (Arrays.stream(classWeights).filter(weight -> weight != 0).count() == 1) {
-        if (getFitIntercept() || numClasses == 1) {
-          return super.train(dataset); // Training is not needed.
-        }
-        LOG.warn(
-            "All labels belong to a single class and fitIntercept=false. It's a dangerous ground,"
-                + " so the algorithm may not converge.");
-      }
-      int width = rows.modelWidth(initialModel != null);
-      Model model =
-          multinomial
-              ? new Softmax(numClasses, width, getFitIntercept())
-              : new LinearModel(new LogisticLoss(), width, getFitIntercept());
-      Fit fit =
-          Fit.of(
-              this,
-              rows,
-              new Objective(model, Regularizer.elasticNet(getRegParam(), getElasticNetParam())),
-              start(model, classWeights));
-      if (multinomial) {
-        center(model, fit.weights());
-      }
-      return withSummary(
-          rows.widened((LogisticRegressionModel) fit.mllibModel(uid())), dataset, fit);
-    } catch (Exception e) {
-      throw ParamNames.rethrow(e);
+
+    DatasetStatistics statistics = rows.statistics();
+    if (statistics.hasOnlyConstantFeatures()) {
+      return Solver.mllib(this, "all features are constant", () -> super.train(dataset));
     }
+    double[] classWeights = statistics.classWeights();
+    int numClasses = statistics.numClasses(dataset.schema().apply(getLabelCol()));
+    boolean multinomial = isMultinomial(numClasses);
+    requireThresholds(numClasses);
+    if (Arrays.stream(classWeights).filter(weight -> weight != 0).count() == 1) {
+      if (getFitIntercept() || numClasses == 1) {
+        return Solver.mllib(this, "there is only one class", () -> super.train(dataset));
+      }
+      LOG.warn(
+          "All labels belong to a single class and fitIntercept=false. It's a dangerous ground,"
+              + " so the algorithm may not converge.");
+    }
+    int width = rows.modelWidth(initialModel != null);
+    Model model =
+        multinomial
+            ? new Softmax(numClasses, width, getFitIntercept())
+            : new LinearModel(new LogisticLoss(), width, getFitIntercept());
+    return Fit.of(
+            this,
+            rows,
+            new Objective(model, Regularizer.elasticNet(getRegParam(), getElasticNetParam())),
+            start(model, classWeights))
+        .map(
+            fit -> {
+              if (multinomial) {
+                center(model, fit.weights());
+              }
+              return withSummary(
+                  rows.widened((LogisticRegressionModel) fit.mllibModel(uid())), dataset, fit);
+            });
   }
 
   /** In MLlib's words. */
@@ -135,7 +144,7 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
     if (first != null) {
       return WarmStart.of(model, first.coefficientMatrix(), first.interceptVector());
     }
-    if (!getFitIntercept()) {
+    if (!getFitIntercept() || WarmStart.startsAtZero(this)) {
       return null;
     }
     double[] weights = new double[model.numParameters()];

@@ -7,8 +7,8 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
-import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
+import dev.triptych.ml.Solver;
 import java.util.function.Supplier;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationModel;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationTrainingSummary;
@@ -51,41 +51,56 @@ public class MultilayerPerceptronClassifier
 
   @Override
   public MultilayerPerceptronClassificationModel train(Dataset<?> dataset) {
+    return Solver.fit(
+        DatasetRows.of(this, dataset, getLayers()[getLayers().length - 1]),
+        rows -> solver(dataset, rows));
+  }
+
+  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
+  public String explain(Dataset<?> dataset) {
+    transformSchema(dataset.schema());
+    return Solver.explain(
+        DatasetRows.of(this, dataset, getLayers()[getLayers().length - 1]),
+        rows -> solver(dataset, rows));
+  }
+
+  private Solver<MultilayerPerceptronClassificationModel> solver(
+      Dataset<?> dataset, DatasetRows rows) {
     int[] layers = getLayers();
     if (isDefined(initialWeights()) || layers.length == 2) {
       requireModeSync("initialWeights and networks without hidden layers");
-      return super.train(dataset);
+      return Solver.mllib(this, "initial weights, or no hidden layer", () -> super.train(dataset));
     }
-    try (DatasetRows rows = DatasetRows.of(this, dataset, layers[layers.length - 1])) {
-      DatasetStatistics statistics = rows.statistics();
-      if (statistics.numFeatures() != layers[0]) {
-        throw new IllegalArgumentException(
-            "%s: layers begin with %d, the vectors have %d features"
-                .formatted(uid(), layers[0], statistics.numFeatures()));
-      }
-      if (statistics.hasOnlyConstantFeatures()) {
-        return super.train(dataset);
-      }
-      Objective objective = new Objective(new MultilayerPerceptron(layers), 0);
-      Fit fit = Fit.of(this, rows, objective, null);
-      MultilayerPerceptronClassificationModel model =
-          (MultilayerPerceptronClassificationModel) fit.mllibModel(uid());
-      var summaryModel =
-          copyValues(model.copy(ParamMap.empty()), ParamMap.empty()).findSummaryModel();
-      String labels = getLabelCol();
-      Supplier<MultilayerPerceptronClassificationTrainingSummary> summary =
-          () ->
-              new MultilayerPerceptronClassificationTrainingSummaryImpl(
-                  summaryModel._1().transform(dataset),
-                  summaryModel._3(),
-                  labels,
-                  "weightCol",
-                  fit.objectiveHistory());
-      return (MultilayerPerceptronClassificationModel)
-          model.setSummary(new LaterSummary<>(summary, fit.run()));
-    } catch (Exception e) {
-      throw ParamNames.rethrow(e);
+
+    DatasetStatistics statistics = rows.statistics();
+    if (statistics.numFeatures() != layers[0]) {
+      throw new IllegalArgumentException(
+          "%s: layers begin with %d, the vectors have %d features"
+              .formatted(uid(), layers[0], statistics.numFeatures()));
     }
+    if (statistics.hasOnlyConstantFeatures()) {
+      return Solver.mllib(this, "all features are constant", () -> super.train(dataset));
+    }
+    Objective objective = new Objective(new MultilayerPerceptron(layers), 0);
+    return Fit.of(this, rows, objective, null).map(fit -> withSummary(dataset, fit));
+  }
+
+  private MultilayerPerceptronClassificationModel withSummary(Dataset<?> dataset, Fit fit) {
+    MultilayerPerceptronClassificationModel model =
+        (MultilayerPerceptronClassificationModel) fit.mllibModel(uid());
+    var summaryModel =
+        copyValues(model.copy(ParamMap.empty()), ParamMap.empty()).findSummaryModel();
+    String labels = getLabelCol();
+    Supplier<MultilayerPerceptronClassificationTrainingSummary> summary =
+        () ->
+            new MultilayerPerceptronClassificationTrainingSummaryImpl(
+                summaryModel._1().transform(dataset),
+                summaryModel._3(),
+                labels,
+                "weightCol",
+                fit.objectiveHistory());
+    return (MultilayerPerceptronClassificationModel)
+        model.setSummary(new LaterSummary<>(summary, fit.run()));
   }
 
   @Override

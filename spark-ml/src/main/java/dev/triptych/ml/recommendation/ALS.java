@@ -6,14 +6,16 @@ import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Objective;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.ModeParams;
-import dev.triptych.ml.ParamNames;
+import dev.triptych.ml.Solver;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.RatingsLoader;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.read.InternalRows;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.util.Identifiable;
@@ -47,20 +49,31 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeP
 
   @Override
   public ALSModel fit(Dataset<?> dataset) {
+    return Solver.fit(new Caches(), caches -> solver(dataset, caches));
+  }
+
+  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
+  public String explain(Dataset<?> dataset) {
+    return Solver.explain(new Caches(), caches -> solver(dataset, caches));
+  }
+
+  private static final class Caches implements AutoCloseable {
+    final List<TrainingData> all = new ArrayList<>();
+
+    @Override
+    public void close() {
+      all.forEach(TrainingData::unpersist);
+    }
+  }
+
+  private Solver<ALSModel> solver(Dataset<?> dataset, Caches caches) {
     if (getImplicitPrefs() || getNonnegative()) {
       requireModeSync("implicitPrefs and nonnegative");
     }
     if (getMode().equals("sync")) {
-      return super.fit(dataset);
+      return Solver.mllib(
+          this, "alternating least squares is the synchronous algorithm", () -> super.fit(dataset));
     }
-    try {
-      return fitStochastic(dataset);
-    } catch (Exception e) {
-      throw ParamNames.rethrow(e);
-    }
-  }
-
-  private ALSModel fitStochastic(Dataset<?> dataset) {
     transformSchema(dataset.schema());
     Dataset<Row> table =
         dataset.select(
@@ -82,6 +95,7 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeP
     Ratings ratings =
         RatingsLoader.load(table, LoadOptions.of(numWorkers, getSeed(), LabelKind.REAL));
     TrainingData data = ratings.data();
+    caches.all.add(data);
     int numFeatures = data.numFeatures();
     // Of features 1/√n_j the weights are √n_j times as large, and so is what the penalty sees.
     double[] factors = new double[numFeatures];
@@ -94,25 +108,27 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeP
             data.rowsPerWorker(),
             data.numStored(),
             (double) numFeatures / data.numRows());
-    try {
-      FactorizationMachine model =
-          FactorizationMachine.ofRatings(
-              ratings.users().length,
-              ratings.items().length,
-              getRank(),
-              true,
-              ratings.mean(),
-              INITIAL_SCALE);
-      Objective objective = new Objective(model, getRegParam() / data.numRows());
-      double[] weights = Fit.of(this, scaled, objective, factors).weights();
-      ALSModel als =
-          MllibModels.als(
-              uid(), model, weights, ratings.users(), ratings.items(), dataset.sparkSession());
-      return copyValues(als.setParent(this), ParamMap.empty());
-    } finally {
-      scaled.unpersist();
-      data.unpersist();
-    }
+    caches.all.add(scaled);
+    FactorizationMachine model =
+        FactorizationMachine.ofRatings(
+            ratings.users().length,
+            ratings.items().length,
+            getRank(),
+            true,
+            ratings.mean(),
+            INITIAL_SCALE);
+    Objective objective = new Objective(model, getRegParam() / data.numRows());
+    return Fit.of(this, scaled, objective, factors)
+        .map(
+            fit ->
+                MllibModels.als(
+                    uid(),
+                    model,
+                    fit.weights(),
+                    ratings.users(),
+                    ratings.items(),
+                    dataset.sparkSession()))
+        .map(als -> copyValues(als.setParent(this), ParamMap.empty()));
   }
 
   @Override

@@ -7,8 +7,8 @@ import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.ModeParams;
-import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
+import dev.triptych.ml.Solver;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.regression.FMRegressionModel;
 import org.apache.spark.ml.util.Identifiable;
@@ -45,29 +45,37 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
 
   @Override
   public FMRegressionModel train(Dataset<?> dataset) {
-    try (DatasetRows rows = DatasetRows.of(this, dataset, null)) {
-      DatasetStatistics statistics = rows.statistics();
-      if (statistics.hasOnlyConstantFeatures()) {
-        return super.train(dataset);
-      }
-      FactorizationMachine machine =
-          new FactorizationMachine(
-              new SquaredLoss(),
-              statistics.numFeatures(),
-              getFactorSize(),
-              getFitLinear(),
-              getFitIntercept(),
-              0,
-              Math.sqrt(3) * getInitStd());
-      double[] start = machine.initialWeights(getSeed()).toArray(machine.numParameters());
-      if (getFitIntercept()) {
-        start[machine.numPenalized()] = statistics.labelMean();
-      }
-      Objective objective = new Objective(machine, getRegParam() / 2);
-      return (FMRegressionModel) Fit.of(this, rows, objective, start).mllibModel(uid());
-    } catch (Exception e) {
-      throw ParamNames.rethrow(e);
+    return Solver.fit(DatasetRows.of(this, dataset, null), rows -> solver(dataset, rows));
+  }
+
+  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
+  public String explain(Dataset<?> dataset) {
+    transformSchema(dataset.schema());
+    return Solver.explain(DatasetRows.of(this, dataset, null), rows -> solver(dataset, rows));
+  }
+
+  private Solver<FMRegressionModel> solver(Dataset<?> dataset, DatasetRows rows) {
+
+    DatasetStatistics statistics = rows.statistics();
+    if (statistics.hasOnlyConstantFeatures()) {
+      return Solver.mllib(this, "all features are constant", () -> super.train(dataset));
     }
+    FactorizationMachine machine =
+        new FactorizationMachine(
+            new SquaredLoss(),
+            statistics.numFeatures(),
+            getFactorSize(),
+            getFitLinear(),
+            getFitIntercept(),
+            0,
+            Math.sqrt(3) * getInitStd());
+    double[] start = machine.initialWeights(getSeed()).toArray(machine.numParameters());
+    if (getFitIntercept()) {
+      start[machine.numPenalized()] = statistics.labelMean();
+    }
+    Objective objective = new Objective(machine, getRegParam() / 2);
+    return Fit.of(this, rows, objective, start)
+        .map(fit -> (FMRegressionModel) fit.mllibModel(uid()));
   }
 
   @Override

@@ -11,8 +11,8 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
-import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
+import dev.triptych.ml.Solver;
 import dev.triptych.ml.WarmStart;
 import java.util.Arrays;
 import java.util.function.Supplier;
@@ -65,7 +65,17 @@ public class GeneralizedLinearRegression
   }
 
   @Override
-  public GeneralizedLinearRegressionModel train(Dataset<?> given) {
+  public GeneralizedLinearRegressionModel train(Dataset<?> dataset) {
+    return Solver.fit(rows(dataset), rows -> solver(dataset, rows));
+  }
+
+  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
+  public String explain(Dataset<?> dataset) {
+    transformSchema(dataset.schema());
+    return Solver.explain(rows(dataset), rows -> solver(dataset, rows));
+  }
+
+  private Solver<GeneralizedLinearRegressionModel> solver(Dataset<?> given, DatasetRows rows) {
     FamilyAndLink distribution = FamilyAndLink$.MODULE$.apply(this);
     Loss loss = loss(distribution);
     if (loss == null) {
@@ -82,31 +92,32 @@ public class GeneralizedLinearRegression
     boolean isSmall = numFeatures <= WeightedLeastSquares.MAX_NUM_FEATURES();
     boolean isSync = getMode().equals("sync") && !isSet(syncAlgorithm()) && !isModelParallel();
     if (loss == null || numFeatures == 0 || (isSync && isSmall)) {
-      return super.train(dataset);
+      String reason =
+          loss == null
+              ? "only MLlib has this family and link"
+              : "reweighted least squares, up to 4096 features";
+      return Solver.mllib(this, reason, () -> super.train(dataset));
     }
-    try (DatasetRows rows = rows(dataset, loss)) {
-      DatasetStatistics statistics = rows.statistics();
-      if (statistics.labelDeviation() == 0 || statistics.hasOnlyConstantFeatures()) {
-        return super.train(dataset);
-      }
-      LinearModel model = new LinearModel(loss, rows.modelWidth(false), getFitIntercept());
-      boolean isGaussian = loss instanceof SquaredLoss;
-      // Least squares divide by n where these deviations divide by n − 1.
-      double scale =
-          isGaussian
-              ? Math.sqrt(1 - 1.0 / statistics.numRows()) / statistics.labelDeviation()
-              : statistics.labelMean();
-      Fit fit =
-          Fit.of(
-              this,
-              rows,
-              new Objective(model, scale * getRegParam()),
-              WarmStart.at(distribution.predict(statistics.labelMean()), model, this),
-              statistics.factors(isGaussian));
-      return withSummary(dataset, rows, fit);
-    } catch (Exception e) {
-      throw ParamNames.rethrow(e);
+
+    DatasetStatistics statistics = rows.statistics();
+    if (statistics.labelDeviation() == 0 || statistics.hasOnlyConstantFeatures()) {
+      return Solver.mllib(
+          this, "the label or all features are constant", () -> super.train(dataset));
     }
+    LinearModel model = new LinearModel(loss, rows.modelWidth(false), getFitIntercept());
+    boolean isGaussian = loss instanceof SquaredLoss;
+    // Least squares divide by n where these deviations divide by n − 1.
+    double scale =
+        isGaussian
+            ? Math.sqrt(1 - 1.0 / statistics.numRows()) / statistics.labelDeviation()
+            : statistics.labelMean();
+    return Fit.of(
+            this,
+            rows,
+            new Objective(model, scale * getRegParam()),
+            WarmStart.at(distribution.predict(statistics.labelMean()), model, this),
+            statistics.factors(isGaussian))
+        .map(fit -> withSummary(dataset, rows, fit));
   }
 
   /** Whose minimum is what MLlib finds; null where there is none. */
@@ -124,8 +135,9 @@ public class GeneralizedLinearRegression
    * The same problem without offsets o. Of a rate, exp(s + o) − y (s + o) is exp(o) (exp(s) − y
    * exp(−o) s), but for a constant: an offset is a weight and another label.
    */
-  private DatasetRows rows(Dataset<?> dataset, Loss loss) {
-    if (!hasOffsetCol()) {
+  private DatasetRows rows(Dataset<?> dataset) {
+    Loss loss = loss(FamilyAndLink$.MODULE$.apply(this));
+    if (!hasOffsetCol() || loss == null) {
       return DatasetRows.of(this, dataset, null);
     }
     Column label = functions.col(getLabelCol());

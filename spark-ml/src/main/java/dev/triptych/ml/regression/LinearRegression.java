@@ -9,8 +9,8 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
-import dev.triptych.ml.ParamNames;
 import dev.triptych.ml.SharedRows;
+import dev.triptych.ml.Solver;
 import dev.triptych.ml.WarmStart;
 import java.lang.reflect.Constructor;
 import java.util.ArrayList;
@@ -61,6 +61,16 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
 
   @Override
   public LinearRegressionModel train(Dataset<?> dataset) {
+    return Solver.fit(DatasetRows.of(this, dataset, null), rows -> solver(dataset, rows));
+  }
+
+  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
+  public String explain(Dataset<?> dataset) {
+    transformSchema(dataset.schema());
+    return Solver.explain(DatasetRows.of(this, dataset, null), rows -> solver(dataset, rows));
+  }
+
+  private Solver<LinearRegressionModel> solver(Dataset<?> dataset, DatasetRows rows) {
     boolean isHuber = getLoss().equals("huber");
     if (isHuber) {
       requireModeSync("loss huber");
@@ -68,35 +78,37 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     boolean mllibMaySolve =
         getMode().equals("sync") && getSyncAlgorithm().equals("lbfgs") && !isModelParallel();
     if (isHuber || (mllibMaySolve && getSolver().equals("normal"))) {
-      return super.train(dataset);
+      return Solver.mllib(
+          this, isHuber ? "the loss is huber" : "the solver is normal", () -> super.train(dataset));
     }
     if (mllibMaySolve && getSolver().equals("auto")) {
       Dataset<?> counted = DatasetStatistics.withNumFeatures(dataset, getFeaturesCol());
       if (DatasetStatistics.numFeatures(counted, getFeaturesCol())
           <= MAX_FEATURES_FOR_NORMAL_SOLVER()) {
-        return super.train(counted);
+        return Solver.mllib(
+            this, "normal equations, up to 4096 features", () -> super.train(counted));
       }
     }
-    try (DatasetRows rows = DatasetRows.of(this, dataset, null)) {
-      DatasetStatistics statistics = rows.statistics();
-      if (statistics.labelDeviation() == 0 || statistics.hasOnlyConstantFeatures()) {
-        return super.train(dataset);
-      }
-      LinearModel model =
-          new LinearModel(
-              new SquaredLoss(), rows.modelWidth(initialModel != null), getFitIntercept());
-      double l2 = (1 - getElasticNetParam()) * getRegParam() / statistics.labelDeviation();
-      double l1 = getElasticNetParam() * getRegParam();
-      Fit fit =
-          Fit.of(
-              this,
-              rows,
-              new Objective(model, new Regularizer(l2, l1)),
-              start(model, statistics.labelMean()));
-      return withSummary(rows.widened((LinearRegressionModel) fit.mllibModel(uid())), dataset, fit);
-    } catch (Exception e) {
-      throw ParamNames.rethrow(e);
+
+    DatasetStatistics statistics = rows.statistics();
+    if (statistics.labelDeviation() == 0 || statistics.hasOnlyConstantFeatures()) {
+      return Solver.mllib(
+          this, "the label or all features are constant", () -> super.train(dataset));
     }
+    LinearModel model =
+        new LinearModel(
+            new SquaredLoss(), rows.modelWidth(initialModel != null), getFitIntercept());
+    double l2 = (1 - getElasticNetParam()) * getRegParam() / statistics.labelDeviation();
+    double l1 = getElasticNetParam() * getRegParam();
+    return Fit.of(
+            this,
+            rows,
+            new Objective(model, new Regularizer(l2, l1)),
+            start(model, statistics.labelMean()))
+        .map(
+            fit ->
+                withSummary(
+                    rows.widened((LinearRegressionModel) fit.mllibModel(uid())), dataset, fit));
   }
 
   /** Without a model the mean of the labels. */

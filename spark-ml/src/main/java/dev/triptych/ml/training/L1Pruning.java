@@ -4,12 +4,13 @@ import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restores the exact zeros of an L1 penalty, which subgradient steps and averaging leave as small
@@ -22,18 +23,17 @@ final class L1Pruning {
 
   private L1Pruning() {}
 
-  /** Returns the run with pruned weights, or the run itself if there is nothing to prune. */
-  static TrainingRun apply(Problem problem, TrainingRun run) {
-    Objective objective = problem.objective();
+  /** Returns the pruned weights, or null if there is nothing to prune. */
+  static double @Nullable [] apply(Objective objective, TrainingData data, TrainingRun run) {
     Model model = objective.model();
     double[] weights = run.weights();
     if (weights == null || objective.regularizer().l1() == 0 || !Standardization.isAffine(model)) {
-      return run;
+      return null;
     }
-    long begin = System.nanoTime();
-    double[] gradient = smoothGradient(problem, weights);
+
+    double[] gradient = smoothGradient(objective, data, weights);
     double[] thresholds = objective.l1Factors();
-    FeatureStatistics features = problem.data().featureStatistics();
+    FeatureStatistics features = data.featureStatistics();
     double lossCurvature = model.curvatureBound(model.hasIntercepts() ? 0 : 1);
     List<double[]> candidates = new ArrayList<>();
     for (double share : CURVATURE_SHARES) {
@@ -49,37 +49,33 @@ final class L1Pruning {
       }
       candidates.add(pruned);
     }
-    double[] values = SnapshotEvaluator.objectives(objective, problem.data(), candidates);
+    double[] values = SnapshotEvaluator.objectives(objective, data, candidates);
     int best = 0;
     for (int k = 1; k < values.length; k++) {
       best = values[k] <= values[best] ? k : best;
     }
     if (values[best] > run.finalObjective() || Arrays.equals(candidates.get(best), weights)) {
-      return run;
+      return null;
     }
-    Progress cost = new Progress(1, (System.nanoTime() - begin) / 1e9, 1, 0);
-    return problem.extend(run, candidates.get(best), cost);
+    return candidates.get(best);
   }
 
-  private static double[] smoothGradient(Problem problem, double[] weights) {
-    Model model = problem.objective().model();
-    double scale = 1.0 / (double) problem.data().numRows();
+  private static double[] smoothGradient(Objective objective, TrainingData data, double[] weights) {
+    Model model = objective.model();
+    double scale = 1.0 / (double) data.numRows();
     double[] gradient =
-        problem
-            .data()
-            .summarize(
-                blocks -> {
-                  double[] part = new double[weights.length];
-                  blocks.forEachRemaining(
-                      block -> model.addLossGradient(block, weights, scale, part));
-                  return part;
-                },
-                (sum, part) -> {
-                  Arrays.setAll(sum, j -> sum[j] + part[j]);
-                  return sum;
-                },
-                (long) Double.BYTES * weights.length);
-    problem.objective().addSmoothPenaltyGradient(weights, gradient);
+        data.summarize(
+            blocks -> {
+              double[] part = new double[weights.length];
+              blocks.forEachRemaining(block -> model.addLossGradient(block, weights, scale, part));
+              return part;
+            },
+            (sum, part) -> {
+              Arrays.setAll(sum, j -> sum[j] + part[j]);
+              return sum;
+            },
+            (long) Double.BYTES * weights.length);
+    objective.addSmoothPenaltyGradient(weights, gradient);
     return gradient;
   }
 }

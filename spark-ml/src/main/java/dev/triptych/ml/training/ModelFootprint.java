@@ -1,6 +1,7 @@
 package dev.triptych.ml.training;
 
 import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.CostModel;
 import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.worker.TaskSlots;
@@ -15,15 +16,12 @@ import org.apache.spark.SparkContext;
  * @param perWorker vectors for each worker, on the executor that hosts it
  */
 public record ModelFootprint(int onDriver, int perTask, int perWorker) {
-  /** Five curvature pairs, two iterates with their gradients, and the direction. */
-  private static final int LBFGS_VECTORS = 15;
-
   /** Weights and gradient. */
   private static final int STEP_VECTORS = 2;
 
   /** The optimizer runs in the driver with tree aggregation, and in every task otherwise. */
   public static ModelFootprint sync(boolean isLbfgs, Aggregation aggregation) {
-    int optimizer = isLbfgs ? LBFGS_VECTORS : STEP_VECTORS;
+    int optimizer = isLbfgs ? CostModel.LBFGS_VECTORS : STEP_VECTORS;
     return aggregation == Aggregation.TREE
         ? new ModelFootprint(optimizer, 1, 0)
         : new ModelFootprint(0, optimizer, 0);
@@ -40,7 +38,7 @@ public record ModelFootprint(int onDriver, int perTask, int perWorker) {
   }
 
   /** Returns the bytes in the driver's JVM, which in local mode also runs the tasks. */
-  double driverBytes(Model model, TrainingData data) {
+  private double driverBytes(Model model, TrainingData data) {
     return bytes(model, onDriver)
         + (data.blocks().context().isLocal() ? executorBytes(model, data) : 0);
   }

@@ -3,8 +3,11 @@ package dev.triptych.ml.training;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.Transport;
+import dev.triptych.core.OptionName;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.plan.Messages;
+import dev.triptych.core.plan.Resources;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
@@ -14,6 +17,7 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.Tuning;
+import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.ModelParallelTrainer;
 import dev.triptych.sync.SyncSettings;
@@ -21,7 +25,6 @@ import dev.triptych.sync.VirtualModelParallelTrainer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
-import org.apache.spark.scheduler.SchedulingMode;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,15 +82,10 @@ public sealed interface TrainingMethod {
      */
     public static Aggregation fastestAggregation(Model model, TrainingData data) {
       SparkContext spark = data.blocks().context();
-      boolean ownsSlots =
-          spark.isLocal() && spark.getSchedulingMode().equals(SchedulingMode.FIFO());
-      // Every task has its own copy of the optimizer.
-      boolean fits =
-          ModelFootprint.sync(true, Aggregation.ALL_REDUCE).driverBytes(model, data)
-              < (double) Runtime.getRuntime().maxMemory() / 6;
-      return data.numWorkers() == 1 || (ownsSlots && fits)
-          ? Aggregation.ALL_REDUCE
-          : Aggregation.TREE;
+      Resources resources = TaskSlots.resources(spark, TaskSlots.now(spark));
+      return OptionName.parse(
+          Aggregation.class,
+          Messages.lbfgsAggregation(model.numParameters(), data.numWorkers(), resources).value());
     }
 
     @Override

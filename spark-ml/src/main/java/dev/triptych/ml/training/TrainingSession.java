@@ -1,79 +1,163 @@
 package dev.triptych.ml.training;
 
-import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.plan.Plan;
+import dev.triptych.core.plan.Planner;
+import dev.triptych.core.plan.Preparation;
+import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Workload;
 import dev.triptych.core.training.Budget;
-import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
-import dev.triptych.spark.checkpoint.CheckpointDirectory;
-import dev.triptych.spark.checkpoint.Fingerprint;
 import dev.triptych.spark.data.ColumnPartitions;
 import dev.triptych.spark.data.RequestedSteps;
+import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.Tuning;
+import dev.triptych.spark.read.ReadFailure;
+import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.sync.ModelParallelTrainer;
-import dev.triptych.sync.SyncTrainer;
-import dev.triptych.sync.VirtualSyncTrainer;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
+import org.apache.spark.SparkContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Trains one problem with any {@link TrainingMethod}: conditions it, chooses the steps that the
- * user left open, runs the trainer and converts the result back. Conditioning and tuning happen
- * once, on first use. An explicit optimizer or step size refers to the problem as given and turns
- * both off. Not thread-safe.
+ * Plans and executes runs on one problem. It runs the Spark jobs that the {@link Planner} needs,
+ * and owns the caches that they fill. Runs with the same transform share their data and their tuned
+ * step size. Not thread-safe.
  */
 public final class TrainingSession implements AutoCloseable {
   /**
    * Larger models are trained in their original variables, so their weights can be saved straight
    * from the parameter servers.
    */
-  public static final int MAX_CONDITIONED_PARAMETERS = 1 << 22;
+  public static final int MAX_CONDITIONED_PARAMETERS = CostModel.MAX_COLLECTED_WEIGHTS;
 
-  /** Fewer weights stay in the CPU cache in row order too. */
-  private static final int MIN_TRANSPOSED_FEATURES = 1 << 12;
-
-  private final Problem given;
+  private final Objective objective;
+  private final double @Nullable [] factors;
   private final RequestedSteps requested;
   private final long seed;
-  private final List<TrainingData> copies = new ArrayList<>();
+  private final Map<List<?>, Prepared> prepared = new HashMap<>();
   private final Map<ColumnPartitions.Request, ColumnPartitions> columns = new HashMap<>();
-  private @Nullable Conditioning conditioning;
-  private @Nullable Tuning tuning;
-  private @Nullable Problem byColumn;
+  private SummarizedData input;
 
-  private record Plan(Problem problem, RunSettings settings) {}
+  private record Prepared(TrainingData data, Workload work) {}
 
   /** Creates a session; runs no Spark job. The seed is that of tuning. */
   public TrainingSession(
       Objective objective, TrainingData data, RequestedSteps requested, long seed) {
-    this.given = Problem.of(objective, data);
+    this(objective, SummarizedData.of(data, "as loaded"), null, requested, seed);
+  }
+
+  /**
+   * Creates a session for {@link #plan}.
+   *
+   * @param factors null, or by feature: the objective refers to the values times these
+   */
+  public TrainingSession(
+      Objective objective, SummarizedData input, double @Nullable [] factors, long seed) {
+    this(objective, input, factors, RequestedSteps.NONE, seed);
+  }
+
+  private TrainingSession(
+      Objective objective,
+      SummarizedData input,
+      double @Nullable [] factors,
+      RequestedSteps requested,
+      long seed) {
+    this.objective = objective;
+    this.input = input;
+    this.factors = factors;
     this.requested = requested;
     this.seed = seed;
   }
 
-  /** Returns the objective in the user's variables, with the start that the runs share. */
-  public Objective objective() {
-    return conditioning().original().objective();
+  /**
+   * Prepares the data and plans a run. Unless the run is timed, a new cache replaces the given one.
+   *
+   * @param settings their steps are ignored, and so are their epochs unless the run is timed
+   */
+  public PlannedRun plan(Request request, TrainingMethod method, RunSettings settings) {
+    input = input.profiled(request.needsFeatureCounts());
+    SparkContext spark = input.data().blocks().context();
+    ModeRunner mode = ModeRunner.of(method, settings, request.steps());
+    SavedPlan saved = SavedPlan.read(mode, spark.hadoopConfiguration());
+    LegacyCheckpoints.Variables resumed = resumedVariables(saved);
+    Preparation preparation =
+        resumed == null
+            ? Planner.prepare(request, objective, factors, input.summary())
+            : Preparation.with(
+                new Choice<>(resumed.transform(), Planner.RESUMED), request, input.summary());
+    Prepared problem = prepare(request, resumed == null ? input : resumed.rows(), preparation);
+    Plan plan =
+        Planner.plan(
+            request,
+            preparation,
+            problem.work,
+            TaskSlots.resources(spark, TaskSlots.now(spark)),
+            saved.steps());
+    return new PlannedRun(plan, problem.data, mode, settings, saved.isRefinement());
   }
 
-  /** Returns the steps that suit the conditioned problem. */
-  public Tuning tuning() {
-    if (tuning == null) {
-      Problem problem = conditioning().conditioned();
-      tuning = Tuning.withoutScaling(problem.objective(), problem.data(), seed);
+  private LegacyCheckpoints.@Nullable Variables resumedVariables(SavedPlan saved) {
+    FeatureTransform.Recipe recipe = saved.recipe();
+    if (recipe == null) {
+      return saved.manifest().isEmpty()
+          ? null
+          : new LegacyCheckpoints(saved.manifest(), objective, input, factors, seed).find();
     }
-    return tuning;
+    FeatureTransform transform =
+        FeatureTransform.of(
+            recipe, objective, factors, Objects.requireNonNull(input.summary().profile()));
+    saved.check(transform);
+    return new LegacyCheckpoints.Variables(input, transform);
+  }
+
+  private Prepared prepare(Request request, SummarizedData rows, Preparation preparation) {
+    FeatureTransform transform = preparation.transform().value();
+    boolean isTimed = request.frontEnd().isTimed();
+    boolean withSample =
+        isTimed
+            || (request.needsSample() && !(request.method().isLbfgs() && rows.data().isInPlace()));
+    return prepared.computeIfAbsent(
+        Arrays.asList(transform.recipe(), preparation.inColumnOrder(), withSample),
+        key -> {
+          SummarizedData cached =
+              ReadFailure.unwrapped(
+                  () ->
+                      rows.transformed(transform)
+                          .cached(preparation.inColumnOrder(), withSample, !isTimed));
+          return new Prepared(
+              cached.data(), new Workload(transform.objective(), cached.summary(), seed));
+        });
+  }
+
+  /**
+   * Returns the objective in the user's variables, with the start that runs with these steps share.
+   */
+  public Objective objective(Request.StepSettings steps) {
+    return sharedPreparation(ReleasedRequests.comparison(steps)).transform().value().original();
+  }
+
+  private Preparation sharedPreparation(Request request) {
+    input = input.profiled(false);
+    return Planner.prepare(request, objective, factors, input.summary());
+  }
+
+  /** Returns the objective in the user's variables, with the start that the runs share. */
+  public Objective objective() {
+    return objective(requested.settings());
   }
 
   /** Returns a trainer that partitions the columns once for all runs of this session. */
@@ -82,9 +166,21 @@ public final class TrainingSession implements AutoCloseable {
         request -> columns.computeIfAbsent(request, ColumnPartitions::new), sink);
   }
 
+  /** Returns the steps that suit the conditioned problem. */
+  public Tuning tuning() {
+    Request request = ReleasedRequests.comparison(requested.settings());
+    Preparation preparation = sharedPreparation(request);
+    Prepared problem = prepare(request, input, preparation);
+    return new Tuning(Tuning.batchSize(problem.data), problem.work.tunedStepSize(), null);
+  }
+
   /** Returns the settings with the steps that {@link #train} would take. */
   public RunSettings withSteps(TrainingMethod method, RunSettings settings) {
-    return plan(method, settings).settings();
+    return settings.with(
+        plan(ReleasedRequests.of(method, settings, requested, null), method, settings)
+            .plan()
+            .steps()
+            .steps());
   }
 
   /** Runs the method and nothing else, as a comparison needs it. Ignores the settings' steps. */
@@ -95,11 +191,8 @@ public final class TrainingSession implements AutoCloseable {
   /** Takes the steps that suit {@code settings}, but ends as {@code budget} says. */
   public TrainingRun train(
       TrainingMethod method, RunSettings settings, Budget budget, ProgressListener progress) {
-    Plan plan = inBestOrder(method, plan(method, settings), TrainingData::copyInColumnOrder);
-    return plan.problem()
-        .restore(
-            run(method, new Plan(plan.problem(), plan.settings().with(budget)), progress),
-            budget.target());
+    return plan(ReleasedRequests.of(method, settings, requested, null), method, settings)
+        .train(budget, progress);
   }
 
   /**
@@ -111,182 +204,26 @@ public final class TrainingSession implements AutoCloseable {
       RunSettings settings,
       ConvergencePolicy policy,
       ProgressListener progress) {
-    Plan plan = withOneCopy(method, plan(method, settings));
-    if (policy.mayRefine()) {
-      plan = new Plan(plan.problem(), policy.stop().apply(method, plan.settings()));
-    }
-    TrainingRun run = run(method, plan, progress);
-    if (run.stopReason() == StopReason.COMPLETED) {
-      run = new Convergence(plan.problem(), plan.settings(), requested, policy).finish(method, run);
-    }
-    return plan.problem().restore(run, settings.target());
-  }
-
-  private Plan withOneCopy(TrainingMethod method, Plan plan) {
-    if (!plan.problem().conditioning().isEmpty()) {
-      given.data().blocks().unpersist(false);
-    }
-    return inBestOrder(method, plan, TrainingData::inColumnOrder);
-  }
-
-  private Plan inBestOrder(
-      TrainingMethod method, Plan plan, UnaryOperator<TrainingData> transpose) {
-    Problem problem = plan.problem();
-    boolean drawsMiniBatches =
-        plan.settings().optimizer().averages()
-            && SyncTrainer.canStartLocally(problem.objective(), problem.data());
-    if (!method.isLbfgs()
-        || method.isModelParallel()
-        || (method instanceof TrainingMethod.Sync sync
-            && sync.trainer() instanceof VirtualSyncTrainer)
-        || drawsMiniBatches
-        || !prefersColumnOrder(problem.objective().model(), problem.data())) {
-      return plan;
-    }
-    if (byColumn == null) {
-      byColumn =
-          new Problem(
-              problem.objective(),
-              transpose.apply(problem.data()),
-              problem.toOriginal(),
-              problem.labelUnit(),
-              problem.conditioning());
-      copies.add(byColumn.data());
-    }
-    return new Plan(byColumn, plan.settings());
+    return plan(ReleasedRequests.of(method, settings, requested, policy), method, settings)
+        .fit(
+            progress,
+            warning -> policy.warnings().accept(ReleasedRequests.spelled(warning, policy)));
   }
 
   /** Returns true if {@link #fit} with L-BFGS caches this data in column order. */
   public static boolean prefersColumnOrder(Model model, TrainingData data) {
-    return model instanceof LinearModel
-        && data.numFeatures() > MIN_TRANSPOSED_FEATURES
-        && data.numFeatures() <= data.numStored()
-        && 2 * data.numStored() < data.numRows() * data.numFeatures();
-  }
-
-  private static TrainingRun run(TrainingMethod method, Plan plan, ProgressListener progress) {
-    Problem problem = plan.problem();
-    return DivergenceRule.judge(
-        method.train(
-            problem.objective(),
-            problem.data(),
-            problem.convert(plan.settings()),
-            problem.convert(progress)));
-  }
-
-  private Conditioning conditioning() {
-    if (conditioning == null) {
-      conditioning =
-          requested.fixesScale() ? new Conditioning(given, given) : Conditioning.of(given);
-      if (!conditioning.conditioned().conditioning().isEmpty()) {
-        copies.add(conditioning.conditioned().data());
-      }
-    }
-    return conditioning;
-  }
-
-  private Plan plan(TrainingMethod method, RunSettings settings) {
-    String directory = method.resumeDirectory();
-    if (directory == null) {
-      return forLargeRun(method, newPlan(method, settings));
-    }
-    Map<String, String> saved =
-        CheckpointDirectory.newestFingerprint(
-            directory, given.data().blocks().context().hadoopConfiguration());
-    Plan plan = untunedPlan(method, settings, saved);
-    plan = plan != null ? plan : legacyPlan(method, settings, saved);
-    plan = plan != null ? plan : newPlan(method, settings);
-    boolean beganUnadapted =
-        String.valueOf(plan.settings().batchSize()).equals(saved.get("batch"))
-            && String.valueOf(plan.settings().stepSize().initial()).equals(saved.get("step-size"));
-    return beganUnadapted ? plan : forLargeRun(method, plan);
-  }
-
-  private Plan forLargeRun(TrainingMethod method, Plan plan) {
-    return requested.equals(RequestedSteps.NONE)
-        ? new Plan(
-            plan.problem(),
-            new LargeRunSteps(plan.problem(), method, this::tuning).apply(plan.settings()))
-        : plan;
-  }
-
-  private Plan newPlan(TrainingMethod method, RunSettings settings) {
-    RunSettings tuned = requested.optimizer() == null ? method.tuned(this::tuning, settings) : null;
-    if (tuned != null) {
-      return new Plan(conditioning().conditioned(), requested.over(tuned));
-    }
-    if (method.isLbfgs() && conditioning == null && !Conditioning.mayHelpLbfgs(given)) {
-      return untuned(method, settings, given);
-    }
-    Conditioning both = conditioning();
-    return untuned(
-        method, settings, method.supportsScaling() ? both.conditioned() : both.original());
-  }
-
-  private Plan untuned(TrainingMethod method, RunSettings settings, Problem problem) {
-    return new Plan(
-        problem,
-        requested.byScale(settings, problem.objective(), problem.data(), method.takesPlainSteps()));
-  }
-
-  /**
-   * Returns the plan of a run that began without tuning or conditioning, as all runs in state
-   * format 2 did, or null for any other checkpoint.
-   */
-  private @Nullable Plan untunedPlan(
-      TrainingMethod method, RunSettings settings, Map<String, String> saved) {
-    // Format 2 decayed the step size by default even where the method now keeps it constant.
-    boolean plain = method.takesPlainSteps() && "constant".equals(saved.get("schedule"));
-    RunSettings run = requested.byScale(settings, given.objective(), given.data(), plain);
-    double stepSize = Double.parseDouble(saved.getOrDefault("step-size", "NaN"));
-    // An automatic step size depends on a sum over partitions, so it repeats only up to rounding.
-    if (!run.optimizer().toString().equals(saved.get("optimizer"))
-        || !(Math.abs(stepSize / run.stepSize().initial() - 1) < 1e-9)) {
-      return null;
-    }
-    run = new RequestedSteps(null, stepSize, null, null).over(run);
-    return Fingerprint.haveSameVariables(
-            Fingerprint.of(given.objective(), given.data(), run), saved)
-        ? new Plan(given, run)
-        : null;
-  }
-
-  /**
-   * Returns the plan of a checkpoint that was written in the variables of {@link Tuning#of}, as the
-   * first releases did, or null for any other checkpoint. A manifest has a checksum of the
-   * transformed data, so a trainer refuses weights in variables other than its own.
-   */
-  private @Nullable Plan legacyPlan(
-      TrainingMethod method, RunSettings settings, Map<String, String> saved) {
-    if (requested.fixesScale()) {
-      return null;
-    }
-    Tuning legacy = Tuning.of(given.objective(), given.data(), seed);
-    RunSettings tuned = method.tuned(() -> legacy, settings);
-    double[] scale = tuned == null ? null : legacy.scale();
-    Problem problem = given;
-    if (scale != null) {
-      Objective scaled = given.objective().ofScaledFeatures(scale);
-      problem = new Problem(scaled, given.data().scaled(scale), scaled::original, 1, "scaled");
-      copies.add(problem.data());
-    }
-    Plan plan =
-        tuned == null ? untuned(method, settings, given) : new Plan(problem, requested.over(tuned));
-    Map<String, String> expected =
-        Fingerprint.of(problem.objective(), problem.data(), plan.settings());
-    if (Fingerprint.haveSameVariables(expected, saved)) {
-      return plan;
-    }
-    if (scale != null) {
-      problem.data().unpersist();
-    }
-    return null;
+    return Preparation.prefersColumnOrder(model, data.numRows(), data.numStored());
   }
 
   /** Unpersists the copies of the data that this session made. */
   @Override
   public void close() {
-    copies.forEach(TrainingData::unpersist);
+    for (Prepared each : prepared.values()) {
+      if (each.data.blocks().rdd() != input.data().blocks().rdd()) {
+        each.data.blocks().unpersist(false);
+        each.data.compact().unpersist(false);
+      }
+    }
     columns.values().forEach(ColumnPartitions::close);
   }
 }

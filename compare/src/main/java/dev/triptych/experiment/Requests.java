@@ -1,0 +1,83 @@
+package dev.triptych.experiment;
+
+import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.Method;
+import dev.triptych.core.plan.Request;
+import dev.triptych.core.training.Budget;
+import dev.triptych.ml.training.Methods;
+import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.SyncSettings;
+import org.jspecify.annotations.Nullable;
+
+/** Translates an experiment's options into requests for the planner. */
+record Requests(Experiment experiment) {
+
+  /** Returns the request of a variant; in a comparison it ends as {@code budget} says. */
+  Request of(Variant variant, Budget budget, @Nullable Choice<Integer> workers) {
+    SyncSpec sync = experiment.sync();
+    Method method =
+        switch (variant.mode()) {
+          case SYNC -> Methods.sync(sync.algorithm(), variant.isModelParallel());
+          case ASYNC ->
+              Methods.async(
+                  experiment.async().consistency(),
+                  variant.transport(),
+                  experiment.async().traffic().pushEvery());
+          case GOSSIP -> Methods.gossip(experiment.gossip().algorithm(variant.way()));
+          case MLLIB -> Methods.sync(SyncSettings.Algorithm.SGD, false); // For its layout alone.
+        };
+    Aggregation aggregation =
+        experiment.compares() && variant.mode() == Mode.SYNC
+            ? variant.aggregation()
+            : sync.aggregation();
+    return new Request(
+        frontEnd(),
+        method,
+        workers,
+        experiment.run().steps(),
+        limits(
+            experiment.compares() ? (Double) budget.epochs() : experiment.run().epochs(),
+            sync.effectiveTolerance(),
+            budget.target()),
+        sync.localPasses(),
+        aggregation == null ? null : aggregation.optionName(),
+        // A disconnected graph is meant to show that its nodes disagree.
+        sync.mayRefine() && !experiment.gossip().allowDisconnected() ? null : false);
+  }
+
+  /** Returns the request of the L-BFGS run that finds the optimum of a comparison. */
+  Request ofOptimum(
+      boolean isModelParallel,
+      Aggregation aggregation,
+      int localPasses,
+      double maxPasses,
+      double tolerance) {
+    return new Request(
+        frontEnd(),
+        Methods.sync(SyncSettings.Algorithm.LBFGS, isModelParallel),
+        null,
+        experiment.run().steps(),
+        limits(maxPasses, tolerance, null),
+        localPasses,
+        aggregation.optionName(),
+        null);
+  }
+
+  private Request.Limits limits(
+      @Nullable Double epochs, double tolerance, @Nullable Double target) {
+    return new Request.Limits(
+        epochs,
+        RunSpec.DEFAULT_EPOCHS,
+        new StopRule(Integer.MAX_VALUE, tolerance),
+        experiment.sync().tolerance() != null,
+        target);
+  }
+
+  private Request.FrontEnd frontEnd() {
+    if (experiment.simulated() != null) {
+      return Request.FrontEnd.SIMULATE;
+    }
+    return experiment.compares() ? Request.FrontEnd.COMPARE : Request.FrontEnd.TRAIN;
+  }
+}

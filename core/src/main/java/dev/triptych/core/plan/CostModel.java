@@ -1,0 +1,46 @@
+package dev.triptych.core.plan;
+
+/** The costs that the rules share. The unit is the time to compute on one stored value. */
+public final class CostModel {
+  /** The most weights that are collected on the driver to be converted, checked or saved. */
+  public static final int MAX_COLLECTED_WEIGHTS = 1 << 22;
+
+  /** Vectors of L-BFGS: five curvature pairs, two iterates with gradients, and the direction. */
+  public static final int LBFGS_VECTORS = 15;
+
+  /** A few round trips to a server or neighbor. */
+  static final double ROUND_TRIPS = 1 << 16;
+
+  /** Exchanging, mixing and updating one weight. */
+  static final double WEIGHT_EXCHANGE = 8;
+
+  /** Summing one weight's gradient and updating it in an iteration of L-BFGS. */
+  static final double LBFGS_WEIGHT = 32;
+
+  /** A pass that takes much longer than starting a Spark job. */
+  static final long LONG_PASS = 1 << 24;
+
+  private CostModel() {}
+
+  /** Returns true if passes are expensive enough to stop early and to save evaluations. */
+  public static boolean isLongPass(long numStored) {
+    return numStored >= LONG_PASS;
+  }
+
+  /** Returns true if a pass takes no longer than starting a Spark job. */
+  static boolean isShortPass(double work, Resources resources) {
+    return work < (resources.isLocal() ? 2e6 : 1e7);
+  }
+
+  /**
+   * Returns true if the weights stay in the L1 cache, and a message of them costs one round trip.
+   */
+  static boolean isTiny(int numWeights) {
+    return numWeights <= 1 << 12;
+  }
+
+  /** Returns true if the weights exceed a core's cache, and dominate the cost of a message. */
+  public static boolean isWide(int numWeights) {
+    return numWeights > 1 << 16;
+  }
+}

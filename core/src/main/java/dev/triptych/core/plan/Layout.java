@@ -1,0 +1,104 @@
+package dev.triptych.core.plan;
+
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How many workers there are, and which rows each gets.
+ *
+ * @param inPlace whether workers read the input's own partitions instead of a shuffled copy
+ */
+public record Layout(Choice<Integer> workers, Choice<Boolean> inPlace) {
+  private static final int MIN_ROWS_PER_WORKER = 16;
+
+  /** A partition with more than this many times a worker's even share would leave cores idle. */
+  private static final double MAX_SHARE = 1.5;
+
+  /** Up to this many values per worker, a shuffle takes little time. */
+  private static final long CHEAP_SHUFFLE_VALUES = 1 << 21;
+
+  /**
+   * What reading the input has shown.
+   *
+   * @param needsExactShares whether stragglers or a non-IID partitioning depend on who has each row
+   */
+  @SuppressWarnings("ArrayRecordComponent")
+  public record Input(
+      long[] rowsPerPartition,
+      int numFeatures,
+      long numStored,
+      int weightsPerFeature,
+      boolean needsExactShares) {
+    long numRows() {
+      return Arrays.stream(rowsPerPartition).sum();
+    }
+  }
+
+  /** Describes data that was assigned to workers before planning. */
+  public static Layout given(int numWorkers, boolean isInPlace, String reason) {
+    return new Layout(new Choice<>(numWorkers, reason), new Choice<>(isInPlace, reason));
+  }
+
+  static Layout of(Request request, Input input, Resources resources) {
+    Choice<Integer> workers = workers(request, input, resources, request.frontEnd().minWorkers);
+    // Full passes gain nothing from more workers than slots.
+    Choice<Integer> inPlace = workers(request, input, resources, 0);
+    String shuffle = reasonToShuffle(request, input, workers.value());
+    if (shuffle == null && !canOccupy(input, inPlace.value(), request.workers() != null)) {
+      shuffle = "the input's partitions would leave workers idle";
+    }
+    return shuffle != null
+        ? new Layout(workers, new Choice<>(false, shuffle))
+        : new Layout(inPlace, new Choice<>(true, "full passes need no shuffle"));
+  }
+
+  private static Choice<Integer> workers(
+      Request request, Input input, Resources resources, int minimum) {
+    int slots = (int) Math.min(resources.numSlots(), input.numRows());
+    if (request.workers() != null) {
+      return request.workers();
+    } else if (minimum > 0 && resources.numSlots() <= minimum) {
+      return new Choice<>(minimum, "the command line's minimum");
+    } else if (minimum > 0 && input.numRows() < (long) MIN_ROWS_PER_WORKER * resources.numSlots()) {
+      return new Choice<>(minimum, "too few rows for one per task slot");
+    }
+    double work = (double) input.numStored() * input.weightsPerFeature();
+    if (minimum == 0 && request.method().isLbfgs() && CostModel.isShortPass(work, resources)) {
+      return new Choice<>(
+          resources.isLocal() ? Math.min(input.rowsPerPartition().length, slots) : 1,
+          "a pass takes less time than a Spark job");
+    }
+    return new Choice<>(slots, "one per task slot");
+  }
+
+  private static @Nullable String reasonToShuffle(Request request, Input input, int numWorkers) {
+    if (request.frontEnd().isTimed()) {
+      return "all modes get the same rows";
+    } else if (request.method().family().drawsMiniBatches()) {
+      return "mini-batches need a random sample on each worker";
+    } else if (request.method().isModelParallel()) {
+      return "workers must agree on the order of the rows";
+    } else if (input.needsExactShares()) {
+      return "the settings depend on each worker's share";
+    }
+    int passes = Objects.requireNonNullElse(request.localPasses(), request.frontEnd().localPasses);
+    // A target comes from a comparison, which timed the steps after a warm start.
+    boolean insists = request.localPasses() != null || request.limits().target() != null;
+    long numWeights = (long) input.numFeatures() * input.weightsPerFeature();
+    if (passes > 0 && input.numStored() / numWorkers <= CHEAP_SHUFFLE_VALUES) {
+      return "small data, whose results then do not depend on its files";
+    }
+    return request.maxLocalPasses() > 0
+            && insists
+            && numWeights <= LbfgsPlan.MAX_WARM_STARTED_WEIGHTS
+        ? "the warm start needs a random sample on each worker"
+        : null;
+  }
+
+  private static boolean canOccupy(Input input, int numWorkers, boolean isExact) {
+    double limit = Math.max(1, MAX_SHARE * (double) input.numRows() / numWorkers);
+    return (!isExact || numWorkers <= input.rowsPerPartition().length)
+        && Arrays.stream(input.rowsPerPartition()).allMatch(rows -> (double) rows <= limit);
+  }
+}

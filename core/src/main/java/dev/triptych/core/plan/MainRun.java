@@ -1,0 +1,73 @@
+package dev.triptych.core.plan;
+
+import dev.triptych.core.conditioning.Standardization;
+import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.model.Objective;
+
+/**
+ * When the requested algorithm stops.
+ *
+ * @param epochs the most passes over the data
+ * @param plateauTolerance of the {@link dev.triptych.core.training.PlateauRule}; 0 for none
+ * @param lbfgs the rule of L-BFGS, also as refinement
+ */
+public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule lbfgs) {
+  /** Ends an L-BFGS run that has no iteration limit and never meets its tolerance. */
+  static final int MAX_LBFGS_PASSES = 1000;
+
+  /** More than an iteration ever takes, because its line search is bounded. */
+  private static final double PASSES_PER_ITERATION = 50;
+
+  /** Mini-batch methods would need hundreds of epochs for the default tolerance of L-BFGS. */
+  private static final double DEFAULT_PLATEAU_TOLERANCE = 1e-3;
+
+  static Choice<Double> epochs(Request request, Workload work) {
+    Request.Limits limits = request.limits();
+    int maxIterations = limits.lbfgs().maxIterations();
+    if (limits.epochs() != null) {
+      return new Choice<>(
+          limits.epochs(), request.frontEnd().isTimed() ? "limits of the comparison" : Choice.SET);
+    } else if (!request.method().isLbfgs()) {
+      return new Choice<>(limits.defaultEpochs(), "default");
+    } else if (maxIterations < Integer.MAX_VALUE) {
+      return new Choice<>(1 + PASSES_PER_ITERATION * maxIterations, "MLlib's params");
+    }
+    return work.isConvex() || limits.isToleranceSet()
+        ? new Choice<>((double) MAX_LBFGS_PASSES, "runs until it converges")
+        : new Choice<>(limits.defaultEpochs(), "default for non-convex models");
+  }
+
+  static MainRun of(Request request, Workload work, Choice<Double> epochs, boolean averages) {
+    Request.Limits limits = request.limits();
+    MainRun rules =
+        rules(work.objective(), work.data().numStored(), limits.lbfgs(), limits.isToleranceSet());
+    // Only averaged weights give a trace that is smooth enough for the plateau rule.
+    boolean mayPlateau =
+        averages
+            && !request.method().isLbfgs()
+            && limits.epochs() == null
+            && limits.target() == null;
+    return new MainRun(
+        epochs,
+        mayPlateau ? rules.plateauTolerance : 0,
+        request.frontEnd().isTimed() ? limits.lbfgs() : rules.lbfgs);
+  }
+
+  /**
+   * Returns the convergence tests. Passes over small data are cheap, so only large data stops early
+   * by default; non-convex objectives have plateaus and never do.
+   */
+  public static MainRun rules(
+      Objective objective, long numStored, StopRule given, boolean isToleranceSet) {
+    Choice<Double> unlimited = new Choice<>(Double.POSITIVE_INFINITY, "");
+    if (!Standardization.isAffine(objective.model())) {
+      return new MainRun(unlimited, 0, given);
+    } else if (isToleranceSet || !CostModel.isLongPass(numStored)) {
+      return new MainRun(unlimited, isToleranceSet ? given.tolerance() : 0, given);
+    }
+    return new MainRun(
+        unlimited,
+        DEFAULT_PLATEAU_TOLERANCE,
+        new StopRule(given.maxIterations(), given.tolerance(), objective.lambda() > 0));
+  }
+}

@@ -1,0 +1,126 @@
+package dev.triptych.core.plan;
+
+import dev.triptych.core.data.CompactBlock;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.training.Steps;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** How workers exchange gradients. */
+public final class Messages {
+  /** Sparse messages pay when a mini-batch touches at most this share of the weights. */
+  private static final double MAX_TOUCHED_SHARE = 0.25;
+
+  /**
+   * Sparse gradients spread the penalty over the rows that store a feature. A feature in a share p
+   * of the rows then shrinks by a factor of 1 − αλ/(bp) for each of a batch's b rows that has it,
+   * and oscillates beyond 2. AdaGrad's steps do not grow with the gradient.
+   */
+  private static final double MAX_SHRINKAGE = 0.1;
+
+  private Messages() {}
+
+  /** Decides whether async workers pull and push only the weights that a mini-batch touches. */
+  public static Choice<Boolean> areSparse(
+      Objective objective, DataSummary data, Steps steps, int pushEvery) {
+    Model model = objective.model();
+    boolean averages = steps.optimizer().averages();
+    double rows = (double) steps.batchSize() * pushEvery;
+    String obstacle = obstacleToSparse(model, data, steps);
+    if (obstacle != null) {
+      return new Choice<>(false, obstacle);
+    }
+    ExampleBlock sample = Objects.requireNonNull(data.sample());
+    int numShared = model.numParameters() - model.numFeatureParameters();
+    double features = touchedFeatures(sample, rows);
+    double share =
+        Math.min(1, (features * model.parametersPerFeature() + numShared) / model.numParameters());
+    if (share <= MAX_TOUCHED_SHARE && !averages) {
+      double shrinkage =
+          steps.stepSize().initial() * objective.lambda() / rareShare(data, sample) / rows;
+      if (objective.isOfScaledFeatures() || shrinkage > MAX_SHRINKAGE) {
+        return new Choice<>(false, "sparse updates would make the penalty unstable");
+      }
+    }
+    return Choice.of(
+        share <= MAX_TOUCHED_SHARE,
+        "a push touches about %.0f%% of the weights",
+        Math.ceil(100 * share));
+  }
+
+  /** Returns why messages are dense whatever a sample shows, or null. */
+  public static @Nullable String obstacleToSparse(Model model, DataSummary data, Steps steps) {
+    if (steps.optimizer().averages() && CostModel.isTiny(model.numParameters())) {
+      return "the model is small";
+    }
+    return steps.batchSize() == 0 || data.density() > MAX_TOUCHED_SHARE
+        ? "a push touches many of the weights"
+        : null;
+  }
+
+  /**
+   * Estimates the distinct features of some rows. Beyond the sample it extrapolates by Heaps' law,
+   * whose exponent is the share of the sample's features that occur once.
+   */
+  private static double touchedFeatures(ExampleBlock sample, double numRows) {
+    CompactBlock compact = CompactBlock.of(sample);
+    int numDistinct = compact.features().length;
+    if (numRows <= sample.numRows()) {
+      double missed = 1 - numRows / sample.numRows();
+      return IntStream.range(0, numDistinct)
+          .mapToDouble(k -> 1 - Math.pow(missed, compact.frequency().count(k)))
+          .sum();
+    }
+    long numSingletons =
+        IntStream.range(0, numDistinct).filter(k -> compact.frequency().count(k) == 1).count();
+    return numDistinct
+        * Math.pow(numRows / sample.numRows(), (double) numSingletons / Math.max(1, numDistinct));
+  }
+
+  /** Returns the share of the rows that store the rarest feature, or a lower bound on it. */
+  private static double rareShare(DataSummary data, ExampleBlock sample) {
+    FeatureStatistics features = data.features();
+    long count =
+        features == null
+            ? Math.round(sample.numRows() / CompactBlock.of(sample).frequency().maxInverse())
+            : IntStream.range(0, features.numFeatures())
+                .mapToLong(features::count)
+                .filter(c -> c > 0)
+                .min()
+                .orElse(1);
+    return (double) Math.max(1, count) / (double) data.numRows();
+  }
+
+  /** Decides how a synchronous phase sums its gradients. */
+  static Choice<String> aggregation(
+      Request request, boolean isLbfgs, Workload work, Resources resources) {
+    if (request.method().isModelParallel() && request.method().isLbfgs() == isLbfgs) {
+      return new Choice<>("all-reduce", "model parallelism sums scores");
+    } else if (request.aggregation() != null
+        && !(isLbfgs && request.aggregation().equals("reduce-scatter"))) {
+      return new Choice<>(
+          request.aggregation(), request.frontEnd().isTimed() ? "compared" : Choice.SET);
+    } else if (!isLbfgs) {
+      return new Choice<>("tree", "native to Spark");
+    }
+    return lbfgsAggregation(work.numWeights(), work.data().numWorkers(), resources);
+  }
+
+  /** Returns all-reduce where one Spark job can safely make all passes of L-BFGS, else tree. */
+  public static Choice<String> lbfgsAggregation(
+      int numWeights, int numWorkers, Resources resources) {
+    int numTasks = Math.min(numWorkers, resources.numSlots());
+    if (numWorkers > 1 && !resources.ownsSlots()) {
+      return new Choice<>("tree", "all-reduce would wait for slots that other jobs may hold");
+    } else if (numWeights > CostModel.MAX_COLLECTED_WEIGHTS
+        || (numWorkers > 1
+            && !resources.fits(numTasks * CostModel.LBFGS_VECTORS, numWeights, 1.0 / 6))) {
+      return new Choice<>("tree", "all-reduce would keep a large optimizer in every task");
+    }
+    return new Choice<>("all-reduce", "one Spark job makes all passes");
+  }
+}

@@ -1,0 +1,39 @@
+package dev.triptych.core.plan;
+
+import dev.triptych.core.conditioning.FeatureTransform;
+import dev.triptych.core.training.Decision;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Every decision about one run, each with its reason.
+ *
+ * @param data after the preparation
+ * @param lbfgs null for other algorithms
+ * @param aggregation null unless the mode is sync
+ * @param sparseMessages null unless the mode is async
+ */
+public record Plan(
+    Request request,
+    DataSummary data,
+    Preparation preparation,
+    StepPlan steps,
+    @Nullable LbfgsPlan lbfgs,
+    @Nullable Choice<String> aggregation,
+    @Nullable Choice<Boolean> sparseMessages,
+    MainRun main,
+    Finish finish) {
+
+  public FeatureTransform transform() {
+    return preparation.transform().value();
+  }
+
+  public int warmStartPasses() {
+    return lbfgs == null ? 0 : lbfgs.warmStartPasses().value();
+  }
+
+  /** Returns the plan as the lines that users read. */
+  public List<Decision> decisions() {
+    return new PlanText(this).lines();
+  }
+}

@@ -1,0 +1,147 @@
+package dev.triptych.core.plan;
+
+import static dev.triptych.core.plan.Choice.text;
+
+import dev.triptych.core.conditioning.Standardization;
+import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.training.Decision;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Describes a plan in words that suit every front end. */
+record PlanText(Plan plan) {
+  List<Decision> lines() {
+    Method method = plan.request().method();
+    DataSummary data = plan.data();
+    Layout layout = data.layout();
+    List<Decision> lines = new ArrayList<>();
+    lines.add(new Decision("Mode", method.name(), ""));
+    lines.add(
+        new Decision(
+            "Data",
+            text(
+                "%,d rows, %,d features, %,d stored values",
+                data.numRows(), data.numFeatures(), data.numStored()),
+            ""));
+    lines.add(layout.workers().line("Workers", text("%d", data.numWorkers())));
+    lines.add(
+        layout
+            .inPlace()
+            .line(
+                "Layout",
+                (layout.inPlace().value() ? "in place" : "shuffled")
+                    + (plan.preparation().inColumnOrder() ? ", in column order" : "")));
+    lines.add(plan.preparation().transform().line("Features", plan.transform().describe()));
+    if (!method.family().searchesLines() || plan.warmStartPasses() > 0) {
+      StepPlan steps = plan.steps();
+      if (plan.lbfgs() == null) {
+        lines.add(steps.optimizer().line("Optimizer", steps.optimizer().value().name()));
+      }
+      if (method.family() != Method.Family.GRADIENT_DESCENT) {
+        int batch = steps.batchSize().value();
+        lines.add(
+            steps
+                .batchSize()
+                .line("Batch size", batch == 0 ? "all rows" : text("%,d per worker", batch)));
+      }
+      lines.add(
+          steps
+              .stepSize()
+              .line(
+                  "Step size",
+                  number(steps.stepSize().value()) + ", " + steps.schedule().value().optionName()));
+    }
+    if (plan.sparseMessages() != null) {
+      lines.add(
+          plan.sparseMessages()
+              .line("Messages", plan.sparseMessages().value() ? "sparse" : "dense"));
+    }
+    if (plan.aggregation() != null) {
+      lines.add(plan.aggregation().line("Aggregation", plan.aggregation().value()));
+    }
+    addPhases(lines);
+    return lines;
+  }
+
+  private void addPhases(List<Decision> lines) {
+    MainRun main = plan.main();
+    LbfgsPlan lbfgs = plan.lbfgs();
+    double epochs = main.epochs().value();
+    String run = number(epochs) + (epochs == 1 ? " epoch" : " epochs");
+    if (lbfgs != null) {
+      int passes = plan.warmStartPasses();
+      lines.add(
+          lbfgs
+              .warmStartPasses()
+              .line(
+                  "Warm start",
+                  passes == 0
+                      ? "none"
+                      : passes + (passes == 1 ? " pass" : " passes") + " of local AdaGrad"));
+      run = lbfgs.describe(plan.transform().objective()) + " " + limit(main.lbfgs(), epochs);
+    } else if (main.plateauTolerance() > 0) {
+      run +=
+          ", or until under "
+              + number(100 * main.plateauTolerance())
+              + "% of the objective remains to gain";
+    }
+    Double target = plan.request().limits().target();
+    lines.add(
+        main.epochs()
+            .line("Main run", run + (target == null ? "" : ", or to objective " + number(target))));
+    Finish finish = plan.finish();
+    boolean refines = finish.refinement().value() != Finish.Refinement.NEVER;
+    if (lbfgs == null) {
+      lines.add(finish.refinement().line("Refinement", refines ? refinement(finish) : "none"));
+    }
+    if (!refines && lbfgs == null && !plan.request().frontEnd().isTimed()) {
+      boolean prunes =
+          plan.transform().objective().regularizer().l1() > 0
+              && Standardization.isAffine(plan.transform().objective().model());
+      lines.add(
+          new Decision(
+              "Check",
+              (prunes ? "prunes small weights, then " : "")
+                  + (finish.checksByLbfgs()
+                      ? text("%d discarded passes of L-BFGS", StopRule.TRIAL_PASSES)
+                      : "examines the trace"),
+              "warns if the run has not converged"));
+    }
+  }
+
+  private static String refinement(Finish finish) {
+    return text(
+        "%ssynchronous L-BFGS (%s) %s%s",
+        finish.refinement().value() == Finish.Refinement.IF_IMPROVING ? "if still improving, " : "",
+        finish.aggregation().value(),
+        limit(finish.stop(), Finish.MAX_PASSES),
+        finish.stop().minTrialGain() == 0
+            ? ""
+            : text(
+                "; ends after %d passes that gain under %s%%",
+                StopRule.TRIAL_PASSES, number(100 * finish.stop().minTrialGain())));
+  }
+
+  private static String limit(StopRule stop, double maxPasses) {
+    return text(
+        "to tolerance %s%s, at most %s",
+        number(stop.tolerance()),
+        stop.extrapolates() ? " over 5 iterations" : "",
+        stop.maxIterations() < maxPasses
+            ? stop.maxIterations() + " iterations"
+            : number(maxPasses) + " passes");
+  }
+
+  /** Keeps four significant digits. */
+  private static String number(double value) {
+    BigDecimal rounded = BigDecimal.valueOf(value).round(new MathContext(4)).stripTrailingZeros();
+    return value != 0 && Math.abs(value) < 1e-4
+        ? text(
+            "%se%d",
+            rounded.movePointRight(rounded.scale() - rounded.precision() + 1).toPlainString(),
+            rounded.precision() - rounded.scale() - 1)
+        : rounded.toPlainString();
+  }
+}

@@ -1,0 +1,94 @@
+package dev.triptych.core.plan;
+
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.training.Steps;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns a request into a {@link Plan}. Preparation takes up to three Spark jobs, and each step here
+ * uses what the jobs before it have found:
+ *
+ * <ol>
+ *   <li>{@link #layout}, from the size of the input: workers, and whether rows are shuffled.
+ *   <li>{@link #prepare}, from the statistics of the features: the transform and the cache.
+ *   <li>{@link #plan}, from a sample of the prepared rows: steps, messages and phases.
+ * </ol>
+ */
+public final class Planner {
+  /** The reason of a value that a checkpoint has stored. */
+  public static final String RESUMED = "as in the checkpoint";
+
+  private Planner() {}
+
+  /** Assigns the rows to workers. */
+  public static Layout layout(Request request, Layout.Input input, Resources resources) {
+    return Layout.of(request, input, resources);
+  }
+
+  /**
+   * Chooses the variables and the cache that training uses.
+   *
+   * @param factors null, or by feature: the objective refers to the values times these, as with
+   *     MLlib's {@code standardization}
+   * @param data with a profile
+   */
+  public static Preparation prepare(
+      Request request, Objective objective, double @Nullable [] factors, DataSummary data) {
+    return Preparation.with(
+        Preparation.transform(request, objective, factors, data), request, data);
+  }
+
+  /**
+   * Completes the plan.
+   *
+   * @param work the prepared problem, with a sample if the request {@linkplain Request#needsSample
+   *     needs one}
+   * @param saved the steps of a checkpoint that the run resumes
+   */
+  public static Plan plan(
+      Request request,
+      Preparation preparation,
+      Workload work,
+      Resources resources,
+      Request.StepSettings saved) {
+    Method method = request.method();
+    Objective objective = work.objective();
+    int localPasses = request.maxLocalPasses();
+    boolean mayWarmStart =
+        !method.isModelParallel()
+            && LbfgsPlan.obstacleToWarmStart(
+                    objective, work.data().layout().inPlace().value(), localPasses)
+                == null;
+    Choice<Double> epochs = MainRun.epochs(request, work);
+    StepPlan stepPlan =
+        StepPlan.of(request, saved, work, epochs.value(), mayWarmStart || !method.isLbfgs());
+    Steps steps = stepPlan.steps();
+    MainRun main = MainRun.of(request, work, epochs, steps.optimizer().averages());
+
+    LbfgsPlan lbfgs = null;
+    if (method.isLbfgs()) {
+      lbfgs =
+          method.isModelParallel()
+              ? new LbfgsPlan(
+                  new Choice<>(0, "local passes need whole rows"),
+                  null,
+                  LbfgsPlan.hasDiagonalPreconditioner(objective.model(), localPasses))
+              : LbfgsPlan.of(
+                  objective, work.data(), localPasses, steps.batchSize(), epochs.value());
+    }
+    boolean isAsync =
+        method.family().usesServers() || method.family() == Method.Family.SHARED_MEMORY;
+    return new Plan(
+        request,
+        work.data(),
+        preparation,
+        stepPlan,
+        lbfgs,
+        method.family().isSync()
+            ? Messages.aggregation(request, method.isLbfgs(), work, resources)
+            : null,
+        isAsync ? Messages.areSparse(objective, work.data(), steps, method.pushEvery()) : null,
+        main,
+        Finish.of(request, work, resources, steps.optimizer(), main));
+  }
+}

@@ -1,0 +1,143 @@
+package dev.triptych.core.plan;
+
+import dev.triptych.core.conditioning.DataProfile;
+import dev.triptych.core.conditioning.FeatureTransform;
+import dev.triptych.core.conditioning.Standardization;
+import dev.triptych.core.data.CompactBlock;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.optimizer.Optimizer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What happens to the rows before training: at most one transform, into at most one new cache.
+ *
+ * @param inColumnOrder whether that cache stores each block column by column
+ */
+public record Preparation(Choice<FeatureTransform> transform, boolean inColumnOrder) {
+  /** L-BFGS has its own preconditioner, which is enough up to this offset or size. */
+  private static final double EXTREME = 100;
+
+  /** Prepares the data with a transform that is already decided. */
+  public static Preparation with(
+      Choice<FeatureTransform> transform, Request request, DataSummary data) {
+    Objective objective = transform.value().objective();
+    return new Preparation(
+        transform,
+        request.method().isLbfgs()
+            && !request.method().isModelParallel()
+            && request.frontEnd() != Request.FrontEnd.SIMULATE
+            && LbfgsPlan.obstacleToWarmStart(
+                    objective, data.layout().inPlace().value(), request.maxLocalPasses())
+                != null
+            && prefersColumnOrder(objective.model(), data.numRows(), data.numStored()));
+  }
+
+  /**
+   * Returns true if full passes are faster in column order, which reads the weights in sequence.
+   */
+  public static boolean prefersColumnOrder(Model model, long numRows, long numStored) {
+    return model instanceof LinearModel
+        && !CostModel.isTiny(model.numFeatures())
+        && model.numFeatures() <= numStored
+        && 2 * numStored < numRows * model.numFeatures();
+  }
+
+  static Choice<FeatureTransform> transform(
+      Request request, Objective objective, double @Nullable [] factors, DataSummary data) {
+    Model model = objective.model();
+    DataProfile profile = Objects.requireNonNull(data.profile());
+    // Unchanged sparse values compress, and the preconditioner makes up for their scale.
+    boolean scalesValues =
+        factors != null
+            && !(request.method().isLbfgs()
+                && data.density() < 0.5
+                && (model.hasIntercepts()
+                    ? !CostModel.isTiny(model.numFeatures())
+                    : CostModel.isWide(model.numFeatures())));
+    String obstacle = obstacleToStandardizing(request, objective);
+    boolean splitsRows =
+        obstacle == null
+            && request.needsSample()
+            && !data.layout().inPlace().value()
+            && profile.hasHeavyTailedWeights();
+    if (obstacle == null
+        && request.method().isLbfgs()
+        && request.maxLocalPasses() == 0
+        && !request.frontEnd().isTimed()
+        && Standardization.isAffine(model)
+        && !hasExtremeColumn(model, data.features(), scalesValues ? factors : null)) {
+      obstacle = "L-BFGS needs no more";
+    }
+    FeatureTransform.Recipe recipe =
+        new FeatureTransform.Recipe(scalesValues, obstacle == null, splitsRows);
+    FeatureTransform transform = FeatureTransform.of(recipe, objective, factors, profile);
+    if (scalesValues && transform.standardizesColumns()) {
+      // Standardizing would undo the scaling, as on one-hot data, so start from the given values.
+      transform =
+          FeatureTransform.of(
+              new FeatureTransform.Recipe(false, true, splitsRows), objective, factors, profile);
+    }
+    if (request.method().family() == Method.Family.SHARED_MEMORY) {
+      return new Choice<>(
+          FeatureTransform.none(transform.original()), "shared memory has no per-feature penalty");
+    }
+    return new Choice<>(transform, obstacle != null ? obstacle : transform.reason());
+  }
+
+  private static @Nullable String obstacleToStandardizing(Request request, Objective objective) {
+    Model model = objective.model();
+    Optimizer optimizer = request.steps().optimizer();
+    if (objective.isOfScaledFeatures()) {
+      return "the objective has its own scale";
+    } else if (request.steps().stepSize() != null) {
+      return "the step size refers to these values";
+    } else if (optimizer != null && optimizer.ownsWeights()) {
+      return "the optimizer's own penalties refer to these values";
+    } else if (optimizer != null && !CostModel.isTiny(model.numParameters())) {
+      return "standardizing would make this optimizer's messages dense";
+    }
+    return model.numParameters() > CostModel.MAX_COLLECTED_WEIGHTS
+        ? "too many weights to convert on the driver"
+        : null;
+  }
+
+  private static boolean hasExtremeColumn(
+      Model model, @Nullable FeatureStatistics features, double @Nullable [] factors) {
+    for (int j = 0; features != null && j < features.numFeatures(); j++) {
+      double factor = factors == null ? 1 : factors[j];
+      double mean = factor * Math.abs(features.mean(j));
+      double deviation = factor * features.standardDeviation(j);
+      double largest = factor * Math.max(features.max(j), -features.min(j));
+      boolean isExtreme =
+          model.hasIntercepts()
+              ? mean > EXTREME * deviation
+              : mean + deviation > EXTREME || largest < 1 / EXTREME;
+      if (deviation > 0 && isExtreme) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Returns true if the model is too wide to be standardized, and the sample shows that it should
+   * be.
+   */
+  static boolean isOutOfReach(Workload work) {
+    ExampleBlock sample = work.data().sample();
+    if (sample == null
+        || sample.numStored() == 0
+        || work.numWeights() <= CostModel.MAX_COLLECTED_WEIGHTS) {
+      return false;
+    }
+    ExampleBlock rows = sample.isDense() ? sample : CompactBlock.of(sample).rows();
+    DataProfile profile = new DataProfile(rows.numFeatures());
+    profile.add(rows);
+    return profile.hasLargeColumn();
+  }
+}

@@ -1,0 +1,96 @@
+package dev.triptych.core.plan;
+
+import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.optimizer.Optimizer;
+import dev.triptych.core.optimizer.StepSize;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the user asked for. A null component is left to the planner, and an explicit one replaces
+ * only itself.
+ *
+ * @param workers with the reason, because a graph or a checkpoint can also fix their number
+ * @param localPasses the most passes of the warm start of L-BFGS
+ * @param aggregation of synchronous phases, by its option name
+ * @param refinement whether L-BFGS follows mini-batch training
+ */
+public record Request(
+    FrontEnd frontEnd,
+    Method method,
+    @Nullable Choice<Integer> workers,
+    StepSettings steps,
+    Limits limits,
+    @Nullable Integer localPasses,
+    @Nullable String aggregation,
+    @Nullable Boolean refinement) {
+
+  /** Who asks. Front ends differ only in their released defaults, and in whether runs are timed. */
+  public enum FrontEnd {
+    /** Has no warm start, so that {@code maxIter} means what it does in MLlib. */
+    ESTIMATOR(0, 0),
+    TRAIN(4, 3),
+    COMPARE(4, 3),
+    SIMULATE(4, 3);
+
+    /** The default number of workers is one per task slot, and at least this. */
+    public final int minWorkers;
+
+    /** After three passes, L-BFGS progresses faster than local AdaGrad. */
+    public final int localPasses;
+
+    FrontEnd(int minWorkers, int localPasses) {
+      this.minWorkers = minWorkers;
+      this.localPasses = localPasses;
+    }
+
+    /** Returns true if runs share their data and start, and end where the comparison says. */
+    public boolean isTimed() {
+      return this == COMPARE || this == SIMULATE;
+    }
+  }
+
+  /** How to step; a batch size of 0 stands for all rows. */
+  public record StepSettings(
+      @Nullable Optimizer optimizer,
+      @Nullable Double stepSize,
+      StepSize.@Nullable Schedule schedule,
+      @Nullable Integer batchSize) {
+    /** Leaves everything to the planner. */
+    public static final StepSettings NONE = new StepSettings(null, null, null, null);
+  }
+
+  /**
+   * When to stop.
+   *
+   * @param lbfgs the iterations and the tolerance, explicit or default
+   * @param target an objective that is low enough
+   */
+  public record Limits(
+      @Nullable Double epochs,
+      double defaultEpochs,
+      StopRule lbfgs,
+      boolean isToleranceSet,
+      @Nullable Double target) {}
+
+  /** Returns the passes that the warm start may take. Explicit optimizers do not average. */
+  public int maxLocalPasses() {
+    return method.isLbfgs() && steps.optimizer() == null
+        ? Objects.requireNonNullElse(localPasses, frontEnd.localPasses)
+        : 0;
+  }
+
+  /** Returns true if planning needs some rows, to tune the step size or to size messages. */
+  public boolean needsSample() {
+    return method.family().drawsMiniBatches() || maxLocalPasses() > 0;
+  }
+
+  /**
+   * Returns true if the preconditioner or the choice of messages needs statistics even of binary
+   * features.
+   */
+  public boolean needsFeatureCounts() {
+    return (method.isLbfgs() && !method.isModelParallel() && !frontEnd.isTimed())
+        || (steps.optimizer() != null && (frontEnd.isTimed() || !method.family().isSync()));
+  }
+}

@@ -1,0 +1,75 @@
+package dev.triptych.spark.data;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.plan.DataSummary;
+import java.io.Serializable;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What one Spark job finds out about the workers' rows. A plain class, for Kryo. */
+final class RowSummary implements Serializable {
+  private static final long serialVersionUID = 1L;
+
+  /** Which statistics to collect, besides the size. */
+  enum Statistics {
+    NONE,
+    LABELS,
+    /** Also those of the features, unless all values are 0 or 1. */
+    SCALES,
+    ALL
+  }
+
+  long numStored;
+  double squaredNorms;
+  boolean isBinary = true;
+  final FeatureStatistics labels = new FeatureStatistics(1);
+  @Nullable FeatureStatistics features;
+  final List<ExampleBlock> samples = new ArrayList<>();
+
+  /** Runs the job, which also fills the blocks' cache. Sums are in the order of the workers. */
+  static RowSummary of(
+      WorkerBlocks blocks, int numFeatures, Statistics wanted, boolean withSample) {
+    int numWorkers = blocks.layout.rowsPerWorker().length;
+    long bytesEach =
+        wanted.compareTo(Statistics.SCALES) >= 0 ? FeatureSums.STATISTICS_BYTES * numFeatures : 0;
+    return blocks.summarizeWorkers(
+        rows -> new RowSummary(rows, numFeatures, wanted, withSample ? numWorkers : 0),
+        RowSummary::merge,
+        bytesEach);
+  }
+
+  private RowSummary(WorkerRows rows, int numFeatures, Statistics wanted, int numSampledWorkers) {
+    rows.forEach(
+        block -> {
+          numStored += block.numStored();
+          isBinary &= block.hasImplicitOnes();
+          for (int r = 0; r < block.numRows(); r++) {
+            squaredNorms += block.weight(r) * block.squaredNorm(r);
+          }
+          if (wanted != Statistics.NONE) {
+            labels.addLabels(block);
+          }
+        });
+    if (wanted == Statistics.ALL || (wanted == Statistics.SCALES && !isBinary)) {
+      features = FeatureSums.statistics(rows.iterator(), numFeatures);
+    }
+    if (numSampledWorkers > 0 && rows.numRows() > 0) {
+      samples.add(
+          rows.sample(
+              DataSummary.sampledRows(
+                  (double) numStored / (double) rows.numRows(), numSampledWorkers)));
+    }
+  }
+
+  private RowSummary merge(RowSummary other) {
+    numStored += other.numStored;
+    squaredNorms += other.squaredNorms;
+    isBinary &= other.isBinary;
+    labels.merge(other.labels);
+    features = features == null || other.features == null ? null : features.merge(other.features);
+    samples.addAll(other.samples);
+    return this;
+  }
+}

@@ -1,0 +1,208 @@
+package dev.triptych.spark.data;
+
+import dev.triptych.core.conditioning.DataProfile;
+import dev.triptych.core.conditioning.FeatureTransform;
+import dev.triptych.core.conditioning.RowSplitting;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.plan.DataSummary;
+import dev.triptych.core.plan.Layout;
+import dev.triptych.core.plan.Request;
+import dev.triptych.spark.rdd.Shared;
+import java.util.Arrays;
+import java.util.Objects;
+import org.apache.spark.api.java.JavaRDD;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Training data with what the planner knows about it. Each method runs at most one Spark job, and
+ * the job that fills a cache also summarizes it.
+ *
+ * @param uncachedBytes the size of a cache for rows that are still computed on every read; 0 if
+ *     they need none
+ */
+public record SummarizedData(TrainingData data, DataSummary summary, long uncachedBytes) {
+
+  /** Describes cached data without running a job. */
+  public static SummarizedData of(TrainingData data, String reason) {
+    return of(data, Layout.given(data.numWorkers(), data.isInPlace(), reason), null, null, 0);
+  }
+
+  static SummarizedData of(
+      TrainingData data,
+      Layout layout,
+      @Nullable DataProfile profile,
+      @Nullable ExampleBlock sample,
+      long uncachedBytes) {
+    // There are fewer workers than planned if the input has fewer partitions.
+    Layout actual =
+        new Layout(new Choice<>(data.numWorkers(), layout.workers().reason()), layout.inPlace());
+    return new SummarizedData(
+        data,
+        new DataSummary(
+            actual,
+            data.numRows(),
+            data.numFeatures(),
+            data.numStored(),
+            data.meanSquaredNorm(),
+            profile,
+            sample),
+        uncachedBytes);
+  }
+
+  /** Fills the cache of new blocks, and collects what the planner will ask for. */
+  static SummarizedData fill(
+      WorkerBlocks blocks, int numFeatures, Layout layout, @Nullable Request request) {
+    return Caching.fill(
+        blocks,
+        () ->
+            request == null
+                ? summarize(blocks, numFeatures, layout, RowSummary.Statistics.NONE, false)
+                : summarize(
+                    blocks,
+                    numFeatures,
+                    layout,
+                    statistics(numFeatures, request.needsFeatureCounts()),
+                    true));
+  }
+
+  private static RowSummary.Statistics statistics(int numFeatures, boolean withCounts) {
+    if (numFeatures > CostModel.MAX_COLLECTED_WEIGHTS) {
+      return RowSummary.Statistics.LABELS;
+    }
+    return withCounts ? RowSummary.Statistics.ALL : RowSummary.Statistics.SCALES;
+  }
+
+  private static SummarizedData summarize(
+      WorkerBlocks blocks,
+      int numFeatures,
+      Layout layout,
+      RowSummary.Statistics wanted,
+      boolean withSample) {
+    RowSummary rows = RowSummary.of(blocks, numFeatures, wanted, withSample);
+    long[] rowsPerWorker = blocks.layout.rowsPerWorker();
+    TrainingData data =
+        TrainingData.of(
+            blocks.toJavaRDD(),
+            numFeatures,
+            rowsPerWorker,
+            rows.numStored,
+            rows.squaredNorms / (double) Arrays.stream(rowsPerWorker).sum());
+    FeatureStatistics features = rows.features;
+    if (features == null && !rows.isBinary && wanted == RowSummary.Statistics.SCALES) {
+      features = data.featureStatistics(); // Only some workers have other values than 0 and 1.
+    }
+    return of(
+        data.with(null, features),
+        layout,
+        wanted == RowSummary.Statistics.NONE ? null : new DataProfile(rows.labels, features),
+        withSample ? ExampleBlock.concat(rows.samples) : null,
+        0);
+  }
+
+  /** Returns other cached rows in the same layout, such as reweighted ones. */
+  public SummarizedData with(TrainingData other) {
+    return of(other, summary.layout(), null, null, 0);
+  }
+
+  /** Adds a profile and a sample, unless there is a profile. */
+  public SummarizedData profiled(boolean withFeatureCounts) {
+    if (summary.profile() != null) {
+      return this;
+    }
+    DataSummary found =
+        summarize(
+                data.grouped(),
+                data.numFeatures(),
+                summary.layout(),
+                statistics(data.numFeatures(), withFeatureCounts),
+                true)
+            .summary;
+    FeatureStatistics known =
+        data.known() != null ? data.known() : Objects.requireNonNull(found.profile()).features();
+    return of(
+        data.with(data.test(), known),
+        summary.layout(),
+        found.profile(),
+        found.sample(),
+        uncachedBytes);
+  }
+
+  /**
+   * Returns a view that transforms the training and test rows whenever they are read. Runs no job.
+   */
+  public SummarizedData transformed(FeatureTransform transform) {
+    FeatureTransform.Rows change = transform.rows();
+    if (change.isIdentity() && !transform.splitsRows()) {
+      return this;
+    }
+    DataProfile profile = Objects.requireNonNull(summary.profile());
+    FeatureStatistics before = profile.features();
+    FeatureStatistics after = before == null ? null : change.apply(before);
+    long numStored =
+        data.numStored()
+            + (before == null || after == null ? 0 : after.numStored() - before.numStored());
+    Shared<FeatureTransform.Rows> shared =
+        new Shared<>(data.blocks().context(), change, data.numFeatures());
+    WorkerBlocks view = data.grouped().view(block -> shared.get().apply(block));
+    if (transform.splitsRows()) {
+      view = view.withHeavyRowsSplit();
+      numStored *= RowSplitting.GROWTH;
+    }
+    JavaRDD<ExampleBlock> test =
+        data.test() == null ? null : data.test().map(block -> shared.get().apply(block));
+    return of(
+        TrainingData.of(
+                view.toJavaRDD(),
+                data.numFeatures(),
+                view.layout.rowsPerWorker(),
+                numStored,
+                after == null ? data.meanSquaredNorm() : after.meanSquaredNorm())
+            .with(test, after),
+        summary.layout(),
+        new DataProfile(profile.labels(), after),
+        null,
+        Math.max(1, TrainingData.ROW_ORDER_BYTES * numStored));
+  }
+
+  /**
+   * Caches the rows, unless they are cached in this order.
+   *
+   * @param replacesSource whether to release the cache from which they are computed
+   */
+  public SummarizedData cached(boolean inColumnOrder, boolean withSample, boolean replacesSource) {
+    if (!inColumnOrder && uncachedBytes == 0) {
+      return this;
+    } else if (replacesSource && data.isInPlace() && !withSample) {
+      // Small copies are filled by the first pass.
+      return withCached(inColumnOrder ? data.inColumnOrder() : data.materialized(), null);
+    }
+    SummarizedData copy;
+    if (inColumnOrder) {
+      copy = withCached(data.copyInColumnOrder(), null);
+    } else {
+      WorkerBlocks blocks = data.grouped().copy(uncachedBytes);
+      SummarizedData filled =
+          Caching.fill(
+              blocks,
+              () ->
+                  summarize(
+                      blocks,
+                      data.numFeatures(),
+                      summary.layout(),
+                      RowSummary.Statistics.NONE,
+                      withSample));
+      copy = withCached(filled.data.with(data.test(), data.known()), filled.summary.sample());
+    }
+    if (replacesSource) {
+      data.blocks().unpersist(false);
+    }
+    return copy;
+  }
+
+  private SummarizedData withCached(TrainingData copy, @Nullable ExampleBlock sample) {
+    return of(copy, summary.layout(), summary.profile(), sample, 0);
+  }
+}

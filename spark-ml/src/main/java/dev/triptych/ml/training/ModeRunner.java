@@ -1,0 +1,103 @@
+package dev.triptych.ml.training;
+
+import dev.triptych.async.train.AsyncSettings;
+import dev.triptych.async.train.Durability;
+import dev.triptych.core.OptionName;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.optimizer.AdaGrad;
+import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.Plan;
+import dev.triptych.core.plan.Request;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.training.Steps;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.gossip.train.GossipSettings;
+import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.checkpoint.Checkpoints;
+import dev.triptych.spark.data.TrainingData;
+import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.SyncSettings;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the decisions of a plan to the trainer of its mode.
+ *
+ * @param checkpoints where the run is saved, or null
+ * @param resumeFrom the checkpoint directory that the user named, or null
+ * @param resumeFolder the mode's own folder in it
+ */
+record ModeRunner(
+    TrainingMethod method,
+    @Nullable Checkpoints checkpoints,
+    @Nullable String resumeFrom,
+    @Nullable String resumeFolder) {
+
+  /** Returns settings from which a mode's own can be built before the steps are planned. */
+  static RunSettings withPlaceholderSteps(RunSettings run, Request.StepSettings steps) {
+    return run.with(
+        new Steps(
+            1, StepSize.constant(1), Objects.requireNonNullElse(steps.optimizer(), new AdaGrad())));
+  }
+
+  static ModeRunner of(TrainingMethod method, RunSettings run, Request.StepSettings steps) {
+    RunSettings probe = withPlaceholderSteps(run, steps);
+    if (method instanceof TrainingMethod.Sync sync) {
+      SyncSettings settings = sync.settings().apply(probe);
+      String from = settings.resumeFrom();
+      return new ModeRunner(
+          method,
+          settings.checkpoints(),
+          from,
+          from == null ? null : SyncSettings.checkpointFolder(from));
+    } else if (method instanceof TrainingMethod.Async async) {
+      return new ModeRunner(
+          method,
+          async.settings().apply(probe).durability().checkpoints(),
+          async.resumeDirectory(),
+          async.resumeDirectory());
+    }
+    TrainingMethod.Gossip gossip = (TrainingMethod.Gossip) method;
+    return new ModeRunner(
+        method,
+        gossip.settings().apply(probe).checkpoints(),
+        gossip.resumeFrom(),
+        gossip.resumeDirectory());
+  }
+
+  /** Runs the warm start, if any, and the main run. */
+  TrainingRun train(Plan plan, TrainingData data, RunSettings run, ProgressListener progress) {
+    Objective objective = plan.transform().objective();
+    Checkpoints saving = checkpoints == null ? null : checkpoints.withPlan(SavedPlan.words(plan));
+    if (method instanceof TrainingMethod.Sync sync) {
+      SyncSettings settings =
+          sync.settings()
+              .apply(run)
+              .with(
+                  OptionName.parse(
+                      Aggregation.class, Objects.requireNonNull(plan.aggregation()).value()))
+              .with(plan.main().lbfgs())
+              .withLocalPasses(plan.request().maxLocalPasses())
+              .withDurability(saving, resumeFrom);
+      return sync.trainer().train(objective, data, settings, progress);
+    } else if (method instanceof TrainingMethod.Async async) {
+      AsyncSettings settings = async.settings().apply(run);
+      Durability given = settings.durability();
+      settings =
+          settings
+              .withTraffic(
+                  settings
+                      .traffic()
+                      .withSparseMessages(Objects.requireNonNull(plan.sparseMessages()).value()))
+              .withDurability(
+                  new Durability(
+                      given.replicas(), saving, given.resumeFrom(), given.automaticBackups()));
+      return async.trainer().train(objective, data, settings, progress);
+    }
+    TrainingMethod.Gossip gossip = (TrainingMethod.Gossip) method;
+    GossipSettings settings = gossip.settings().apply(run);
+    return gossip
+        .trainer()
+        .train(objective, data, settings.withDurability(saving, settings.resumeFrom()), progress);
+  }
+}

@@ -1,0 +1,120 @@
+package dev.triptych.ml.training;
+
+import dev.triptych.core.SettingMessage;
+import dev.triptych.core.plan.Finish;
+import dev.triptych.core.plan.Plan;
+import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.DivergenceRule;
+import dev.triptych.core.training.ExecutedPlan;
+import dev.triptych.core.training.Phase;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TracePoint;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.data.TrainingData;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** A plan with its prepared data, ready to run its phases. Valid while its session is open. */
+public final class PlannedRun {
+  private final Plan plan;
+  private final TrainingData data;
+  private final ModeRunner mode;
+  private final RunSettings settings;
+  private final boolean resumesRefinement;
+
+  PlannedRun(
+      Plan plan,
+      TrainingData data,
+      ModeRunner mode,
+      RunSettings settings,
+      boolean resumesRefinement) {
+    this.plan = plan;
+    this.data = data;
+    this.mode = mode;
+    this.settings = settings.with(plan.steps().steps());
+    this.resumesRefinement = resumesRefinement;
+  }
+
+  public Plan plan() {
+    return plan;
+  }
+
+  /** Runs the mode alone and ends as {@code budget} says, as a comparison needs it. */
+  public TrainingRun train(Budget budget, ProgressListener progress) {
+    UserUnits units = new UserUnits(plan.transform());
+    TrainingRun run = main(settings.with(units.convert(budget)), units.convert(progress));
+    return units.restore(run, budget.target());
+  }
+
+  /**
+   * Runs all phases of the plan.
+   *
+   * @param warnings receives a message if the final weights are far from a stationary point
+   */
+  public TrainingRun fit(ProgressListener progress, Consumer<SettingMessage> warnings) {
+    UserUnits units = new UserUnits(plan.transform());
+    Budget given = settings.budget();
+    RunSettings run =
+        settings.with(
+            units.convert(
+                new Budget(
+                    plan.main().epochs().value(),
+                    given.target(),
+                    given.maxSeconds(),
+                    given.snapshots(),
+                    plan.main().plateauTolerance())));
+    FinalPhases rest = new FinalPhases(plan, data, run, mode, units.convert(progress), warnings);
+    TrainingRun result;
+    if (resumesRefinement && plan.finish().refinement().value() != Finish.Refinement.NEVER) {
+      result = rest.resume();
+    } else {
+      result = main(run, units.convert(progress));
+      result = result.stopReason() == StopReason.COMPLETED ? rest.after(result) : result;
+    }
+    return units.restore(result, given.target());
+  }
+
+  private TrainingRun main(RunSettings run, ProgressListener progress) {
+    // Each pass of the warm start is one update.
+    long numWarm = Math.min(plan.warmStartPasses(), Math.round(run.epochs()) - 1);
+    ProgressListener listener = numWarm > 0 ? new WarmStartListener(progress, numWarm) : progress;
+    TrainingRun result = DivergenceRule.judge(mode.train(plan, data, run, listener));
+    NavigableMap<Long, Phase> phases =
+        new TreeMap<>(Map.of(0L, numWarm > 0 ? Phase.WARM_START : Phase.MAIN));
+    if (numWarm > 0 && result.updates() > numWarm) {
+      phases.put(numWarm + 1, Phase.MAIN);
+    }
+    return result.withPlan(new ExecutedPlan(plan.decisions(), phases));
+  }
+
+  /** Reports the beginning of the warm start, and of L-BFGS after it. */
+  private static final class WarmStartListener implements ProgressListener {
+    private final ProgressListener next;
+    private final long numPasses;
+    private boolean isOver;
+
+    WarmStartListener(ProgressListener next, long numPasses) {
+      this.next = next;
+      this.numPasses = numPasses;
+      next.began(Phase.WARM_START);
+    }
+
+    @Override
+    public synchronized void progressed(double epochsDone, double epochs) {
+      if (!isOver && epochsDone > (double) numPasses) {
+        isOver = true;
+        next.began(Phase.MAIN);
+      }
+      next.progressed(epochsDone, epochs);
+    }
+
+    @Override
+    public void evaluated(TracePoint latest) {
+      next.evaluated(latest);
+    }
+  }
+}

@@ -1,0 +1,131 @@
+package dev.triptych.ml.training;
+
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.OptionName;
+import dev.triptych.core.Setting;
+import dev.triptych.core.conditioning.FeatureTransform;
+import dev.triptych.core.optimizer.AdaGrad;
+import dev.triptych.core.optimizer.AveragedAdaGrad;
+import dev.triptych.core.optimizer.DampedAdaGrad;
+import dev.triptych.core.optimizer.Optimizer;
+import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.Plan;
+import dev.triptych.core.plan.Request;
+import dev.triptych.core.training.Decision;
+import dev.triptych.spark.checkpoint.CheckpointDirectory;
+import dev.triptych.sync.SyncSettings;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.hadoop.conf.Configuration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The plan in a checkpoint's manifest. A resumed run takes its transform and steps from there, so
+ * that it does not depend on what the planner would choose today.
+ *
+ * @param manifest empty if there is no checkpoint
+ * @param isRefinement whether the run had finished its main phase
+ */
+record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
+  private static final String RECIPE = "plan-transform";
+  private static final String FEATURES = "plan-features";
+  private static final Pattern CONSTANT = Pattern.compile("=([-+.\\dE]+)");
+
+  /** Returns the directory of the refinement's checkpoints within the run's. */
+  static String refinementDirectory(String directory) {
+    return directory + "/refinement";
+  }
+
+  static SavedPlan read(ModeRunner mode, Configuration conf) {
+    if (mode.resumeFrom() == null || mode.resumeFolder() == null) {
+      return new SavedPlan(Map.of(), false);
+    }
+    Map<String, String> main = CheckpointDirectory.newestFingerprint(mode.resumeFolder(), conf);
+    Map<String, String> refinement =
+        CheckpointDirectory.newestFingerprint(
+            SyncSettings.checkpointFolder(refinementDirectory(mode.resumeFrom())), conf);
+    // A directory can still hold the refinement of an earlier run on another problem.
+    boolean isSameRun =
+        !refinement.isEmpty()
+            && Stream.of("plan-data", RECIPE, "parameters", "lambda", "l1")
+                .allMatch(
+                    key -> main.isEmpty() || Objects.equals(main.get(key), refinement.get(key)));
+    return new SavedPlan(main.isEmpty() && isSameRun ? refinement : main, isSameRun);
+  }
+
+  /** Returns the lines that a plan adds to a manifest. The trainers add the steps. */
+  static Map<String, String> words(Plan plan) {
+    Map<String, String> words = new LinkedHashMap<>();
+    for (Decision line : plan.decisions()) {
+      words.put("plan-" + line.topic().toLowerCase(Locale.ROOT).replace(' ', '-'), line.value());
+    }
+    FeatureTransform.Recipe recipe = plan.transform().recipe();
+    if (recipe != null) {
+      words.put(RECIPE, word(recipe));
+    }
+    return words;
+  }
+
+  private static String word(FeatureTransform.Recipe recipe) {
+    return "scales-values=%s standardizes=%s splits-rows=%s"
+        .formatted(recipe.scalesValues(), recipe.standardizes(), recipe.splitsRows());
+  }
+
+  /** Returns null if the checkpoint has no plan. */
+  FeatureTransform.@Nullable Recipe recipe() {
+    String word = manifest.get(RECIPE);
+    return word == null
+        ? null
+        : new FeatureTransform.Recipe(
+            word.contains("scales-values=true"),
+            word.contains("standardizes=true"),
+            word.contains("splits-rows=true"));
+  }
+
+  /** Rejects another penalty scale, which the checksum of the data does not show. */
+  void check(FeatureTransform transform) {
+    require(
+        transform.describe().equals(manifest.get(FEATURES)),
+        "%s: the checkpoint is from a run with the features %s, this one has them %s",
+        Setting.RESUME,
+        manifest.get(FEATURES),
+        transform.describe());
+  }
+
+  /** Leaves out what it cannot read; the trainer then names the setting that differs. */
+  Request.StepSettings steps() {
+    try {
+      return !manifest.containsKey("step-size")
+          ? Request.StepSettings.NONE
+          : new Request.StepSettings(
+              optimizer(manifest.getOrDefault("optimizer", "")),
+              Double.valueOf(manifest.get("step-size")),
+              OptionName.parse(StepSize.Schedule.class, manifest.getOrDefault("schedule", "")),
+              manifest.containsKey("batch") ? Integer.valueOf(manifest.get("batch")) : null);
+    } catch (IllegalArgumentException e) {
+      return Request.StepSettings.NONE;
+    }
+  }
+
+  /** Reads the optimizers that a planner has ever chosen; others must be requested again. */
+  private static @Nullable Optimizer optimizer(String text) {
+    double[] c =
+        CONSTANT
+            .matcher(text)
+            .results()
+            .mapToDouble(match -> Double.parseDouble(match.group(1)))
+            .toArray();
+    if (text.startsWith("DampedAdaGrad[") && c.length == 4) {
+      return new DampedAdaGrad(new AveragedAdaGrad(c[0]), c[1], c[2], (int) c[3]);
+    } else if (text.startsWith("AveragedAdaGrad[") && c.length == 1) {
+      return new AveragedAdaGrad(c[0]);
+    }
+    return text.equals(new AdaGrad().toString()) ? new AdaGrad() : null;
+  }
+}

@@ -1,0 +1,81 @@
+package dev.triptych.ml.training;
+
+import dev.triptych.core.conditioning.FeatureTransform;
+import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.Phase;
+import dev.triptych.core.training.TracePoint;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.spark.LiveStatus;
+import dev.triptych.spark.ProgressListener;
+import org.jspecify.annotations.Nullable;
+
+/** Converts between the user's variables and those that a trainer works in. */
+record UserUnits(FeatureTransform transform) {
+  Budget convert(Budget budget) {
+    Double target = budget.target();
+    double unit = transform.labelUnit();
+    return target == null
+        ? budget
+        : new Budget(
+            budget.epochs(),
+            target / (unit * unit),
+            budget.maxSeconds(),
+            budget.snapshots(),
+            budget.tolerance());
+  }
+
+  /** Wraps a listener so that it receives objectives in the user's unit. */
+  ProgressListener convert(ProgressListener listener) {
+    return new ProgressListener() {
+      @Override
+      public void progressed(double epochsDone, double epochs) {
+        listener.progressed(epochsDone, epochs);
+      }
+
+      @Override
+      public void began(Phase phase) {
+        listener.began(phase);
+      }
+
+      @Override
+      public void observed(LiveStatus status) {
+        listener.observed(status);
+      }
+
+      @Override
+      public void evaluated(TracePoint latest) {
+        listener.evaluated(restore(latest));
+      }
+    };
+  }
+
+  /** Converts weights, objectives, test metrics and the target back. */
+  TrainingRun restore(TrainingRun run, @Nullable Double target) {
+    double[] weights = run.weights();
+    TrainingRun restored =
+        new TrainingRun(
+            run.description(),
+            run.stopReason(),
+            run.divergedAtUpdate(),
+            weights == null ? null : transform.originalWeights(weights),
+            run.trace().stream().map(this::restore).toList(),
+            run.totals(),
+            run.participants());
+    if (!transform.conditioning().isEmpty()) {
+      restored = restored.withSetting("conditioning", transform.conditioning());
+    }
+    return target == null ? restored : restored.withSetting("target", target.toString());
+  }
+
+  private TracePoint restore(TracePoint point) {
+    double unit = transform.labelUnit();
+    Double metric = point.testMetric();
+    return new TracePoint(
+        point.progress(),
+        unit * unit * point.objective(),
+        metric == null ? null : (Double) (unit * metric),
+        point.consensusDistance(),
+        point.maxStaleness(),
+        point.nodeObjectives().stream().map(value -> unit * unit * value).toList());
+  }
+}
