@@ -36,7 +36,7 @@ class ParamNamesIT {
         new LogisticRegression(),
         new LinearSVC(),
         new FMClassifier(),
-        new MultilayerPerceptronClassifier().setLayers(new int[] {6, 2}),
+        new MultilayerPerceptronClassifier().setLayers(new int[] {6, 3, 2}),
         new LinearRegression(),
         new GeneralizedLinearRegression(),
         new FMRegressor(),
