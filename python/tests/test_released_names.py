@@ -9,7 +9,9 @@ from conftest import classic_only
 
 import triptych
 
-RELEASED = Path(__file__).with_name("names-7490f2df.txt").read_text(encoding="utf-8").splitlines()
+RELEASED = sorted(
+    {line for file in Path(__file__).parent.glob("names-*.txt") for line in file.read_text("utf-8").splitlines()}
+)
 
 
 @pytest.mark.parametrize("entry", RELEASED)

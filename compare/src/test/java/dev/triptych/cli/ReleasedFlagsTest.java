@@ -13,13 +13,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The command line accepts every command and flag of releases 35fa6eb3 and 7490f2df. */
+/** The command line accepts every command and flag of every release. */
 class ReleasedFlagsTest {
   private static final CommandLine ROOT = Triptych.commandLine();
 
   static List<String> commands() throws IOException {
     List<String> lines = new ArrayList<>();
-    for (String release : List.of("35fa6eb3", "7490f2df")) {
+    for (String release : List.of("35fa6eb3", "7490f2df", "e6d4b57c")) {
       lines.addAll(
           Files.readAllLines(Path.of("src/test/resources/released", release, "flags.txt")));
     }
