@@ -5,6 +5,8 @@ import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.config.Options;
 import japicmp.model.JApiClass;
+import japicmp.model.JApiCompatibilityChangeType;
+import japicmp.model.JApiMethod;
 import japicmp.output.stdout.StdoutOutputGenerator;
 import java.io.File;
 import java.io.IOException;
@@ -14,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javassist.ClassPool;
@@ -28,31 +31,94 @@ final class ApiCheck {
 
   private ApiCheck() {}
 
-  /** Takes the list of entry points, the libraries' class path, the old jar and the new jar. */
+  /**
+   * Takes the list of entry points, the libraries' class path, the current jar and one jar for each
+   * release. Writes the checked types of COMMIT.jar to COMMIT.txt, and tolerates those listed in
+   * api-breaks-COMMIT.txt beside the entry points.
+   */
   public static void main(String[] args) throws IOException, NotFoundException {
-    ClassPool released = new ClassPool(true);
-    released.appendPathList(args[2] + File.pathSeparator + args[1]);
-    Set<String> api = new TreeSet<>();
-    collect(Files.readString(Path.of(args[0])), released, api);
+    List<String> entryPoints = typesIn(Path.of(args[0]));
+    ClassPool current = pool(args[2], args[1]);
+    int numBroken = 0;
+    for (String name : entryPoints) {
+      if (current.find(name) == null) {
+        System.out.printf("check-api: %s lists %s, which does not exist%n", args[0], name);
+        numBroken++;
+      }
+    }
+    for (String jar : List.of(args).subList(3, args.length)) {
+      ClassPool released = pool(jar, args[1]);
+      Set<String> api = new TreeSet<>();
+      for (String name : entryPoints) {
+        if (released.find(name) != null) {
+          collect(name, released, api);
+        }
+      }
+      Files.write(Path.of(jar.replaceFirst("jar$", "txt")), api);
+      String release = new File(jar).getName().replace(".jar", "");
+      List<JApiClass> broken = incompatible(new File(jar), new File(args[2]), args[1]);
+      broken.removeIf(type -> !api.contains(type.getFullyQualifiedName()));
+      Path known = Path.of(args[0]).resolveSibling("api-breaks-" + release + ".txt");
+      numBroken += report(release, api.size(), broken, known);
+    }
+    System.exit(numBroken == 0 ? 0 : 1);
+  }
 
+  private static ClassPool pool(String jar, String libraries) throws NotFoundException {
+    ClassPool pool = new ClassPool(true);
+    pool.appendPathList(jar + File.pathSeparator + libraries);
+    return pool;
+  }
+
+  private static List<String> typesIn(Path file) throws IOException {
+    return TYPE.matcher(Files.readString(file)).results().map(MatchResult::group).toList();
+  }
+
+  private static List<JApiClass> incompatible(File released, File current, String libraries) {
     var options = new JarArchiveComparatorOptions();
-    options.getClassPathEntries().addAll(List.of(args[1].split(File.pathSeparator)));
-    List<JApiClass> broken =
+    options.getClassPathEntries().addAll(List.of(libraries.split(File.pathSeparator)));
+    List<JApiClass> types =
         new JarArchiveComparator(options)
             .compare(
-                new JApiCmpArchive(new File(args[2]), "released"),
-                new JApiCmpArchive(new File(args[3]), "current"));
-    broken.removeIf(type -> !api.contains(type.getFullyQualifiedName()));
-    broken.removeIf(type -> type.isBinaryCompatible() && type.isSourceCompatible());
+                new JApiCmpArchive(released, "released"), new JApiCmpArchive(current, "current"));
+    types.forEach(type -> type.getMethods().forEach(ApiCheck::allowDefaultMethod));
+    types.removeIf(type -> type.isBinaryCompatible() && type.isSourceCompatible());
+    return types;
+  }
 
+  /** japicmp reports some default methods, although no caller or implementation must change. */
+  private static void allowDefaultMethod(JApiMethod method) {
+    if (method.getNewMethod().filter(m -> !Modifier.isAbstract(m.getModifiers())).isPresent()) {
+      method
+          .getCompatibilityChanges()
+          .removeIf(
+              change ->
+                  change.getType() == JApiCompatibilityChangeType.METHOD_ABSTRACT_NOW_DEFAULT
+                      || change.getType() == JApiCompatibilityChangeType.METHOD_ADDED_TO_INTERFACE);
+    }
+  }
+
+  /** Prints the new breaks and the known ones that no longer occur; returns their number. */
+  private static int report(String release, int numTypes, List<JApiClass> broken, Path knownFile)
+      throws IOException {
+    List<String> known = Files.exists(knownFile) ? typesIn(knownFile) : List.of();
+    int numObsolete = 0;
+    for (String name : known) {
+      if (!broken.removeIf(type -> type.getFullyQualifiedName().equals(name))) {
+        System.out.printf("check-api: %s is not broken; remove it from %s%n", name, knownFile);
+        numObsolete++;
+      }
+    }
     int numBroken = broken.size();
     if (numBroken > 0) {
       Options output = Options.newDefault();
       output.setOutputOnlyModifications(true);
       System.out.println(new StdoutOutputGenerator(output, broken).generate());
     }
-    System.out.printf("check-api: %d of %d types are incompatible%n", numBroken, api.size());
-    System.exit(numBroken == 0 ? 0 : 1);
+    System.out.printf(
+        "check-api: %s: %d of %d types are incompatible, besides %d known breaks%n",
+        release, numBroken, numTypes, known.size() - numObsolete);
+    return numBroken + numObsolete;
   }
 
   /** Adds the types named in the text and, recursively, the types that they expose. */

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Shared by bin/lint and bin/check-api, which source it from the repository root.
-release=7490f2df
+releases=(35fa6eb3 7490f2df e6d4b57c)
 PATH=${JAVA_HOME:+$JAVA_HOME/bin:}$PATH
 
 fail() {
@@ -13,5 +13,7 @@ libraries() {
   cat "$1/target/test-classpath.txt" 2>/dev/null || fail "$1 is not built; run: mvn -B test-compile"
 }
 
-git cat-file -e "$release^{commit}" 2>/dev/null ||
-  fail "commit $release is not in this checkout; use a full clone (git fetch --unshallow)"
+for release in "${releases[@]}"; do
+  git cat-file -e "$release^{commit}" 2>/dev/null ||
+    fail "commit $release is not in this checkout; use a full clone (git fetch --unshallow)"
+done
