@@ -1,6 +1,7 @@
 package dev.triptych.report;
 
 import dev.triptych.core.timeline.Timeline;
+import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
@@ -74,13 +75,14 @@ public final class Runs {
         null,
         slowdown,
         recipe,
+        run.plan().decisions(),
         run.trace().stream()
             .filter(point -> Double.isFinite(point.objective()))
-            .map(point -> point(point, countsBytes))
+            .map(point -> point(point, countsBytes, run.plan()))
             .toList());
   }
 
-  private static Point point(TracePoint point, boolean countsBytes) {
+  private static Point point(TracePoint point, boolean countsBytes, ExecutedPlan plan) {
     return new Point(
         point.seconds(),
         point.epochs(),
@@ -92,7 +94,8 @@ public final class Runs {
         point.maxStaleness(),
         point.nodeObjectives().stream().allMatch(Double::isFinite)
             ? point.nodeObjectives()
-            : List.of());
+            : List.of(),
+        plan.equals(ExecutedPlan.NONE) ? null : plan.phaseOf(point).optionName());
   }
 
   private static Worker worker(WorkerActivity w) {

@@ -6,6 +6,8 @@ import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.ShardLoad;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -167,6 +169,7 @@ public record RunsFile(
    * @param source which of several merged files the run came from, if it did
    * @param slowdown artificial delays, if there were any
    * @param recipe how to train like this run, if known
+   * @param plan how the run was configured, and why; empty if it has no plan
    * @param trace finite objectives only, ascending in updates
    */
   public record Run(
@@ -195,6 +198,7 @@ public record RunsFile(
       @Nullable String source,
       @Nullable Slowdown slowdown,
       @Nullable Recipe recipe,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Decision> plan,
       List<Point> trace) {
     /** {@link #stopReason} of a run whose weights or objective left the finite numbers. */
     public static final String DIVERGED = "diverged";
@@ -205,6 +209,64 @@ public record RunsFile(
         Slowdown parsed = Slowdown.ofLegacySetting(legacy);
         slowdown = parsed.equals(Slowdown.NONE) ? null : parsed;
       }
+    }
+
+    /** Creates a run without a plan. */
+    public Run(
+        String mode,
+        String algorithm,
+        Map<String, String> settings,
+        long seed,
+        Map<String, String> versions,
+        String stopReason,
+        @Nullable Long divergedAtUpdate,
+        @Nullable Double finalObjective,
+        Map<String, Double> finalTestMetrics,
+        @Nullable Double secondsToTarget,
+        double trainSeconds,
+        @Nullable Long updates,
+        @Nullable Long batches,
+        @Nullable Long bytesSent,
+        @Nullable Long bytesReceived,
+        @Nullable Staleness staleness,
+        @Nullable Double consensusDistance,
+        List<Worker> workers,
+        List<ShardLoad> shards,
+        Map<String, Long> counters,
+        @Nullable Graph graph,
+        @Nullable Timeline timeline,
+        @Nullable String source,
+        @Nullable Slowdown slowdown,
+        @Nullable Recipe recipe,
+        List<Point> trace) {
+      this(
+          mode,
+          algorithm,
+          settings,
+          seed,
+          versions,
+          stopReason,
+          divergedAtUpdate,
+          finalObjective,
+          finalTestMetrics,
+          secondsToTarget,
+          trainSeconds,
+          updates,
+          batches,
+          bytesSent,
+          bytesReceived,
+          staleness,
+          consensusDistance,
+          workers,
+          shards,
+          counters,
+          graph,
+          timeline,
+          source,
+          slowdown,
+          recipe,
+          List.of(),
+          trace);
     }
 
     /** Creates a run without a recipe, whose delays are those in its settings. */
@@ -266,6 +328,10 @@ public record RunsFile(
       return slowdown == null ? Slowdown.NONE : slowdown;
     }
 
+    boolean has(Phase phase) {
+      return trace.stream().anyMatch(point -> phase.optionName().equals(point.phase));
+    }
+
     /** The same run, with the name of where it came from. */
     public Run from(String label) {
       ObjectNode fields = RunsJson.MAPPER.valueToTree(this);
@@ -324,7 +390,12 @@ public record RunsFile(
     }
   }
 
-  /** One trace point; see {@link dev.triptych.core.training.TracePoint}. */
+  /**
+   * One trace point; see {@link dev.triptych.core.training.TracePoint}.
+   *
+   * @param phase that led to the point: {@code warm-start}, {@code main}, {@code refinement} or
+   *     {@code pruning}; absent if the run has no plan
+   */
   public record Point(
       double seconds,
       double epochs,
@@ -334,7 +405,32 @@ public record RunsFile(
       @Nullable Long bytes,
       @Nullable Double consensusDistance,
       @Nullable Integer maxStaleness,
-      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Double> nodeObjectives) {}
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Double> nodeObjectives,
+      @Nullable String phase) {
+    /** Creates a point without a phase. */
+    public Point(
+        double seconds,
+        double epochs,
+        long updates,
+        double objective,
+        @Nullable Double testMetric,
+        @Nullable Long bytes,
+        @Nullable Double consensusDistance,
+        @Nullable Integer maxStaleness,
+        List<Double> nodeObjectives) {
+      this(
+          seconds,
+          epochs,
+          updates,
+          objective,
+          testMetric,
+          bytes,
+          consensusDistance,
+          maxStaleness,
+          nodeObjectives,
+          null);
+    }
+  }
 
   /** What one worker did; see {@link dev.triptych.core.training.WorkerActivity}. */
   public record Worker(

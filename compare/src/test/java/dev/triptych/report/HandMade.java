@@ -1,5 +1,7 @@
 package dev.triptych.report;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.triptych.core.training.Decision;
 import dev.triptych.report.RunsFile.Data;
 import dev.triptych.report.RunsFile.Environment;
 import dev.triptych.report.RunsFile.Point;
@@ -29,6 +31,7 @@ final class HandMade {
   private @Nullable Double consensusDistance;
   private List<Worker> workers = List.of();
   private @Nullable Timeline timeline;
+  private List<Decision> plan = List.of();
   private final List<Point> trace = new ArrayList<>();
 
   private HandMade(String mode) {
@@ -100,6 +103,21 @@ final class HandMade {
               null,
               List.of()));
     }
+    return this;
+  }
+
+  /** Sets the phase of each point after the start, which shares the first. */
+  HandMade phases(String... phases) {
+    for (int i = 0; i < trace.size(); i++) {
+      ObjectNode point = RunsJson.MAPPER.valueToTree(trace.get(i));
+      point.put("phase", phases[Math.max(0, i - 1)]);
+      trace.set(i, RunsJson.MAPPER.convertValue(point, Point.class));
+    }
+    return this;
+  }
+
+  HandMade plan(Decision... decisions) {
+    plan = List.of(decisions);
     return this;
   }
 
@@ -184,6 +202,9 @@ final class HandMade {
         null,
         timeline,
         null,
+        null,
+        null,
+        plan,
         trace);
   }
 

@@ -3,6 +3,9 @@ package dev.triptych.report;
 import static dev.triptych.report.HandMade.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.ExecutedPlan;
+import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.StopReason;
@@ -12,6 +15,7 @@ import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class RunsTest {
@@ -49,6 +53,32 @@ class RunsTest {
     assertThat(without.trace()).extracting(Point::bytes).containsOnlyNulls();
     assertThat(without.secondsToTarget()).isNull();
     assertThat(with.trace()).extracting(Point::bytes).containsExactly(0L, 50L, 100L);
+  }
+
+  @Test
+  void thePlanAndPhasesReachRunsJsonAndTraceCsv() {
+    List<Decision> decisions =
+        List.of(new Decision("Mode", "sync", "the default"), new Decision("Data", "3 rows", ""));
+    ExecutedPlan plan =
+        new ExecutedPlan(decisions, new TreeMap<>(Map.of(0L, Phase.WARM_START, 2L, Phase.MAIN)));
+    RunsFile empty = HandMade.file(null, null, run("sync", 1));
+    RunsFile file =
+        new RunsFile(
+            null,
+            null,
+            empty.problem(),
+            empty.data(),
+            List.of(
+                Runs.of(training(0.4, 0).withPlan(plan), null, Map.of(), null, null, null),
+                Runs.of(training(0.4, 0), null, Map.of(), null, null, null)));
+
+    RunsFile read = RunsJson.read("runs.json", RunsJson.write(file));
+
+    assertThat(read).isEqualTo(file);
+    assertThat(read.runs()).extracting(Run::plan).containsExactly(decisions, List.of());
+    assertThat(read.runs().get(0).from("merged").plan()).isEqualTo(decisions);
+    assertThat(TraceCsv.write(read).lines().map(line -> line.substring(line.lastIndexOf(',') + 1)))
+        .containsExactly("phase", "warm-start", "warm-start", "main", "", "", "");
   }
 
   @Test
