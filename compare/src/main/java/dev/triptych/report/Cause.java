@@ -1,7 +1,9 @@
 package dev.triptych.report;
 
+import dev.triptych.core.training.Phase;
 import dev.triptych.report.Contest.Entry;
 import dev.triptych.report.RunsFile.Run;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -95,11 +97,14 @@ record Cause(Side fast, Side slow) {
 
   /**
    * Returns true if the difference comes from L-BFGS, which needs its own number of passes and
-   * synchronizes only once in each. It cannot be blamed for waiting or scheduling more.
+   * synchronizes only once in each. It cannot be blamed for waiting or scheduling more. The
+   * settings name the optimizer of the main phase only.
    */
   boolean isOptimizer() {
     Factor factor = factor();
     return factor != null
+        && fast.entry.isIn(Phase.MAIN)
+        && slow.entry.isIn(Phase.MAIN)
         && fast.usesLbfgs() != slow.usesLbfgs()
         && (factor == Factor.PASSES || fast.usesLbfgs());
   }
@@ -154,8 +159,36 @@ record Cause(Side fast, Side slow) {
       return "";
     }
     Run other = fast.usesLbfgs() ? slow.run : fast.run;
+    boolean isWarmStarted = (fast.usesLbfgs() ? fast.run : slow.run).has(Phase.WARM_START);
     String name = other.settings().getOrDefault("optimizer", other.algorithm());
-    return " The optimizer decided this rather than the architecture: L-BFGS%s versus %s."
-        .formatted(property, name.contains("adagrad") ? "AdaGrad" : name);
+    return " The optimizer decided this rather than the architecture: L-BFGS%s%s versus %s."
+        .formatted(
+            isWarmStarted ? " (after a local AdaGrad warm start)" : "",
+            property,
+            name.contains("adagrad") ? "AdaGrad" : name);
+  }
+
+  /** Returns a sentence for each phase but the main one in which modes reached the level. */
+  static List<String> phases(Level level, Contest contest) {
+    List<String> sentences = new ArrayList<>();
+    for (Phase phase : Phase.values()) {
+      List<String> labels =
+          contest.entries().stream()
+              .filter(entry -> entry.seconds() != null && entry.isIn(phase))
+              .map(Entry::label)
+              .toList();
+      String when =
+          switch (phase) {
+            case WARM_START ->
+                "during the warm start, before any L-BFGS step: workers ran AdaGrad locally and averaged their weights after each pass";
+            case MAIN -> "";
+            case REFINEMENT -> "only during the refinement with synchronous L-BFGS";
+            case PRUNING -> "only when small weights were pruned after training";
+          };
+      if (!labels.isEmpty() && !when.isEmpty()) {
+        sentences.add("%s %s %s.".formatted(Words.and(labels), level.words(), when));
+      }
+    }
+    return sentences;
   }
 }

@@ -1,6 +1,7 @@
 package dev.triptych.report;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.triptych.core.training.Phase;
 import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
@@ -33,6 +34,8 @@ public record Contest(String workers, boolean slowed, List<Entry> entries, List<
    * @param seconds until the level; absent if it was not reached
    * @param passes over the data until then
    * @param passesInVain of a run that missed the level, if the median did
+   * @param phase in which the run with the median passes reached the level, or in which a run that
+   *     missed it ended; absent if the runs have no phases
    * @param ratio median of its times over the fastest mode's, seed by seed
    * @param ratioRange of those ratios as text; empty for a single pair
    * @param settled whether its rank needs no more runs
@@ -49,6 +52,7 @@ public record Contest(String workers, boolean slowed, List<Entry> entries, List<
       @Nullable Double seconds,
       @Nullable Double passes,
       @Nullable Double passesInVain,
+      @Nullable String phase,
       @Nullable Double ratio,
       String ratioRange,
       boolean settled,
@@ -56,6 +60,11 @@ public record Contest(String workers, boolean slowed, List<Entry> entries, List<
       String result,
       String spread,
       String waited) {
+    /** Runs without phases have only the main one. */
+    boolean isIn(Phase other) {
+      return phase == null ? other == Phase.MAIN : phase.equals(other.optionName());
+    }
+
     /** Returns the seconds until the level, or infinity. */
     double orNever() {
       return seconds == null ? Double.POSITIVE_INFINITY : seconds;
@@ -86,6 +95,7 @@ public record Contest(String workers, boolean slowed, List<Entry> entries, List<
     boolean onlyBaselines = here.stream().allMatch(s -> s.representative().isYardstick());
     Predicate<Series> contends = series -> onlyBaselines || !series.representative().isYardstick();
     ToDoubleFunction<Run> seconds = run -> level.reachedAt(run, Point::seconds);
+    ToDoubleFunction<Run> passes = run -> level.reachedAt(run, Point::epochs);
     Series fastest =
         here.stream()
             .filter(contends)
@@ -109,6 +119,7 @@ public record Contest(String workers, boolean slowed, List<Entry> entries, List<
       double median = Pairing.median(runs, seconds);
       boolean reached = Double.isFinite(median);
       Run typical = reached ? series.representative() : series.miss(level);
+      List<Run> byPasses = runs.stream().sorted(Comparator.comparingDouble(passes)).toList();
       Breakdown spent = Breakdown.of(runs, cores, reached ? median : typical.trainSeconds());
       Entry entry =
           new Entry(
@@ -117,12 +128,11 @@ public record Contest(String workers, boolean slowed, List<Entry> entries, List<
               labels.get(i),
               contends.test(series),
               reached ? (Double) median : null,
-              reached
-                  ? (Double) Pairing.median(runs, run -> level.reachedAt(run, Point::epochs))
-                  : null,
+              reached ? (Double) Pairing.median(runs, passes) : null,
               reached || typical.trace().isEmpty()
                   ? null
                   : (Double) typical.trace().get(typical.trace().size() - 1).epochs(),
+              level.phaseOf(reached ? byPasses.get(runs.size() / 2) : typical),
               reached && Double.isFinite(pairs.median()) ? (Double) pairs.median() : null,
               pairs.range(),
               !isRanked || (series.equals(fastest) ? isLeadSettled : pairs.isSettled()),

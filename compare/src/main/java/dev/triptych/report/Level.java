@@ -83,22 +83,33 @@ public record Level(double share, double objective, String words) {
    * the other; infinite if never. A point counts only if the next one is there too.
    */
   double reachedAt(Run run, ToDoubleFunction<Point> axis) {
-    List<Point> trace = run.trace();
-    for (int i = 0; i < trace.size(); i++) {
-      boolean stays = i + 1 == trace.size() || trace.get(i + 1).objective() <= objective;
-      if (trace.get(i).objective() <= objective && stays) {
-        return i == 0 ? axis.applyAsDouble(trace.get(0)) : between(trace, i, axis);
-      }
+    int i = firstReaching(run.trace());
+    if (i == run.trace().size()) {
+      return Double.POSITIVE_INFINITY;
     }
-    return Double.POSITIVE_INFINITY;
-  }
-
-  private double between(List<Point> trace, int i, ToDoubleFunction<Point> axis) {
-    Point before = trace.get(i - 1);
-    Point after = trace.get(i);
+    Point before = run.trace().get(Math.max(0, i - 1));
+    Point after = run.trace().get(i);
     double fall = before.objective() - after.objective();
     double part = fall > 0 ? Math.min(1, (before.objective() - objective) / fall) : 1;
     double from = axis.applyAsDouble(before);
     return from + Math.max(0, part) * (axis.applyAsDouble(after) - from);
+  }
+
+  /** Returns the phase in which a run reached the level, or else ended; null without phases. */
+  @Nullable String phaseOf(Run run) {
+    List<Point> trace = run.trace();
+    int i = Math.min(firstReaching(trace), trace.size() - 1);
+    return i < 0 ? null : trace.get(i).phase();
+  }
+
+  /** Returns the position of the first point that counts, or the length of the trace. */
+  private int firstReaching(List<Point> trace) {
+    for (int i = 0; i < trace.size(); i++) {
+      boolean stays = i + 1 == trace.size() || trace.get(i + 1).objective() <= objective;
+      if (trace.get(i).objective() <= objective && stays) {
+        return i;
+      }
+    }
+    return trace.size();
   }
 }

@@ -1,5 +1,6 @@
 package dev.triptych.report;
 
+import dev.triptych.core.training.Phase;
 import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
@@ -61,7 +62,9 @@ final class ModelParallelReason {
     boolean hasLost = other.entry().orNever() < model.entry().orNever();
     if (hasLost && other.usesLbfgs() && model.passes() > MORE_PASSES * other.passes()) {
       sentences.add(
-          "Its L-BFGS also lacks the warm start and Hessian estimate, which need whole rows.");
+          other.entry().isIn(Phase.WARM_START)
+              ? "It also lacks the warm start, which needs whole rows."
+              : "Its L-BFGS also lacks the warm start and Hessian estimate, which need whole rows.");
     }
     if (hasLost && own > theirs && theirs > 0) {
       sentences.add("It suits wide data, not tall data.");

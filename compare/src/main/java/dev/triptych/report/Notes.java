@@ -1,5 +1,6 @@
 package dev.triptych.report;
 
+import dev.triptych.core.training.Phase;
 import dev.triptych.report.RunsFile.Run;
 import dev.triptych.sync.ModelParallelTrainer;
 import java.util.ArrayList;
@@ -126,12 +127,15 @@ final class Notes {
 
   /** Where runs ended with their epochs, another bound might have let more of them get there. */
   private static void addBound(List<String> notes, List<Run> runs) {
+    String plus =
+        runs.stream().anyMatch(run -> run.has(Phase.REFINEMENT)) ? ", plus refinement" : "";
     runs.stream()
         .filter(run -> run.stopReason().equals("completed"))
         .map(run -> run.settings().get("epochs"))
         .filter(epochs -> epochs != null)
         .findFirst()
-        .ifPresent(epochs -> notes.add("Each mode ran for at most %s epochs.".formatted(epochs)));
+        .ifPresent(
+            epochs -> notes.add("Each mode ran for at most %s epochs%s.".formatted(epochs, plus)));
   }
 
   private static void addIncidents(List<String> notes, Run run) {

@@ -25,7 +25,8 @@ record Series(List<Integer> indices, List<Run> runs, int median) {
   static final Set<String> OUTCOMES =
       Set.of(
           ("seed bytes tasks servers-lost longest-pause shards-moved missed-nodes rejoined-nodes"
-                  + " checkpoints resumed target restarts membership underrepresented-workers")
+                  + " checkpoints resumed target restarts membership underrepresented-workers"
+                  + " refinement")
               .split(" "));
 
   /** The series of a file, in the order of their first runs. A seed that comes twice is no seed. */

@@ -71,6 +71,7 @@ public record Verdict(
           }
         }
         if (contest.equals(main)) {
+          reasons.addAll(Cause.phases(Objects.requireNonNull(level), main));
           reasons.addAll(ModelParallelReason.of(file, main, runs, cause));
         }
       }
