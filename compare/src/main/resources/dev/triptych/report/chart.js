@@ -6,15 +6,17 @@ const shown = series.map(() => true);
 
 /**
  * A figure with a chart in it. `option` is called whenever the chart must be drawn anew; `table`
- * gives its numbers as {columns, rows}; `legend` names what the colours mean in a downloaded picture.
+ * gives its numbers as {columns, rows}; `legend` names what the colours mean in a downloaded picture;
+ * `phases` are those that it highlights.
  */
-function chart(key, parent, { title, note: description, conditions = verdict.conditions, option, table, plotClass = "", height, legend }) {
+function chart(key, parent, { title, note: description, conditions = verdict.conditions, option, table, plotClass = "", height, legend, phases = [] }) {
   const note = (description + " " + conditions).trim();
   const plot = element("div", { class: "plot " + plotClass, role: "img", "aria-label": title + ". " + note });
   if (height) plot.style.height = height() + "px";
   const noteLine = element("p", { class: "note" }, ...prose(note));
   const figure = element("figure", { class: "chart", id: "chart-" + key },
     element("figcaption", {}, element("div", { class: "caption" }, element("h3", {}, ...prose(title)), downloads(key, conditions ? title + ". " + conditions : title, option, table, legend)), noteLine), plot);
+  if (phases.length > 0) noteLine.after(element("p", { class: "kinds" }, element("span", {}, element("i", { class: "phase" }), phases.map(phaseName).join(" or "))));
   parent.append(figure);
   charts[key] = echarts.init(plot, { textStyle: { fontFamily: getComputedStyle(document.body).fontFamily } }, { renderer: "svg" });
   const redraw = () => charts[key].setOption(option(plot.clientWidth), { replaceMerge: ["series"] });
@@ -69,6 +71,23 @@ function tooltipStyle(t) {
     extraCssText: "box-shadow: 0 4px 16px rgb(0 0 0 / 16%); border-radius: 8px;",
   };
 }
+
+/** A wide, pale stroke under a line outside the main phase; dashes already tell the series apart. */
+const phaseHighlights = (i, run, key, points) => extraPhases([run]).map((phase) => ({
+  name: phaseName(phase),
+  type: "line",
+  showSymbol: false,
+  silent: true,
+  tooltip: { show: false },
+  data: stretchOf(points, run, key, phase),
+  lineStyle: { width: 11, opacity: 0.28, color: colour(i) },
+  z: 1,
+}));
+
+/** Their entries in the legend of a downloaded picture. */
+const phaseLegend = (t, phases) => phases.map((phase) => ({ name: phaseName(phase), icon: "rect", itemStyle: { color: t.muted, opacity: 0.28 } }));
+
+const phaseNote = (phase) => (phase && phase !== "main" ? " (" + phaseName(phase) + ")" : "");
 
 /** Lines of text; the first one stands out. */
 const tip = (title, ...lines) => element("div", { class: "tip" }, element("b", {}, title), ...lines.flatMap((line) => [element("br"), line]));

@@ -17,6 +17,9 @@ function marked(points, i, ceiling = Infinity) {
   return points.map(([x, y], k) => ({ value: [x, Math.min(y, 100 * ceiling)], symbol: k % step === offset || k === points.length - 1 ? symbol(i) : "none" }));
 }
 
+/** Only a run with several phases needs to name the main one. */
+const phaseLine = (i, phase) => (phase && extraPhases([series[i].run]).length > 0 ? element("small", {}, phaseName(phase) + " phase") : "");
+
 /** The tooltip: every mode at x, every quantity. */
 function hover(x) {
   const cell = (value, metric) => {
@@ -24,17 +27,17 @@ function hover(x) {
     const several = value.high > value.low ? element("small", {}, " " + metric.words(value.low) + " to " + metric.words(value.high)) : "";
     return element("td", { class: value.ended ? "dim" : "", "data-metric": metric.key, "data-value": value.y }, metric.words(value.y), several);
   };
-  const rows = readout(axis.key, x).map(({ series: i, values }) => {
+  const rows = readout(axis.key, x).map(({ series: i, phase, values }) => {
     const ended = Object.values(values).every((value) => value?.ended);
-    return element("tr", { "data-series": i, class: ended ? "dim" : "" }, element("td", {}, name(i), ended ? " (ended)" : ""), ...METRICS.map((metric) => cell(values[metric.key], metric)));
+    return element("tr", { "data-series": i, class: ended ? "dim" : "" }, element("td", {}, name(i), ended ? " (ended)" : "", phaseLine(i, phase)), ...METRICS.map((metric) => cell(values[metric.key], metric)));
   });
   return element("div", { class: "tip", "data-axis": axis.key, "data-x": x }, element("b", {}, axis.words(x)),
     element("table", {}, element("tr", {}, element("th", {}), ...METRICS.map((metric) => element("th", {}, metric.short))), ...rows));
 }
 
 /** The same in one sentence, for those who listen. */
-const spoken = (x) => axis.words(x) + ": " + readout(axis.key, x).map(({ label, values }) =>
-  label + " " + METRICS.filter((metric) => values[metric.key]).map((metric) => metric.short + " " + metric.words(values[metric.key].y)).join(", ")).join("; ") + ".";
+const spoken = (x) => axis.words(x) + ": " + readout(axis.key, x).map(({ label, phase, values }) =>
+  label + phaseNote(phase) + " " + METRICS.filter((metric) => values[metric.key]).map((metric) => metric.short + " " + metric.words(values[metric.key].y)).join(", ")).join("; ") + ".";
 
 const furthest = () => Math.max(...everySeries.filter((i) => shown[i]).flatMap((i) => METRICS.map((metric) => lineOf(i, metric, axis.key).end)).filter(Number.isFinite), 0) || 1;
 
@@ -135,6 +138,7 @@ function convergenceOption(metric) {
         },
       })),
       ...everySeries.filter((i) => series[i].runs.length > 1).map((i) => bandOf(i, metric)),
+      ...everySeries.filter((i) => shown[i]).flatMap((i) => phaseHighlights(i, series[i].run, axis.key, marked(drawable(lineOf(i, metric, axis.key).points), i, high).map(({ value }) => value))),
     ],
   };
 }
@@ -189,13 +193,15 @@ function keyboard(metric, plot) {
 
 function drawConvergence() {
   const parent = byId("convergence");
+  const phases = extraPhases(series.map((each) => each.run));
   for (const metric of METRICS) {
     const { plot } = chart(plotKey(metric), parent, {
       title: metric.title,
       note: metric.note,
       option: () => convergenceOption(metric),
       table: () => convergenceTable(metric),
-      legend: (t) => ({ data: everySeries.filter((i) => shown[i]).map((i) => labels[i]), textStyle: { color: t.ink } }),
+      legend: (t) => ({ data: everySeries.filter((i) => shown[i]).map((i) => labels[i]).concat(phaseLegend(t, phases)), textStyle: { color: t.ink } }),
+      phases,
     });
     shareZoom(metric);
     keyboard(metric, plot);
@@ -203,6 +209,7 @@ function drawConvergence() {
   parent.classList.toggle("thirds", METRICS.length === 3);
   byId("convergence-help").textContent = "Hover or use the arrow keys to read values. They are interpolated linearly between trace points and held constant after a run ends."
     + (severalSeeds ? " Lines are medians over seeds, and bands show the range; finished runs contribute their last value." : "")
+    + (severalSeeds && phases.length > 0 ? " Phases are those of one typical run." : "")
     + " Zoom with the handles, Ctrl and the wheel, or + and −.";
   drawSelector();
   drawLegend();

@@ -71,6 +71,22 @@ function spread(curves, x) {
   return ys.length < curves.length || ys.length === 0 ? undefined : { median: median(ys), low: Math.min(...ys), high: Math.max(...ys) };
 }
 
+const phaseName = (phase) => phase.replace("-", " ");
+
+/** The phase of a run at x. A point's phase covers the stretch that leads to it. */
+const phaseAt = ({ trace }, key, x) => (trace.find((point) => point[key] >= x) ?? trace[trace.length - 1])?.phase;
+
+/** The phases of some runs other than the main one. */
+const extraPhases = (some) => [...new Set(some.flatMap((run) => run.trace.map((point) => point.phase)))].filter((phase) => phase && phase !== "main");
+
+/** The part of a line that belongs to one phase of a run. */
+function stretchOf(points, { trace }, key, phase) {
+  const from = trace[Math.max(0, trace.findIndex((point) => point.phase === phase) - 1)][key];
+  const to = Math.min(trace.findLast((point) => point.phase === phase)[key], points[points.length - 1]?.[0]);
+  const inside = points.filter(([x]) => x > from && x < to);
+  return to > from ? [[from, at(points, from)], ...inside, [to, at(points, to)]].filter(([, y]) => y !== undefined) : [];
+}
+
 const kept = new Map();
 
 /** A series as drawn: its points, and of several seeds the band [x, low, high] around their median. */
@@ -107,6 +123,7 @@ function valueAt(i, metric, key, x) {
 const readout = (key, x) => everySeries.filter((i) => shown[i]).map((i) => ({
   series: i,
   label: labels[i],
+  phase: phaseAt(series[i].run, key, x),
   values: Object.fromEntries(METRICS.map((metric) => [metric.key, valueAt(i, metric, key, x)])),
 }));
 

@@ -5,6 +5,7 @@ drawRaces();
 drawScores();
 drawBreakdown();
 drawNextSteps();
+drawPlans();
 drawConvergence();
 drawTimelines();
 drawBehaviour();
@@ -21,6 +22,7 @@ byId("more").addEventListener("toggle", fit);
 matchMedia("print").addEventListener("change", fit);
 addEventListener("beforeprint", () => {
   byId("more").open = true;
+  byId("plans").open = true;
   fit();
 });
 addEventListener("afterprint", fit);

@@ -40,7 +40,9 @@ function medianRun(entry) {
   return entry.seconds === undefined ? run : all.reduce((best, each) => (distance(each) < distance(best) ? each : best), run);
 }
 
-const raceCurve = (run) => run.trace.map((point) => [point.seconds, left(point.objective)]).filter(([, y]) => y > 0).map(([x, y]) => [x, Math.max(LOWEST, y)]);
+const racePoints = (run) => run.trace.filter((point) => left(point.objective) > 0);
+const raceCurve = (run) => racePoints(run).map((point) => [point.seconds, Math.max(LOWEST, left(point.objective))]);
+const racePhases = (contest) => extraPhases(contest.entries.map(medianRun));
 
 /** The median run may stop at the level of the verdict; a faint curve then shows one that went further. */
 const longerRuns = (contest) => contest.entries.filter((entry) => medianRun(entry) !== series[entry.series].run).map((entry) => ({
@@ -53,15 +55,17 @@ const longerRuns = (contest) => contest.entries.filter((entry) => medianRun(entr
   lineStyle: { width: 1, opacity: 0.4, color: colour(entry.series) },
 }));
 
-function raceOption(contest) {
+function raceOption(contest, width) {
   const t = theme();
+  // On the page the caption names the phases, since a phone has no room for them here.
+  const names = contest.entries.map((entry) => entry.label).concat(width === PICTURE_WIDTH ? phaseLegend(t, racePhases(contest)) : []);
   const levels = verdict.levels.filter((level) => left(level.objective) >= LOWEST);
   return {
     animation: false,
     grid: { ...plainGrid, bottom: 56 },
     // Curves often end at the same point, where labels would overlap.
-    legend: { type: "scroll", bottom: 0, padding: [2, 0], itemWidth: 16, itemHeight: 8, itemGap: 7, selectedMode: false, itemStyle: { opacity: 0 }, textStyle: { color: t.ink }, pageTextStyle: { color: t.muted } },
-    tooltip: { ...tooltipStyle(t), trigger: "axis", axisPointer: { lineStyle: { color: t.muted } }, valueFormatter: percent },
+    legend: { type: "scroll", data: names, bottom: 0, padding: [2, 0], itemWidth: 16, itemHeight: 8, itemGap: 7, selectedMode: false, itemStyle: { opacity: 0 }, textStyle: { color: t.ink }, pageTextStyle: { color: t.muted } },
+    tooltip: { ...tooltipStyle(t), trigger: "axis", axisPointer: { lineStyle: { color: t.muted } } },
     xAxis: acrossAxis(t, { type: "value", name: "training time (s)", min: 0, max: finish, splitLine: { show: false }, axisLabel: { formatter: (x) => number(x, 3), showMaxLabel: false } }),
     yAxis: valueAxis(t, { type: "log", min: LOWEST, max: 1, name: "relative suboptimality", axisLabel: { formatter: percent, showMinLabel: false }, splitLine: { show: false } }),
     series: contest.entries.map((entry, k) => ({
@@ -70,6 +74,7 @@ function raceOption(contest) {
       showSymbol: false,
       clip: true,
       data: raceCurve(medianRun(entry)),
+      tooltip: { valueFormatter: (y, point) => percent(y) + phaseNote(racePoints(medianRun(entry))[point]?.phase) },
       lineStyle: { width: contest.first.includes(entry.label) ? 3.5 : 1.75, type: DASHES[contest.entries.slice(0, k).filter((other) => series[other.series].mode === series[entry.series].mode).length % DASHES.length], color: colour(entry.series) },
       itemStyle: { color: colour(entry.series) },
       markPoint: entry.seconds === undefined ? undefined : { symbol: "circle", symbolSize: 8, label: { show: false }, data: [{ coord: [entry.seconds, left(verdict.level.objective)] }] },
@@ -82,7 +87,7 @@ function raceOption(contest) {
         label: { show: false },
         data: levels.map((level) => ({ yAxis: left(level.objective) })),
       },
-    })).concat(longerRuns(contest)),
+    })).concat(longerRuns(contest), contest.entries.flatMap((entry) => phaseHighlights(entry.series, medianRun(entry), "seconds", raceCurve(medianRun(entry))))),
   };
 }
 
@@ -96,7 +101,8 @@ function drawRaces() {
     title: contest.title,
     conditions: "",
     note: "(F − F*)/(F₀ − F*), where F* is " + (way.isKnown ? "the optimum." : "the lowest objective of any run.") + (severalSeeds ? " Curves show the median run, and faint ones another run." : ""),
-    option: () => raceOption(contest),
+    option: (width) => raceOption(contest, width),
+    phases: racePhases(contest),
     table: () => raceTable(contest),
   }));
 }
