@@ -292,12 +292,7 @@ function drawBehaviour() {
 
 /** Series on the same graph share its picture. */
 function drawGraphs(small, drawn) {
-  const bySame = new Map();
-  for (const i of drawn) {
-    const key = JSON.stringify(series[i].run.graph);
-    bySame.set(key, [...(bySame.get(key) || []), i]);
-  }
-  for (const same of bySame.values()) {
+  for (const same of groupedBy(drawn, "graph")) {
     const i = same[0];
     const graph = series[i].run.graph;
     const who = same.map((j) => labels[j]).join(", ");

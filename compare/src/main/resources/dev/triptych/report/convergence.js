@@ -5,7 +5,6 @@ let axis = AXES[0];
 let logScale = true;
 let zoom = { start: 0, end: 100 };
 const isLog = (metric) => logScale && metric.canLog;
-const plotKey = (metric) => metric.key;
 
 /**
  * Marks on about ten points, where no other series has them; every point is on the line. What is
@@ -154,12 +153,12 @@ function convergenceTable(metric) {
 /** One zoom for all charts of convergence. */
 function zoomTo(start, end) {
   zoom = { start: Math.max(0, start), end: Math.min(100, end) };
-  for (const metric of METRICS) charts[plotKey(metric)].dispatchAction({ type: "dataZoom", batch: [{ dataZoomIndex: 0, ...zoom }, { dataZoomIndex: 1, ...zoom }] }, { silent: true });
+  for (const metric of METRICS) charts[metric.key].dispatchAction({ type: "dataZoom", batch: [{ dataZoomIndex: 0, ...zoom }, { dataZoomIndex: 1, ...zoom }] }, { silent: true });
 }
 
 function shareZoom(metric) {
-  charts[plotKey(metric)].on("dataZoom", () => {
-    const { start, end } = charts[plotKey(metric)].getOption().dataZoom[0];
+  charts[metric.key].on("dataZoom", () => {
+    const { start, end } = charts[metric.key].getOption().dataZoom[0];
     if (Math.abs(start - zoom.start) + Math.abs(end - zoom.end) > 1e-6) zoomTo(start, end);
   });
 }
@@ -179,13 +178,13 @@ function keyboard(metric, plot) {
     if (event.key in moves) {
       share = Math.min(1, Math.max(0, share + moves[event.key]));
       const x = (furthest() * (zoom.start + share * width)) / 100;
-      const [px] = charts[plotKey(metric)].convertToPixel("grid", [x, 1]);
-      charts[plotKey(metric)].dispatchAction({ type: "showTip", x: px + (share > 0.5 ? -0.5 : 0.5), y: plot.clientHeight / 2 });
+      const [px] = charts[metric.key].convertToPixel("grid", [x, 1]);
+      charts[metric.key].dispatchAction({ type: "showTip", x: px + (share > 0.5 ? -0.5 : 0.5), y: plot.clientHeight / 2 });
       byId("spoken").textContent = spoken(x);
     } else if (event.key === "+" || event.key === "=") zoomTo(centre - share * width * 0.5, centre + (1 - share) * width * 0.5);
     else if (event.key === "-") zoomTo(centre - share * width * 2, centre + (1 - share) * width * 2);
     else if (event.key === "0") zoomTo(0, 100);
-    else if (event.key === "Escape") charts[plotKey(metric)].dispatchAction({ type: "hideTip" });
+    else if (event.key === "Escape") charts[metric.key].dispatchAction({ type: "hideTip" });
     else return;
     event.preventDefault();
   });
@@ -195,7 +194,7 @@ function drawConvergence() {
   const parent = byId("convergence");
   const phases = extraPhases(series.map((each) => each.run));
   for (const metric of METRICS) {
-    const { plot } = chart(plotKey(metric), parent, {
+    const { plot } = chart(metric.key, parent, {
       title: metric.title,
       note: metric.note,
       option: () => convergenceOption(metric),

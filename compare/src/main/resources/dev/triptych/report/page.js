@@ -46,6 +46,16 @@ const nth = series.map((each, i) => series.slice(0, i).filter((other) => other.m
 const dash = (i) => (series[i].mode === "mllib" ? [5, 4] : DASHES[nth[i] % DASHES.length]);
 const theme = () => ({ ink: css("ink"), muted: css("muted"), line: css("line"), grid: css("grid"), card: css("card"), page: css("page") });
 
+/** Positions of series, grouped by equal values of a property of their runs. */
+function groupedBy(indices, property) {
+  const same = new Map();
+  for (const i of indices) {
+    const key = JSON.stringify(series[i].run[property]);
+    same.set(key, [...(same.get(key) || []), i]);
+  }
+  return [...same.values()];
+}
+
 const median = (values) => {
   const sorted = [...values].sort((a, b) => a - b);
   const half = sorted.length >> 1;

@@ -31,18 +31,14 @@ function drawSettings() {
 
 /** Series with the same plan share a card. */
 function drawPlans() {
-  const same = new Map();
-  for (const i of everySeries.filter((j) => series[j].run.plan)) {
-    const key = JSON.stringify(series[i].run.plan);
-    same.set(key, [...(same.get(key) || []), i]);
-  }
-  for (const indices of same.values()) {
+  const cards = groupedBy(everySeries.filter((i) => series[i].run.plan), "plan");
+  for (const indices of cards) {
     const lines = series[indices[0]].run.plan.flatMap(({ topic, value, reason }) => [element("dt", {}, topic), element("dd", {}, value, reason ? element("small", {}, reason) : "")]);
     byId("plan-cards").append(element("div", { class: "chart" }, element("h3", {}, ...indices.flatMap((i) => [" · ", name(i)]).slice(1)), element("dl", {}, ...lines)));
   }
-  byId("plans").hidden = same.size === 0;
+  byId("plans").hidden = cards.length === 0;
   byId("plans").open = series.length === 1;
-  byId("plans-title").textContent = same.size === 1 ? "Training plan" : "Training plans";
+  byId("plans-title").textContent = cards.length === 1 ? "Training plan" : "Training plans";
 }
 
 function facts(id, entries) {
