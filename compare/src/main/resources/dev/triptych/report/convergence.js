@@ -5,7 +5,6 @@ let axis = AXES[0];
 let logScale = true;
 let zoom = { start: 0, end: 100 };
 const isLog = (metric) => logScale && metric.canLog;
-const plotKey = (metric) => metric.key;
 
 /**
  * Marks on about ten points, where no other series has them; every point is on the line. What is
@@ -17,6 +16,9 @@ function marked(points, i, ceiling = Infinity) {
   return points.map(([x, y], k) => ({ value: [x, Math.min(y, 100 * ceiling)], symbol: k % step === offset || k === points.length - 1 ? symbol(i) : "none" }));
 }
 
+/** Only a run with several phases needs to name the main one. */
+const phaseLine = (i, phase) => (phase && extraPhases([series[i].run]).length > 0 ? element("small", {}, phaseName(phase) + " phase") : "");
+
 /** The tooltip: every mode at x, every quantity. */
 function hover(x) {
   const cell = (value, metric) => {
@@ -24,17 +26,17 @@ function hover(x) {
     const several = value.high > value.low ? element("small", {}, " " + metric.words(value.low) + " to " + metric.words(value.high)) : "";
     return element("td", { class: value.ended ? "dim" : "", "data-metric": metric.key, "data-value": value.y }, metric.words(value.y), several);
   };
-  const rows = readout(axis.key, x).map(({ series: i, values }) => {
+  const rows = readout(axis.key, x).map(({ series: i, phase, values }) => {
     const ended = Object.values(values).every((value) => value?.ended);
-    return element("tr", { "data-series": i, class: ended ? "dim" : "" }, element("td", {}, name(i), ended ? " (ended)" : ""), ...METRICS.map((metric) => cell(values[metric.key], metric)));
+    return element("tr", { "data-series": i, class: ended ? "dim" : "" }, element("td", {}, name(i), ended ? " (ended)" : "", phaseLine(i, phase)), ...METRICS.map((metric) => cell(values[metric.key], metric)));
   });
   return element("div", { class: "tip", "data-axis": axis.key, "data-x": x }, element("b", {}, axis.words(x)),
     element("table", {}, element("tr", {}, element("th", {}), ...METRICS.map((metric) => element("th", {}, metric.short))), ...rows));
 }
 
 /** The same in one sentence, for those who listen. */
-const spoken = (x) => axis.words(x) + ": " + readout(axis.key, x).map(({ label, values }) =>
-  label + " " + METRICS.filter((metric) => values[metric.key]).map((metric) => metric.short + " " + metric.words(values[metric.key].y)).join(", ")).join("; ") + ".";
+const spoken = (x) => axis.words(x) + ": " + readout(axis.key, x).map(({ label, phase, values }) =>
+  label + phaseNote(phase) + " " + METRICS.filter((metric) => values[metric.key]).map((metric) => metric.short + " " + metric.words(values[metric.key].y)).join(", ")).join("; ") + ".";
 
 const furthest = () => Math.max(...everySeries.filter((i) => shown[i]).flatMap((i) => METRICS.map((metric) => lineOf(i, metric, axis.key).end)).filter(Number.isFinite), 0) || 1;
 
@@ -135,6 +137,7 @@ function convergenceOption(metric) {
         },
       })),
       ...everySeries.filter((i) => series[i].runs.length > 1).map((i) => bandOf(i, metric)),
+      ...everySeries.filter((i) => shown[i]).flatMap((i) => phaseHighlights(i, series[i].run, axis.key, marked(drawable(lineOf(i, metric, axis.key).points), i, high).map(({ value }) => value))),
     ],
   };
 }
@@ -150,12 +153,12 @@ function convergenceTable(metric) {
 /** One zoom for all charts of convergence. */
 function zoomTo(start, end) {
   zoom = { start: Math.max(0, start), end: Math.min(100, end) };
-  for (const metric of METRICS) charts[plotKey(metric)].dispatchAction({ type: "dataZoom", batch: [{ dataZoomIndex: 0, ...zoom }, { dataZoomIndex: 1, ...zoom }] }, { silent: true });
+  for (const metric of METRICS) charts[metric.key].dispatchAction({ type: "dataZoom", batch: [{ dataZoomIndex: 0, ...zoom }, { dataZoomIndex: 1, ...zoom }] }, { silent: true });
 }
 
 function shareZoom(metric) {
-  charts[plotKey(metric)].on("dataZoom", () => {
-    const { start, end } = charts[plotKey(metric)].getOption().dataZoom[0];
+  charts[metric.key].on("dataZoom", () => {
+    const { start, end } = charts[metric.key].getOption().dataZoom[0];
     if (Math.abs(start - zoom.start) + Math.abs(end - zoom.end) > 1e-6) zoomTo(start, end);
   });
 }
@@ -175,13 +178,13 @@ function keyboard(metric, plot) {
     if (event.key in moves) {
       share = Math.min(1, Math.max(0, share + moves[event.key]));
       const x = (furthest() * (zoom.start + share * width)) / 100;
-      const [px] = charts[plotKey(metric)].convertToPixel("grid", [x, 1]);
-      charts[plotKey(metric)].dispatchAction({ type: "showTip", x: px + (share > 0.5 ? -0.5 : 0.5), y: plot.clientHeight / 2 });
+      const [px] = charts[metric.key].convertToPixel("grid", [x, 1]);
+      charts[metric.key].dispatchAction({ type: "showTip", x: px + (share > 0.5 ? -0.5 : 0.5), y: plot.clientHeight / 2 });
       byId("spoken").textContent = spoken(x);
     } else if (event.key === "+" || event.key === "=") zoomTo(centre - share * width * 0.5, centre + (1 - share) * width * 0.5);
     else if (event.key === "-") zoomTo(centre - share * width * 2, centre + (1 - share) * width * 2);
     else if (event.key === "0") zoomTo(0, 100);
-    else if (event.key === "Escape") charts[plotKey(metric)].dispatchAction({ type: "hideTip" });
+    else if (event.key === "Escape") charts[metric.key].dispatchAction({ type: "hideTip" });
     else return;
     event.preventDefault();
   });
@@ -189,13 +192,15 @@ function keyboard(metric, plot) {
 
 function drawConvergence() {
   const parent = byId("convergence");
+  const phases = extraPhases(series.map((each) => each.run));
   for (const metric of METRICS) {
-    const { plot } = chart(plotKey(metric), parent, {
+    const { plot } = chart(metric.key, parent, {
       title: metric.title,
       note: metric.note,
       option: () => convergenceOption(metric),
       table: () => convergenceTable(metric),
-      legend: (t) => ({ data: everySeries.filter((i) => shown[i]).map((i) => labels[i]), textStyle: { color: t.ink } }),
+      legend: (t) => ({ data: everySeries.filter((i) => shown[i]).map((i) => labels[i]).concat(phaseLegend(t, phases)), textStyle: { color: t.ink } }),
+      phases,
     });
     shareZoom(metric);
     keyboard(metric, plot);
@@ -203,6 +208,7 @@ function drawConvergence() {
   parent.classList.toggle("thirds", METRICS.length === 3);
   byId("convergence-help").textContent = "Hover or use the arrow keys to read values. They are interpolated linearly between trace points and held constant after a run ends."
     + (severalSeeds ? " Lines are medians over seeds, and bands show the range; finished runs contribute their last value." : "")
+    + (severalSeeds && phases.length > 0 ? " Phases are those of one typical run." : "")
     + " Zoom with the handles, Ctrl and the wheel, or + and −.";
   drawSelector();
   drawLegend();
