@@ -67,7 +67,7 @@ def start(kind: str) -> Iterator[Cluster]:
 @contextmanager
 def on_hosts(bits_per_second: float, latency_seconds: float, executor_memory: str = "1g") -> Iterator[Cluster]:
     """Opens a cluster of four test hosts with one executor each."""
-    sys.path.insert(0, str(HOME / "bin" / "cluster-tests"))
+    sys.path.insert(0, str(HOME / "system-tests" / "cluster"))
     hosts = importlib.import_module("network_hosts")
     os.environ["SPARK_HOME"] = str(SPARK)
     with hosts.Cluster(SPARK, bits_per_second, latency_seconds, worker_memory=executor_memory) as running:

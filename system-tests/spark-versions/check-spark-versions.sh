@@ -2,7 +2,7 @@
 # Runs the built triptych.jar and the Python package on whole Spark distributions: bin/check-spark-versions [VERSION ...], by default the oldest and the newest
 # supported one. PyPI's pyspark is such a distribution; it is downloaded once and kept in target/spark-versions.
 set -euo pipefail
-cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."
+cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.."
 # With --own-tests it runs Spark's own tests of the estimators instead, with ours in their place; -Pdrills does that.
 # With --split it runs the Python tests on the last version only, and the spark-submit programs on the others only.
 own='' split=''
@@ -13,7 +13,7 @@ esac
 oldest=4.0.1
 [[ $# -gt 0 ]] || set -- "$oldest" "$(sed -n 's:.*<spark.version>\(.*\)</spark.version>.*:\1:p' pom.xml)"
 jar=compare/target/triptych.jar
-program=bin/check-spark-versions.py
+program=system-tests/spark-versions/check-spark-versions.py
 unset SPARK_HOME PYSPARK_PYTHON PYSPARK_DRIVER_PYTHON
 export SPARK_LOCAL_IP=127.0.0.1 JAVA_TOOL_OPTIONS="${JAVA_TOOL_OPTIONS:-} -XX:TieredStopAtLevel=1 -Xss4m" # compiles less: half the time; the stack that Spark's own tests have
 
@@ -34,7 +34,7 @@ own_tests() {
   local tests=$PWD/target/spark-versions/tests ours=$PWD/$spark/ours start=$SECONDS jars name suites=() opens known
   jars=$(echo "$PWD/$spark"/lib/python*/site-packages/pyspark/jars)
   rm -rf "$ours"
-  java -cp "$jars/*" bin/spark-tests/OurEstimators.java "$ours" "$tests"/spark-{mllib,sql}_2.13-"$oldest"-tests.jar \
+  java -cp "$jars/*" system-tests/spark-versions/OurEstimators.java "$ours" "$tests"/spark-{mllib,sql}_2.13-"$oldest"-tests.jar \
     target/spark-versions/"$oldest"/lib/python*/site-packages/pyspark/jars/spark-sql_2.13-"$oldest".jar >"$log" 2>&1 || {
     echo "check-spark-versions: Spark $version: its own tests could not be prepared; the whole log is in $log" >&2
     return 1
@@ -56,7 +56,7 @@ own_tests() {
 
 mkdir -p target/spark-versions
 if [[ $own ]]; then
-  if ! mvn -B -q -f bin/spark-tests/pom.xml -Dspark.version="$oldest" -DoutputDirectory="$PWD/target/spark-versions/tests" \
+  if ! mvn -B -q -f system-tests/spark-versions/pom.xml -Dspark.version="$oldest" -DoutputDirectory="$PWD/target/spark-versions/tests" \
     org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies >target/spark-versions/tests.log 2>&1; then
     echo "check-spark-versions: skipped Spark's own tests, which cannot be downloaded here"
     exit
