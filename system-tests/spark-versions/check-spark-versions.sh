@@ -1,0 +1,112 @@
+#!/usr/bin/env bash
+# Runs the built triptych.jar and the Python package on whole Spark distributions: bin/check-spark-versions [VERSION ...], by default the oldest and the newest
+# supported one. PyPI's pyspark is such a distribution; it is downloaded once and kept in target/spark-versions.
+set -euo pipefail
+cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.."
+# With --own-tests it runs Spark's own tests of the estimators instead, with ours in their place; -Pdrills does that.
+# With --split it runs the Python tests on the last version only, and the spark-submit programs on the others only.
+own='' split=''
+case ${1-} in
+  --own-tests) own=1 && shift ;;
+  --split) split=1 && shift ;;
+esac
+oldest=4.0.1
+[[ $# -gt 0 ]] || set -- "$oldest" "$(sed -n 's:.*<spark.version>\(.*\)</spark.version>.*:\1:p' pom.xml)"
+jar=compare/target/triptych.jar
+program=system-tests/spark-versions/check-spark-versions.py
+unset SPARK_HOME PYSPARK_PYTHON PYSPARK_DRIVER_PYTHON
+export SPARK_LOCAL_IP=127.0.0.1 JAVA_TOOL_OPTIONS="${JAVA_TOOL_OPTIONS:-} -XX:TieredStopAtLevel=1 -Xss4m" # compiles less: half the time; the stack that Spark's own tests have
+
+# part NAME COMMAND: one program of this Spark's.
+part() {
+  local name=$1 start=$SECONDS
+  shift
+  if ! PATH="$PWD/$spark/bin:$PATH" timeout 600 "$@" >"$log" 2>&1; then
+    grep -v ' INFO ' "$log" | tail -n 30 >&2
+    echo "check-spark-versions: Spark $version: $name: failed; the whole log is in $log" >&2
+    exit 1
+  fi
+  echo "check-spark-versions: Spark $version: $name: passed in $((SECONDS - start)) s"
+}
+
+# Spark's own tests of its estimators, with ours in their place: those of the oldest version, on each.
+own_tests() {
+  local tests=$PWD/target/spark-versions/tests ours=$PWD/$spark/ours start=$SECONDS jars name suites=() opens known
+  jars=$(echo "$PWD/$spark"/lib/python*/site-packages/pyspark/jars)
+  rm -rf "$ours"
+  java -cp "$jars/*" system-tests/spark-versions/OurEstimators.java "$ours" "$tests"/spark-{mllib,sql}_2.13-"$oldest"-tests.jar \
+    target/spark-versions/"$oldest"/lib/python*/site-packages/pyspark/jars/spark-sql_2.13-"$oldest".jar >"$log" 2>&1 || {
+    echo "check-spark-versions: Spark $version: its own tests could not be prepared; the whole log is in $log" >&2
+    return 1
+  }
+  for name in classification.{LogisticRegression,LinearSVC,FMClassifier,MultilayerPerceptronClassifier} regression.{LinearRegression,FMRegressor,GeneralizedLinearRegression}; do
+    suites+=(-s "org.apache.spark.ml.${name}Suite")
+  done
+  mapfile -t opens < <(grep -o -- '--add-opens=[^ )]*' bin/triptych)
+  SPARK_TESTING=1 timeout 1800 java "${opens[@]}" --add-modules jdk.incubator.vector -Dlog4j2.configurationFile=triptych-log4j2.properties -Xmx4g -Dspark.testing=true -cp "$ours:$tests/*:$PWD/$jar:$jars/*" \
+    org.scalatest.tools.Runner -R "$ours" -oWD "${suites[@]}" >"$log" 2>&1 || true
+  # docs/pipelines.md says why these fail.
+  known="linearSVC comparison with R e1071|multinomial logistic regression with intercept with (strong )?L1 regularization"
+  if ! grep -q "^Tests: succeeded" "$log" || grep -F "*** FAILED ***" "$log" | grep -Ev "$known" >&2; then
+    echo "check-spark-versions: Spark $version: its own tests: failed; the whole log is in $log" >&2
+    return 1
+  fi
+  echo "check-spark-versions: Spark $version: its own tests: passed in $((SECONDS - start)) s ($(grep "^Tests: succeeded" "$log"))"
+}
+
+mkdir -p target/spark-versions
+if [[ $own ]]; then
+  if ! mvn -B -q -f system-tests/spark-versions/pom.xml -Dspark.version="$oldest" -DoutputDirectory="$PWD/target/spark-versions/tests" \
+    org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies >target/spark-versions/tests.log 2>&1; then
+    echo "check-spark-versions: skipped Spark's own tests, which cannot be downloaded here"
+    exit
+  fi
+else
+  # --packages gets the jar from a repository in a folder, and from nowhere else.
+  repository=$PWD/target/repository
+  packages="dev.triptych:triptych:$(sed -n '/<version>/{s:.*<version>\(.*\)</version>.*:\1:p;q}' pom.xml)"
+  rm -rf "$repository"
+  mvn -B -q -Pquick -Dmaven.install.skip -pl compare -am deploy -DaltDeploymentRepository="local::file:$repository"
+  echo "<ivysettings><settings defaultResolver='folder'/><resolvers><ibiblio name='folder' m2compatible='true' root='file:$repository'/></resolvers></ivysettings>" >target/ivysettings.xml
+fi
+side_by_side=()
+for version in "$@"; do
+  spark=target/spark-versions/$version
+  log=$spark.log
+  if ! { [[ -x $spark/bin/pip ]] || python3 -m venv "$spark"; } >"$log" 2>&1 ||
+    ! "$spark/bin/python3" -m pip install --no-compile "pyspark[ml,connect]==$version" "pandas<3" pytest >"$log" 2>&1; then
+    echo "check-spark-versions: skipped Spark $version, which cannot be installed here: $(tail -n 1 "$log")"
+    continue
+  fi
+  if [[ $own ]]; then
+    own_tests &
+    side_by_side+=($!)
+    continue
+  fi
+  part "installing the Python package" python3 -m pip install --no-compile ./python
+  # The notebook and MLflow on the last Spark only; without these packages their tests are skipped.
+  [[ $version != "${!#}" ]] || "$spark/bin/python3" -m pip install --no-compile mlflow-skinny nbclient ipykernel matplotlib >>"$log" 2>&1 || true
+  out=$spark/out
+  rm -rf "$out"
+  if [[ -z $split || $version != "${!#}" ]]; then
+    part "the three modes on a cluster, with servers in its executors" spark-submit --master "local-cluster[2,1,1024]" --class dev.triptych.cli.Triptych "$jar" \
+      compare --data synthetic:clicklog,rows=2000,features=200 --epochs 2 --deployment executors --shards 2 --out "$out/report"
+    part "training on a raw table" spark-submit --master "local[2]" --class dev.triptych.cli.Triptych "$jar" \
+      train --data docs/examples/churn.csv --label-column churned --intercept --holdout 0.2 --out "$out/churn"
+    part "predicting" spark-submit --master "local[2]" --class dev.triptych.cli.Triptych "$jar" \
+      predict --model "$out/churn" --data docs/examples/churn.csv --out "$out/scores.csv"
+    part "all estimators" spark-submit --master "local[2]" \
+      --packages "$packages" --conf spark.jars.ivySettings=target/ivysettings.xml --conf spark.jars.ivy="$PWD/$out/ivy" \
+      --conf spark.plugins=dev.triptych.async.plugin.TriptychPlugin "$program" fit "$out"
+    part "saved models without our jar" spark-submit --master "local[2]" "$program" load "$out"
+    [[ -z $split ]] || continue
+  fi
+  part "the Python package" pytest -q python/tests
+  # Over Spark Connect on the last Spark only: it is the same Python.
+  [[ $version != "${!#}" ]] || part "the Python package over Spark Connect" env SPARK_REMOTE="local[2]" pytest -q python/tests
+done
+failed=
+for test in "${side_by_side[@]}"; do
+  wait "$test" || failed=1
+done
+[[ -z $failed ]]
