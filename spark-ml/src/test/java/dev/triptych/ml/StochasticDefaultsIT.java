@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import dev.triptych.core.training.Phase;
+import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.ml.classification.MultilayerPerceptronClassifier;
@@ -30,7 +32,11 @@ class StochasticDefaultsIT {
   }
 
   private static double epochs(TrainingRun run) {
-    return run.trace().get(run.trace().size() - 1).epochs();
+    return run.trace().stream()
+        .filter(point -> run.plan().phaseOf(point) == Phase.MAIN)
+        .mapToDouble(TracePoint::epochs)
+        .max()
+        .orElseThrow();
   }
 
   /** Zipf-distributed categories, with enough values to count as large and 2^18 features. */

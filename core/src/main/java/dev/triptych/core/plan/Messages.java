@@ -6,6 +6,7 @@ import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Steps;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -63,22 +64,25 @@ public final class Messages {
   }
 
   /**
-   * Estimates the distinct features of some rows. Beyond the sample it extrapolates by Heaps' law,
-   * whose exponent is the share of the sample's features that occur once.
+   * Estimates the distinct features of some rows. Beyond the sample it extrapolates from the
+   * features that occur once and twice (Chao et al., Rarefaction and extrapolation with Hill
+   * numbers, 2014).
    */
-  private static double touchedFeatures(ExampleBlock sample, double numRows) {
+  static double touchedFeatures(ExampleBlock sample, double numRows) {
     CompactBlock compact = CompactBlock.of(sample);
-    int numDistinct = compact.features().length;
-    if (numRows <= sample.numRows()) {
-      double missed = 1 - numRows / sample.numRows();
-      return IntStream.range(0, numDistinct)
-          .mapToDouble(k -> 1 - Math.pow(missed, compact.frequency().count(k)))
+    int[] counts =
+        IntStream.range(0, compact.features().length).map(compact.frequency()::count).toArray();
+    double size = sample.numRows();
+    if (numRows <= size) {
+      return Arrays.stream(counts)
+          .mapToDouble(count -> 1 - Math.pow(1 - numRows / size, count))
           .sum();
     }
-    long numSingletons =
-        IntStream.range(0, numDistinct).filter(k -> compact.frequency().count(k) == 1).count();
-    return numDistinct
-        * Math.pow(numRows / sample.numRows(), (double) numSingletons / Math.max(1, numDistinct));
+    double once = (double) Arrays.stream(counts).filter(count -> count == 1).count();
+    double twice = (double) Arrays.stream(counts).filter(count -> count == 2).count();
+    double unseen = once * once / (2 * Math.max(1, twice));
+    return counts.length
+        + (once == 0 ? 0 : -unseen * Math.expm1(-(numRows / size - 1) * once / unseen));
   }
 
   /** Returns the share of the rows that store the rarest feature, or a lower bound on it. */

@@ -120,7 +120,7 @@ record PlanText(Plan plan) {
         finish.stop().minTrialGain() == 0
             ? ""
             : text(
-                "; ends after %d passes that gain under %s%%",
+                ", unless %d passes gain under %s%%",
                 StopRule.TRIAL_PASSES, number(100 * finish.stop().minTrialGain())));
   }
 

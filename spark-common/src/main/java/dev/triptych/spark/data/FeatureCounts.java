@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.HashPartitioner;
+import org.apache.spark.Partition;
 import org.apache.spark.api.java.JavaPairRDD;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.storage.StorageLevel;
@@ -55,15 +56,14 @@ final class FeatureCounts implements Serializable {
     JavaRDD<CompactBlock> columns =
         sent(sums, ranges.count())
             .mapPartitions(pieces -> List.of(columns(pieces, numRows, numFeatures)).iterator())
-            .setName("feature frequencies")
-            .persist(StorageLevel.MEMORY_AND_DISK());
+            .setName("feature frequencies");
     return new CompactView(blocks.zipPartitions(columns, FeatureCounts::renumbered), columns)
         .toJavaRDD();
   }
 
   /** Returns one block per partition with the partition's features and frequencies. */
   static JavaRDD<CompactBlock> columnsOf(JavaRDD<CompactBlock> compact) {
-    return compact.rdd() instanceof CompactView view ? view.columns : compact;
+    return compact.rdd() instanceof CompactView view ? view.cachedColumns() : compact;
   }
 
   private static Iterator<CompactBlock> renumbered(
@@ -85,6 +85,17 @@ final class FeatureCounts implements Serializable {
           GroupedRdd::inSequence,
           List.of(columns.rdd()));
       this.columns = columns;
+    }
+
+    /** Most views are never read, and must not stay registered with Spark as caches. */
+    JavaRDD<CompactBlock> cachedColumns() {
+      return columns.persist(StorageLevel.MEMORY_AND_DISK());
+    }
+
+    @Override
+    public Partition[] getPartitions() {
+      JavaRDD<CompactBlock> unused = cachedColumns();
+      return super.getPartitions();
     }
   }
 

@@ -1,0 +1,158 @@
+package dev.triptych.core.plan;
+
+import static dev.triptych.core.plan.Method.Family.BSP_SERVER;
+import static dev.triptych.core.plan.Method.Family.GOSSIP;
+import static dev.triptych.core.plan.Method.Family.GRADIENT_TRACKING;
+import static dev.triptych.core.plan.Method.Family.LBFGS;
+import static dev.triptych.core.plan.Method.Family.PAIRWISE_GOSSIP;
+import static dev.triptych.core.plan.Method.Family.SERVER;
+import static dev.triptych.core.plan.Method.Family.SGD;
+import static dev.triptych.core.plan.Method.Family.SHARED_MEMORY;
+import static dev.triptych.core.plan.Request.FrontEnd.COMPARE;
+import static dev.triptych.core.plan.Request.FrontEnd.TRAIN;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.loss.SquaredLoss;
+import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.MultilayerPerceptron;
+import dev.triptych.core.model.Regularizer;
+import dev.triptych.core.model.Softmax;
+import dev.triptych.core.optimizer.Ftrl;
+import dev.triptych.core.training.Decision;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Makes every change of policy a visible diff of {@code src/test/resources/plans}. Run with {@code
+ * -DapprovePlans=true} to rewrite the files.
+ */
+class ApprovedPlansTest {
+  private static final Path FOLDER = Path.of("src/test/resources/plans");
+
+  private static Map<String, Scenario> scenarios() {
+    Map<String, Scenario> all = new TreeMap<>();
+    Map.of("sync", LBFGS, "async", SERVER, "gossip", GRADIENT_TRACKING)
+        .forEach(
+            (mode, family) -> {
+              all.put(
+                  "census-" + mode, Scenario.census(family).with(s -> s.standardization = true));
+              all.put("clicks-" + mode, Scenario.clicks(family));
+              all.put("table-train-" + mode, Scenario.table(family).by(TRAIN));
+              all.put(
+                  "dense-cluster-" + mode,
+                  Scenario.dense(family)
+                      .with(
+                          s -> {
+                            s.resources = Scenario.CLUSTER;
+                            s.numPartitions = 64;
+                          }));
+            });
+    all.put(
+        "text-async",
+        Scenario.text(SERVER)
+            .with(
+                s -> {
+                  s.standardization = true;
+                  s.penalty = new Regularizer(0.01, 0);
+                }));
+    all.put("text-sync", Scenario.text(LBFGS).with(s -> s.standardization = true));
+    all.put("clicks-train-sync", Scenario.clicks(LBFGS).by(TRAIN));
+    all.put(
+        "clicks-async-batch",
+        Scenario.clicks(SERVER)
+            .with(s -> s.steps = new Request.StepSettings(null, null, null, 512)));
+    all.put(
+        "clicks-async-ftrl",
+        Scenario.clicks(SERVER)
+            .with(s -> s.steps = new Request.StepSettings(new Ftrl(1, 0, 0), null, null, null)));
+    all.put("clicks-async-epochs", Scenario.clicks(SERVER).with(s -> s.epochs = 2.0));
+    all.put("clicks-pairwise-gossip", Scenario.clicks(PAIRWISE_GOSSIP));
+    all.put("census-train-sync", Scenario.census(LBFGS).by(TRAIN));
+    all.put(
+        "census-compare-sync",
+        Scenario.census(LBFGS)
+            .by(COMPARE)
+            .with(
+                s -> {
+                  s.epochs = 200.0;
+                  s.target = 0.5;
+                  s.aggregation = "tree";
+                }));
+    all.put(
+        "census-compare-async", Scenario.census(SERVER).by(COMPARE).with(s -> s.epochs = 200.0));
+    all.put(
+        "census-small-on-cluster",
+        Scenario.census(LBFGS).with(s -> s.resources = Scenario.CLUSTER));
+    all.put(
+        "census-lasso-async",
+        Scenario.census(SERVER).with(s -> s.penalty = new Regularizer(0, 1e-3)));
+    all.put(
+        "census-lasso-train-sync",
+        Scenario.census(LBFGS).by(TRAIN).with(s -> s.penalty = new Regularizer(0, 1e-3)));
+    all.put("census-heavy-rows-gossip", Scenario.census(GOSSIP).with(s -> s.hasHeavyRows = true));
+    all.put("census-sgd", Scenario.census(SGD).by(TRAIN));
+    all.put("census-shared-memory", Scenario.census(SHARED_MEMORY).by(TRAIN));
+    all.put(
+        "census-softmax-bsp",
+        Scenario.census(BSP_SERVER).with(s -> s.model = new Softmax(2, 126, true)));
+    all.put(
+        "census-fm-train-sync",
+        Scenario.census(LBFGS)
+            .by(TRAIN)
+            .with(s -> s.model = new FactorizationMachine(new LogisticLoss(), 126, 4, 0.01)));
+    all.put(
+        "census-mlp-async",
+        Scenario.census(SERVER)
+            .with(s -> s.model = new MultilayerPerceptron(new int[] {126, 8, 2})));
+    all.put(
+        "table-prices-async",
+        Scenario.table(SERVER).with(s -> s.model = new LinearModel(new SquaredLoss(), 12, true)));
+    all.put(
+        "wide-train-tolerance",
+        new Scenario(LBFGS, 50_000, 1_000_000, 40, Scenario.Values.ONE_HOT)
+            .by(TRAIN)
+            .with(s -> s.tolerance = 1e-12));
+    all.put(
+        "wide-train-async",
+        new Scenario(SERVER, 50_000, 1_000_000, 40, Scenario.Values.ONE_HOT).by(TRAIN));
+    all.put(
+        "huge-model-parallel",
+        new Scenario(LBFGS, 200_000, 10_000_000, 40, Scenario.Values.ONE_HOT)
+            .by(TRAIN)
+            .with(s -> s.isModelParallel = true));
+    return all;
+  }
+
+  static Set<String> names() {
+    return scenarios().keySet();
+  }
+
+  @ParameterizedTest
+  @MethodSource("names")
+  void thePlanIsTheApprovedOne(String name) throws IOException {
+    String plan = Decision.text(scenarios().get(name).plan().decisions()) + "\n";
+    Path file = FOLDER.resolve(name + ".txt");
+    if (Boolean.getBoolean("approvePlans")) {
+      Files.writeString(file, plan);
+    }
+    assertThat(plan).isEqualToNormalizingNewlines(Files.readString(file));
+  }
+
+  @Test
+  void everyFileHasAScenario() throws IOException {
+    try (Stream<Path> files = Files.list(FOLDER)) {
+      assertThat(files.map(file -> file.getFileName().toString().replace(".txt", "")))
+          .containsExactlyInAnyOrderElementsOf(names());
+    }
+  }
+}

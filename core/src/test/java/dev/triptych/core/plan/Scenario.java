@@ -1,0 +1,202 @@
+package dev.triptych.core.plan;
+
+import dev.triptych.core.conditioning.DataProfile;
+import dev.triptych.core.conditioning.FeatureTransform;
+import dev.triptych.core.data.BlockBuilder;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Regularizer;
+import dev.triptych.core.plan.Method.Family;
+import dev.triptych.core.plan.Request.FrontEnd;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/**
+ * A problem with its request, planned without Spark. A few generated rows stand for all of them.
+ */
+final class Scenario {
+  static final Resources LAPTOP = new Resources(true, true, 2, 4L << 30);
+  static final Resources CLUSTER = new Resources(false, false, 32, 8L << 30);
+
+  /** What the stored values look like. */
+  enum Values {
+    /** One of many Zipf-distributed categories for each field. */
+    ONE_HOT,
+    TF_IDF,
+    GAUSSIAN,
+    /** Years, prices and rates. */
+    RAW_TABLE
+  }
+
+  private static final int GENERATED_ROWS = 2048;
+
+  FrontEnd frontEnd = FrontEnd.ESTIMATOR;
+  Resources resources = LAPTOP;
+  Family family;
+  boolean isModelParallel;
+  Model model;
+  Regularizer penalty = new Regularizer(1e-4, 0);
+  boolean standardization;
+  boolean hasHeavyRows;
+  int numPartitions = 8;
+  Integer workers;
+  Request.StepSettings steps = Request.StepSettings.NONE;
+  Double epochs;
+  Double tolerance;
+  Double target;
+  Integer localPasses;
+  String aggregation;
+  Boolean refinement;
+
+  private final long numRows;
+  private final int numFeatures;
+  private final int valuesPerRow;
+  private final Values values;
+
+  Scenario(Family family, long numRows, int numFeatures, int valuesPerRow, Values values) {
+    this.family = family;
+    this.numRows = numRows;
+    this.numFeatures = numFeatures;
+    this.valuesPerRow = valuesPerRow;
+    this.values = values;
+    this.model = new LinearModel(new LogisticLoss(), numFeatures, true);
+  }
+
+  static Scenario census(Family family) {
+    return new Scenario(family, 32_000, 126, 14, Values.ONE_HOT);
+  }
+
+  static Scenario clicks(Family family) {
+    return new Scenario(family, 2_000_000, 156_000, 39, Values.ONE_HOT);
+  }
+
+  static Scenario text(Family family) {
+    return new Scenario(family, 100_000, 50_000, 50, Values.TF_IDF);
+  }
+
+  static Scenario table(Family family) {
+    return new Scenario(family, 5000, 12, 12, Values.RAW_TABLE);
+  }
+
+  static Scenario dense(Family family) {
+    return new Scenario(family, 1_000_000, 100, 100, Values.GAUSSIAN);
+  }
+
+  Scenario with(Consumer<Scenario> change) {
+    change.accept(this);
+    return this;
+  }
+
+  Scenario by(FrontEnd other) {
+    frontEnd = other;
+    return this;
+  }
+
+  Plan plan() {
+    return plan(Request.StepSettings.NONE);
+  }
+
+  Plan plan(Request.StepSettings saved) {
+    Request request = request();
+    long[] rowsPerPartition = new long[numPartitions];
+    Arrays.fill(rowsPerPartition, numRows / numPartitions);
+    Layout layout =
+        Planner.layout(
+            request,
+            new Layout.Input(
+                rowsPerPartition,
+                numFeatures,
+                numRows * valuesPerRow,
+                model.parametersPerFeature(),
+                false),
+            resources);
+    ExampleBlock rows = rows(GENERATED_ROWS, 1);
+    DataProfile profile = profile(rows);
+    double[] factors = null;
+    if (standardization) {
+      factors =
+          IntStream.range(0, numFeatures)
+              .mapToDouble(profile.features()::standardDeviation)
+              .map(s -> s == 0 ? 1 : 1 / s)
+              .toArray();
+    }
+    Preparation preparation =
+        Planner.prepare(request, new Objective(model, penalty), factors, summary(layout, rows));
+    FeatureTransform transform = preparation.transform().value();
+    Workload work =
+        new Workload(transform.objective(), summary(layout, transform.rows().apply(rows)), 1);
+    return Planner.plan(request, preparation, work, resources, saved);
+  }
+
+  private Request request() {
+    String name = family.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    int maxIterations = frontEnd == FrontEnd.ESTIMATOR ? 100 : Integer.MAX_VALUE;
+    return new Request(
+        frontEnd,
+        new Method(family, name, isModelParallel, 1),
+        workers == null ? null : new Choice<>(workers, Choice.SET),
+        steps,
+        new Request.Limits(
+            epochs,
+            10,
+            new StopRule(maxIterations, tolerance == null ? 1e-6 : tolerance),
+            tolerance != null,
+            target),
+        localPasses,
+        aggregation,
+        refinement);
+  }
+
+  private DataProfile profile(ExampleBlock rows) {
+    DataProfile profile =
+        new DataProfile(numFeatures > CostModel.MAX_COLLECTED_WEIGHTS ? 0 : numFeatures);
+    profile.add(rows);
+    return profile;
+  }
+
+  private DataSummary summary(Layout layout, ExampleBlock rows) {
+    double norm =
+        IntStream.range(0, rows.numRows()).mapToDouble(rows::squaredNorm).average().orElseThrow();
+    return new DataSummary(
+        layout, numRows, numFeatures, numRows * valuesPerRow, norm, profile(rows), rows);
+  }
+
+  ExampleBlock rows(int count, long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    BlockBuilder rows = new BlockBuilder(numFeatures);
+    int field = numFeatures / valuesPerRow;
+    for (int r = 0; r < count; r++) {
+      int[] indices = new int[valuesPerRow];
+      double[] stored = new double[valuesPerRow];
+      double score = 0;
+      for (int k = 0; k < valuesPerRow; k++) {
+        indices[k] = k * field + (int) StrictMath.pow(field + 1, random.nextDouble()) - 1;
+        double z = field == 1 ? random.nextGaussian() : 1;
+        score += 2 * z * StrictMath.sin(1.7 * indices[k]) / Math.sqrt(valuesPerRow);
+        stored[k] =
+            switch (values) {
+              case ONE_HOT, GAUSSIAN -> z;
+              case TF_IDF -> StrictMath.log(2 + indices[k] % field) * (1 + random.nextInt(3));
+              case RAW_TABLE -> k == 0 ? 2000 + 5 * z : z * StrictMath.pow(10, k % 4);
+            };
+      }
+      boolean isPositive = random.nextDouble() < 1 / (1 + StrictMath.exp(-score));
+      double label =
+          switch (model.labelKind()) {
+            case BINARY -> isPositive ? 1 : -1;
+            case CLASS, COUNT -> isPositive ? 1 : 0;
+            case REAL -> 300_000 + 50_000 * score;
+          };
+      rows.addSparse(label, indices, stored, valuesPerRow);
+      rows.weigh(!hasHeavyRows ? 1 : r % 100 == 0 ? 90 : 0.1);
+    }
+    return rows.build();
+  }
+}
