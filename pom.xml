@@ -67,7 +67,8 @@
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.12.10</nullaway.version>
     <google-java-format.version>1.28.0</google-java-format.version>
-    <static.analysis>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.triptych -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec -XepExcludedPaths:.*/src/test/.* -Xep:StringSplitter:OFF -Xep:EqualsGetClass:OFF</static.analysis>
+    <!-- The build reports only errors. bin/lint checks Error Prone's warnings and fails on them. -->
+    <static.analysis>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.triptych -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec -XepExcludedPaths:.*/src/test/.*</static.analysis>
 
     <!-- What Spark's launchers add on Java 17 (JavaModuleOptions), but for the vector API. -->
     <spark.jvm.options>
@@ -91,6 +92,9 @@
       -Dio.netty.allocator.type=pooled
     </spark.jvm.options>
     <test.heap>3g</test.heap>
+    <!-- Tests print only failures and totals. Their output, stack traces and times are in target/*-reports. -->
+    <test.quiet>true</test.quiet>
+    <test.hideClasses>${test.quiet}</test.hideClasses>
     <!-- Short tests never become hot: the JVM's second compiler, and with it the vector API, would cost more than it saves.
          The initial sizes avoid full collections while Spark starts. -->
     <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=256m</test.jit>
@@ -424,6 +428,11 @@
             <argLine>-Xmx${test.heap} ${test.jit} ${spark.jvm.options}</argLine>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
+            <redirectTestOutputToFile>${test.quiet}</redirectTestOutputToFile>
+            <!-- printSummary=false would also hide the totals. -->
+            <statelessTestsetInfoReporter>
+              <disable>${test.hideClasses}</disable>
+            </statelessTestsetInfoReporter>
             <trimStackTrace>false</trimStackTrace>
             <environmentVariables>
               <SPARK_LOCAL_IP>127.0.0.1</SPARK_LOCAL_IP>
@@ -439,6 +448,11 @@
             <argLine>-Xmx${test.heap} ${test.jit} ${spark.jvm.options}</argLine>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
+            <redirectTestOutputToFile>${test.quiet}</redirectTestOutputToFile>
+            <!-- printSummary=false would also hide the totals. -->
+            <statelessTestsetInfoReporter>
+              <disable>${test.hideClasses}</disable>
+            </statelessTestsetInfoReporter>
             <trimStackTrace>false</trimStackTrace>
             <environmentVariables>
               <SPARK_LOCAL_IP>127.0.0.1</SPARK_LOCAL_IP>
@@ -547,6 +561,8 @@
         <test.groups>drill</test.groups>
         <test.excludedGroups/>
         <test.jit>--add-modules jdk.incubator.vector</test.jit>
+        <!-- Drills take minutes, so show which one is running. -->
+        <test.hideClasses>false</test.hideClasses>
       </properties>
     </profile>
     <!-- Only the jar, without tests and static analysis: the build behind pip install. -->
