@@ -96,8 +96,9 @@
     <test.quiet>true</test.quiet>
     <test.hideClasses>${test.quiet}</test.hideClasses>
     <!-- Short tests never become hot: the JVM's second compiler, and with it the vector API, would cost more than it saves.
-         The initial sizes avoid full collections while Spark starts. -->
-    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=256m</test.jit>
+         The initial sizes avoid full collections while Spark starts, and bytecode verification would add a tenth to that start.
+         Drills and child JVMs still verify. -->
+    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
     <!-- Tests that take long (clusters of processes, kill -9, large data, thousands of seeds) are tagged "drill". -->
     <test.groups/>
     <test.excludedGroups>drill</test.excludedGroups>
