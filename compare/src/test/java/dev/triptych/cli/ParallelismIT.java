@@ -68,6 +68,7 @@ class ParallelismIT {
   }
 
   @Test
+  @Tag("drill")
   void theSimulatedWinnerFollowsTheShapeOfTheDataAndTheReportSaysWhy() {
     String options =
         "--modes sync --no-control --workers 4 --network 100Mbit,0.1ms --data synthetic:clicklog,";

@@ -41,6 +41,7 @@ class CatalogOnClustersIT {
   }
 
   @Test
+  @Tag("drill")
   void localSparkReadsTheDownloadAndFindsOwnDataOnTheDefaultFileSystem() throws IOException {
     try (SparkSession spark = SparkSessions.local2(viewFs("local"))) {
       assertThat(load("a9a", spark).numRows()).isEqualTo(40);

@@ -24,6 +24,7 @@ class LinearSvcIT {
   private static final Dataset<Row> DATA = Frames.halves(30_000, 3);
 
   @Test
+  @Tag("drill")
   void agreesWithMllib() {
     agree(true, true, true);
   }
