@@ -71,7 +71,8 @@ record ModeTraining(ModeParams<?> params) {
         () -> training.withPlan(objective, rows, factors, run -> run.plan().decisions()));
   }
 
-  private <T> T withPlan(
+  /** Prepares the data, whose caches last until the action returns. */
+  <T> T withPlan(
       Objective objective,
       Function<Request, SummarizedData> rows,
       double @Nullable [] factors,

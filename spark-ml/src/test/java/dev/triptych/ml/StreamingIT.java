@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.within;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Objective;
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.testing.SparkSessions;
 import java.util.Arrays;
@@ -99,18 +100,22 @@ class StreamingIT {
     Dataset<Row> table = sortedByLabel();
     SparkContext spark = table.sparkSession().sparkContext();
     int before = spark.newRddId();
-    try (DatasetRows rows = DatasetRows.of(new LogisticRegression().setMode("async"), table, 2)) {
+    LogisticRegression estimator = new LogisticRegression().setMode("async");
+    try (DatasetRows rows = DatasetRows.of(estimator, table, 2)) {
       double[] factors = rows.statistics().factors(true);
-      assertThat(
-              rows.deal(factors, new LinearModel(new LogisticLoss(), factors.length, true))
-                  .compact()
-                  .count())
-          .isGreaterThan(2);
+      Objective objective =
+          new Objective(new LinearModel(new LogisticLoss(), factors.length, true), 0);
       long bytes =
-          Arrays.stream(spark.getRDDStorageInfo())
-              .filter(rdd -> rdd.id() > before)
-              .mapToLong(rdd -> rdd.memSize() + rdd.diskSize())
-              .sum();
+          new ModeTraining(estimator)
+              .withPlan(
+                  objective,
+                  request -> rows.assign(request, objective.model()),
+                  factors,
+                  planned ->
+                      Arrays.stream(spark.getRDDStorageInfo())
+                          .filter(rdd -> rdd.id() > before)
+                          .mapToLong(rdd -> rdd.memSize() + rdd.diskSize())
+                          .sum());
       assertThat((double) bytes / (ROWS * GROUPS)).isBetween(4.0, 6.0);
     }
   }

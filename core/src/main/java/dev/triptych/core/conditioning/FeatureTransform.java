@@ -121,6 +121,10 @@ public final class FeatureTransform {
     return recipe != null && recipe.splitsRows;
   }
 
+  public boolean onlyScalesValues() {
+    return new Recipe(true, false, false).equals(recipe);
+  }
+
   public boolean standardizesColumns() {
     return rows.change != null && rows.change.changesColumns();
   }

@@ -27,6 +27,11 @@ public final class CostModel {
     return numStored >= LONG_PASS;
   }
 
+  /** Returns true if each worker has so few values that shuffling or copying them costs little. */
+  static boolean isSmallShare(long numStored, int numWorkers) {
+    return numStored / numWorkers <= 1 << 21;
+  }
+
   /** Returns true if a pass takes no longer than starting a Spark job. */
   static boolean isShortPass(double work, Resources resources) {
     return work < (resources.isLocal() ? 2e6 : 1e7);

@@ -15,9 +15,6 @@ public record Layout(Choice<Integer> workers, Choice<Boolean> inPlace) {
   /** A partition with more than this many times a worker's even share would leave cores idle. */
   private static final double MAX_SHARE = 1.5;
 
-  /** Up to this many values per worker, a shuffle takes little time. */
-  private static final long CHEAP_SHUFFLE_VALUES = 1 << 21;
-
   /**
    * What reading the input has shown.
    *
@@ -86,7 +83,7 @@ public record Layout(Choice<Integer> workers, Choice<Boolean> inPlace) {
     // A target comes from a comparison, which timed the steps after a warm start.
     boolean insists = request.localPasses() != null || request.limits().target() != null;
     long numWeights = (long) input.numFeatures() * input.weightsPerFeature();
-    if (passes > 0 && input.numStored() / numWorkers <= CHEAP_SHUFFLE_VALUES) {
+    if (passes > 0 && CostModel.isSmallShare(input.numStored(), numWorkers)) {
       return "small data, whose results then do not depend on its files";
     }
     return request.maxLocalPasses() > 0

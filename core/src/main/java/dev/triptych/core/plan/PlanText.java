@@ -32,7 +32,11 @@ record PlanText(Plan plan) {
             .line(
                 "Layout",
                 (layout.inPlace().value() ? "in place" : "shuffled")
-                    + (plan.preparation().inColumnOrder() ? ", in column order" : "")));
+                    + switch (plan.preparation().storage()) {
+                      case ROW_ORDER -> "";
+                      case COLUMN_ORDER -> ", in column order";
+                      case SCALED_ON_READ -> ", scaled on every read";
+                    }));
     lines.add(plan.preparation().transform().line("Features", plan.transform().describe()));
     if (!method.family().searchesLines() || plan.warmStartPasses() > 0) {
       StepPlan steps = plan.steps();

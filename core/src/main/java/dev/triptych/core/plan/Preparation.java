@@ -13,12 +13,16 @@ import dev.triptych.core.optimizer.Optimizer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What happens to the rows before training: at most one transform, into at most one new cache.
- *
- * @param inColumnOrder whether that cache stores each block column by column
- */
-public record Preparation(Choice<FeatureTransform> transform, boolean inColumnOrder) {
+/** What happens to the rows before training: at most one transform, into at most one new cache. */
+public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
+  /** How the rows are cached. */
+  public enum Storage {
+    ROW_ORDER,
+    COLUMN_ORDER,
+    /** Unscaled, because sparse values compress better so, and scaling once per epoch is cheap. */
+    SCALED_ON_READ
+  }
+
   /** L-BFGS has its own preconditioner, which is enough up to this offset or size. */
   private static final double EXTREME = 100;
 

@@ -76,6 +76,14 @@ class ApprovedPlansTest {
         Scenario.clicks(SERVER)
             .with(s -> s.steps = new Request.StepSettings(new Ftrl(1, 0, 0), null, null, null)));
     all.put("clicks-async-epochs", Scenario.clicks(SERVER).with(s -> s.epochs = 2.0));
+    all.put(
+        "clicks-async-step-size",
+        Scenario.clicks(SERVER)
+            .with(
+                s -> {
+                  s.standardization = true;
+                  s.steps = new Request.StepSettings(null, 0.01, null, null);
+                }));
     all.put("clicks-pairwise-gossip", Scenario.clicks(PAIRWISE_GOSSIP));
     all.put("census-train-sync", Scenario.census(LBFGS).by(TRAIN));
     all.put(

@@ -9,6 +9,7 @@ import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.DataSummary;
 import dev.triptych.core.plan.Layout;
+import dev.triptych.core.plan.Preparation;
 import dev.triptych.core.plan.Request;
 import dev.triptych.spark.rdd.Shared;
 import java.util.Arrays;
@@ -168,11 +169,27 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
   }
 
   /**
-   * Caches the rows, unless they are cached in this order.
+   * Transforms and caches the rows as planned.
    *
    * @param replacesSource whether to release the cache from which they are computed
    */
-  public SummarizedData cached(boolean inColumnOrder, boolean withSample, boolean replacesSource) {
+  public SummarizedData prepared(
+      Preparation preparation, boolean withSample, boolean replacesSource) {
+    FeatureTransform transform = preparation.transform().value();
+    if (preparation.storage() != Preparation.Storage.SCALED_ON_READ) {
+      return transformed(transform)
+          .cached(
+              preparation.storage() == Preparation.Storage.COLUMN_ORDER,
+              withSample,
+              replacesSource);
+    }
+    SummarizedData unscaled = cached(false, true, replacesSource);
+    SummarizedData view = unscaled.transformed(transform);
+    return view.withCached(
+        view.data, transform.rows().apply(Objects.requireNonNull(unscaled.summary.sample())));
+  }
+
+  private SummarizedData cached(boolean inColumnOrder, boolean withSample, boolean replacesSource) {
     if (!inColumnOrder && uncachedBytes == 0) {
       return this;
     } else if (replacesSource && data.isInPlace() && !withSample) {

@@ -131,13 +131,10 @@ public final class TrainingSession implements AutoCloseable {
         isTimed
             || (request.needsSample() && !(request.method().isLbfgs() && rows.data().isInPlace()));
     return prepared.computeIfAbsent(
-        Arrays.asList(transform.recipe(), preparation.inColumnOrder(), withSample),
+        Arrays.asList(transform.recipe(), preparation.storage(), withSample),
         key -> {
           SummarizedData cached =
-              ReadFailure.unwrapped(
-                  () ->
-                      rows.transformed(transform)
-                          .cached(preparation.inColumnOrder(), withSample, !isTimed));
+              ReadFailure.unwrapped(() -> rows.prepared(preparation, withSample, !isTimed));
           return new Prepared(
               cached.data(), new Workload(transform.objective(), cached.summary(), seed));
         });
