@@ -9,7 +9,7 @@ public enum Setting implements OptionName {
   DEPLOYMENT,
   EPOCHS,
   GOSSIP_ALGORITHM,
-  MAX_ITERATIONS,
+
   MIXING,
   OPTIMIZER,
   PARALLELISM,

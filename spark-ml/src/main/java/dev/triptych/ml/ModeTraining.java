@@ -9,6 +9,7 @@ import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
 import dev.triptych.core.OptionName;
+import dev.triptych.core.Setting;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.AdaGrad;
@@ -45,6 +46,8 @@ import dev.triptych.sync.ModelParallelTrainer;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -107,9 +110,12 @@ record ModeTraining(ModeParams<?> params) {
             LOG.info("{}: phase {} begins", params.uid(), phase.optionName());
           }
         };
+    Map<Setting, String> names = new HashMap<>(ParamNames.NAMES);
+    if (planned.plan().lbfgs() != null) {
+      names.put(Setting.EPOCHS, "maxIter");
+    }
     TrainingRun run =
-        planned.fit(
-            phases, warning -> LOG.warn("{}: {}", params.uid(), warning.spelled(ParamNames.NAMES)));
+        planned.fit(phases, warning -> LOG.warn("{}: {}", params.uid(), warning.spelled(names)));
     if (run.stopReason() == StopReason.DIVERGED) {
       throw new IllegalStateException(
           params.uid()

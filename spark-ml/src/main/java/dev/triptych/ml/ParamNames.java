@@ -14,7 +14,6 @@ final class ParamNames {
           Map.entry(Setting.DEPLOYMENT, "deployment"),
           Map.entry(Setting.EPOCHS, "epochs"),
           Map.entry(Setting.GOSSIP_ALGORITHM, "gossipAlgorithm"),
-          Map.entry(Setting.MAX_ITERATIONS, "maxIter"),
           Map.entry(Setting.MIXING, "mixing"),
           Map.entry(Setting.OPTIMIZER, "optimizer"),
           Map.entry(Setting.PARALLELISM, "syncParallelism"),

@@ -30,15 +30,21 @@ public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
   public static Preparation with(
       Choice<FeatureTransform> transform, Request request, DataSummary data) {
     Objective objective = transform.value().objective();
-    return new Preparation(
-        transform,
-        request.method().isLbfgs()
-            && !request.method().isModelParallel()
-            && request.frontEnd() != Request.FrontEnd.SIMULATE
-            && LbfgsPlan.obstacleToWarmStart(
-                    objective, data.layout().inPlace().value(), request.maxLocalPasses())
-                != null
-            && prefersColumnOrder(objective.model(), data.numRows(), data.numStored()));
+    if (request.method().isLbfgs()
+        && !request.method().isModelParallel()
+        && request.frontEnd() != Request.FrontEnd.SIMULATE
+        && LbfgsPlan.obstacleToWarmStart(
+                objective, data.layout().inPlace().value(), request.maxLocalPasses())
+            != null
+        && prefersColumnOrder(objective.model(), data.numRows(), data.numStored())) {
+      return new Preparation(transform, Storage.COLUMN_ORDER);
+    }
+    boolean scalesOnRead =
+        transform.value().onlyScalesValues()
+            && request.method().family().drawsMiniBatches()
+            && data.density() < 0.5
+            && !CostModel.isSmallShare(data.numStored(), data.numWorkers());
+    return new Preparation(transform, scalesOnRead ? Storage.SCALED_ON_READ : Storage.ROW_ORDER);
   }
 
   /**

@@ -196,13 +196,11 @@ record FinalPhases(
       return;
     }
     Request.StepSettings steps = plan.request().steps();
-    boolean countsIterations =
-        plan.lbfgs() != null && plan.main().lbfgs().maxIterations() < Integer.MAX_VALUE;
     warnings.accept(
         new SettingMessage(
             "training stopped far from a stationary point: %s; increase %s%s",
             String.format(Locale.ROOT, evidence, 100 * decrease / Math.abs(before)),
-            countsIterations ? Setting.MAX_ITERATIONS : Setting.EPOCHS,
+            Setting.EPOCHS,
             steps.optimizer() == null && steps.stepSize() == null
                 ? ""
                 : new SettingMessage(

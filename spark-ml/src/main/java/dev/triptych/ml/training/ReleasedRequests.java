@@ -9,7 +9,6 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.RequestedSteps;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.VirtualSyncTrainer;
-import java.util.regex.Matcher;
 import org.jspecify.annotations.Nullable;
 
 /** Translates the arguments of the session's methods that take no {@link Request}. */
@@ -80,8 +79,6 @@ final class ReleasedRequests {
     return warning
         .toString()
         .replace(Setting.OPTIMIZER + " and " + Setting.STEP_SIZE, policy.stepOptions())
-        .replaceFirst(
-            Setting.EPOCHS + "|" + Setting.MAX_ITERATIONS,
-            Matcher.quoteReplacement(policy.budgetOption()));
+        .replace(Setting.EPOCHS.toString(), policy.budgetOption());
   }
 }
