@@ -11,6 +11,7 @@ import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.spark.worker.WatchedJob;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
+import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.spark.api.java.JavaSparkContext;

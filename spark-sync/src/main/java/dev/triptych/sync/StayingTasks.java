@@ -18,6 +18,8 @@ import dev.triptych.spark.worker.Timeouts;
 import dev.triptych.spark.worker.WatchedJob;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
+import dev.triptych.sync.algorithm.RecoveryPoint;
+import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

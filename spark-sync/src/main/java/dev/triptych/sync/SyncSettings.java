@@ -241,7 +241,7 @@ public record SyncSettings(
   }
 
   /** Whether every step looks at all examples. */
-  boolean isFullBatch() {
+  public boolean isFullBatch() {
     return !algorithm.drawsMiniBatches() || run.batchSize() == 0;
   }
 

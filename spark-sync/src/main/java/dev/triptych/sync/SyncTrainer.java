@@ -9,13 +9,16 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.HeapReservation;
+import dev.triptych.sync.algorithm.Algorithm;
+import dev.triptych.sync.algorithm.RecoveryPoint;
+import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bulk-synchronous training on RDDs; {@link SynchronousTraining} is what happens. With {@link
+ * Bulk-synchronous training on RDDs; {@code SynchronousTraining} is what happens. With {@link
  * Aggregation#TREE} each step is a Spark job and the driver has the weights, else workers stay in
  * their tasks and add up among each other. The clock runs during steps only.
  */

@@ -6,6 +6,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.virtual.VirtualCluster;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.WorkerRows;
+import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.List;
 
 /**

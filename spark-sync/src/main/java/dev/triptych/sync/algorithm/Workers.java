@@ -1,4 +1,4 @@
-package dev.triptych.sync;
+package dev.triptych.sync.algorithm;
 
 import dev.triptych.core.minimizer.Reduction;
 import dev.triptych.core.training.DivergenceRule;
@@ -6,10 +6,10 @@ import dev.triptych.spark.data.WorkerRows;
 import java.io.Serializable;
 
 /**
- * Where a synchronous algorithm has its sums computed: in Spark jobs ({@link JobWorkers}), in tasks
- * that stay ({@link TaskWorkers}), from partitioned columns ({@link ColumnWorker}), or in a loop.
+ * Where a synchronous algorithm has its sums computed: in Spark jobs ({@code JobWorkers}), in tasks
+ * that stay ({@code TaskWorkers}), from partitioned columns ({@code ColumnWorker}), or in a loop.
  */
-interface Workers {
+public interface Workers {
   /**
    * Broadcasts a vector, lets every worker add its part, and adds up the parts of all.
    *

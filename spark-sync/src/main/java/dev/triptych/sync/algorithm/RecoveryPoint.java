@@ -1,4 +1,4 @@
-package dev.triptych.sync;
+package dev.triptych.sync.algorithm;
 
 import dev.triptych.core.state.DamagedStateException;
 import dev.triptych.core.state.StateReader;
@@ -19,7 +19,7 @@ import java.util.Objects;
  * @param trace the points up to that update
  * @param vectors the weights, followed by the algorithm's own state
  */
-record RecoveryPoint(Progress progress, List<TracePoint> trace, List<double[]> vectors) {
+public record RecoveryPoint(Progress progress, List<TracePoint> trace, List<double[]> vectors) {
   private static final String FORMAT = "sync 1";
   private static final int MAX_VECTORS = 5;
 
@@ -30,7 +30,7 @@ record RecoveryPoint(Progress progress, List<TracePoint> trace, List<double[]> v
     return vectors.get(0);
   }
 
-  byte[] encode() {
+  public byte[] encode() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try {
       StateWriter out = new StateWriter(bytes).putString(FORMAT);
@@ -56,7 +56,7 @@ record RecoveryPoint(Progress progress, List<TracePoint> trace, List<double[]> v
    *
    * @throws UncheckedIOException if the bytes are anything else
    */
-  static RecoveryPoint decode(byte[] bytes, int numParameters) {
+  public static RecoveryPoint decode(byte[] bytes, int numParameters) {
     try {
       StateReader in = new StateReader(new ByteArrayInputStream(bytes));
       if (!in.readString(FORMAT.length()).equals(FORMAT)) {

@@ -1,4 +1,4 @@
-package dev.triptych.sync;
+package dev.triptych.sync.algorithm;
 
 import dev.triptych.spark.data.WorkerRows;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.triptych.sync;
+package dev.triptych.sync.algorithm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
@@ -21,6 +21,7 @@ import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.data.WorkerRows;
+import dev.triptych.sync.SyncSettings;
 import dev.triptych.testing.GeneratedData;
 import java.time.Duration;
 import java.util.ArrayList;

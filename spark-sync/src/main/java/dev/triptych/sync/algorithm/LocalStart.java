@@ -1,8 +1,9 @@
-package dev.triptych.sync;
+package dev.triptych.sync.algorithm;
 
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.sync.SyncSettings;
 import java.io.Serializable;
 
 /**

@@ -1,4 +1,4 @@
-package dev.triptych.sync;
+package dev.triptych.sync.algorithm;
 
 import dev.triptych.core.training.StopReason;
 import java.util.List;

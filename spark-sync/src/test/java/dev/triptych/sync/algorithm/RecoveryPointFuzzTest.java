@@ -1,4 +1,4 @@
-package dev.triptych.sync;
+package dev.triptych.sync.algorithm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.triptych.sync;
+package dev.triptych.sync.algorithm;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
@@ -14,6 +14,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.worker.WatchedJob;
+import dev.triptych.sync.SyncSettings;
 import java.io.Serializable;
 import java.time.Duration;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param curvature what L-BFGS asks for on its way, if it is cheap
  * @param coordinates in which L-BFGS works if nothing better is found out on the way
  */
-record TrainingPlan(
+public record TrainingPlan(
     SyncSettings settings,
     MiniBatches batches,
     MiniBatches all,
@@ -38,7 +39,7 @@ record TrainingPlan(
     @Nullable Curvature curvature,
     Coordinates coordinates)
     implements Serializable {
-  static TrainingPlan of(Objective objective, TrainingData data, SyncSettings settings) {
+  public static TrainingPlan of(Objective objective, TrainingData data, SyncSettings settings) {
     check(objective, settings);
     TrainingPlan plain = unprepared(objective, data, settings);
     if (settings.algorithm() != SyncSettings.Algorithm.LBFGS) {
@@ -66,7 +67,7 @@ record TrainingPlan(
   }
 
   /** Throws {@link InvalidInputException} if the algorithm cannot minimize the objective. */
-  static void check(Objective objective, SyncSettings settings) {
+  public static void check(Objective objective, SyncSettings settings) {
     SyncSettings.Algorithm algorithm = settings.algorithm();
     if (!algorithm.searchesLines()) {
       settings.run().checkStart(objective);
@@ -80,7 +81,8 @@ record TrainingPlan(
   }
 
   /** Returns a plan without local passes, Hessian estimate or preconditioner; runs no job. */
-  static TrainingPlan unprepared(Objective objective, TrainingData data, SyncSettings settings) {
+  public static TrainingPlan unprepared(
+      Objective objective, TrainingData data, SyncSettings settings) {
     MiniBatches all = MiniBatches.of(objective, data, settings, 0);
     int batchSize = settings.run().batchSize();
     return new TrainingPlan(
@@ -94,7 +96,7 @@ record TrainingPlan(
   }
 
   /** Returns the same steps for one model-parallel worker's slice of the objective. */
-  TrainingPlan ofSlice(Objective slice, Coordinates own) {
+  public TrainingPlan ofSlice(Objective slice, Coordinates own) {
     return new TrainingPlan(
         settings, batches.with(slice), all.with(slice), numRows, null, null, own);
   }
@@ -107,12 +109,12 @@ record TrainingPlan(
         data::featureStatistics);
   }
 
-  static boolean isPreconditioned(Model model, SyncSettings settings) {
+  public static boolean isPreconditioned(Model model, SyncSettings settings) {
     return settings.algorithm() == SyncSettings.Algorithm.LBFGS
         && LbfgsPlan.hasDiagonalPreconditioner(model, settings.localPasses());
   }
 
-  static Coordinates preconditioner(Objective objective, FeatureStatistics features) {
+  public static Coordinates preconditioner(Objective objective, FeatureStatistics features) {
     Model model = objective.model();
     return new Preconditioned(
         features,
@@ -123,7 +125,7 @@ record TrainingPlan(
   }
 
   /** Runs the algorithm on these workers, from the initial weights unless a point is given. */
-  Algorithm.Outcome run(
+  public Algorithm.Outcome run(
       Workers workers,
       InitialWeights start,
       @Nullable RecoveryPoint from,
@@ -134,23 +136,23 @@ record TrainingPlan(
   }
 
   /** Call it on the driver: an objective leaves its warm start behind when it is serialized. */
-  InitialWeights initialWeights() {
+  public InitialWeights initialWeights() {
     return batches.objective().initialWeights(settings.run().seed());
   }
 
-  int numParameters() {
+  public int numParameters() {
     return batches.objective().model().numParameters();
   }
 
   /** Estimates the size of a {@link RecoveryPoint} of long-running tasks. */
-  long recoveryBytes() {
+  public long recoveryBytes() {
     int stateVectors =
         settings.algorithm().searchesLines() ? 0 : settings.run().optimizer().numStateVectors();
     return (1L + stateVectors) * Double.BYTES * numParameters();
   }
 
   /** The algorithm, for a run on these workers. */
-  Algorithm on(Workers workers) {
+  public Algorithm on(Workers workers) {
     return switch (settings.algorithm()) {
       case GD, SGD -> new SynchronousTraining(workers, batches);
       case LOCAL_SGD -> new LocalSgd(workers, batches, settings.localSteps());
@@ -160,16 +162,16 @@ record TrainingPlan(
   }
 
   /** Estimates the heap that one copy of the algorithm takes, with its temporary vectors. */
-  long heapBytes() {
+  public long heapBytes() {
     return heapBytes(numParameters());
   }
 
-  long heapBytes(long numWeights) {
+  public long heapBytes(long numWeights) {
     return (settings.algorithm().searchesLines() ? 32L : 8L) * Double.BYTES * numWeights;
   }
 
   /** Updates from one trace point to the next. */
-  long snapshotInterval() {
+  public long snapshotInterval() {
     if (settings.algorithm().searchesLines()) {
       return 1;
     }
@@ -189,12 +191,12 @@ record TrainingPlan(
   }
 
   /** The longest that any sum may take. */
-  Duration maxWait() {
+  public Duration maxWait() {
     return maxWait(batchesPerSum());
   }
 
   /** The bound of a sum: of a wait, and what stragglers are asked to take. */
-  Duration maxWait(int numBatches) {
+  public Duration maxWait(int numBatches) {
     RunSettings run = settings.run();
     long delay = 0;
     for (int worker = 0; worker < run.numWorkers(); worker++) {
