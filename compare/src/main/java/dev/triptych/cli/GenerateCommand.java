@@ -6,7 +6,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.datasets.RowText;
 import dev.triptych.datasets.SyntheticSpec;
-import dev.triptych.spark.data.PartFiles;
+import dev.triptych.spark.write.PartFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;

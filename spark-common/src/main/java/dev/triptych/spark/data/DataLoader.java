@@ -8,6 +8,8 @@ import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.plan.Layout;
+import dev.triptych.spark.input.Input;
+import dev.triptych.spark.input.InputIndex;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.ReadFailure;
 import java.util.List;

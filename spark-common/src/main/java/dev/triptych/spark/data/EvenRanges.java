@@ -9,13 +9,13 @@ import java.io.Serializable;
  * @param length n
  * @param count how many ranges, at most n
  */
-record EvenRanges(long length, int count) implements Serializable {
+public record EvenRanges(long length, int count) implements Serializable {
   /** First number of a range; n for the one behind the last. */
-  long start(int range) {
+  public long start(int range) {
     return range * (length / count) + Math.min(range, length % count);
   }
 
-  long size(int range) {
+  public long size(int range) {
     return start(range + 1) - start(range);
   }
 

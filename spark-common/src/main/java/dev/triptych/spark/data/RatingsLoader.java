@@ -5,6 +5,8 @@ import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.IndexPermutation;
+import dev.triptych.spark.input.Input;
+import dev.triptych.spark.input.TableRows;
 import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadFailure;

@@ -2,6 +2,10 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
+import dev.triptych.spark.input.InputBlock;
+import dev.triptych.spark.input.InputIndex;
+import dev.triptych.spark.input.RowChecksum;
+import dev.triptych.spark.input.RowNumbers;
 import dev.triptych.spark.rdd.GroupedRdd;
 import java.io.Serializable;
 import java.util.ArrayList;

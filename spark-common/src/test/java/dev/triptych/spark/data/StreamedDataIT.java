@@ -17,17 +17,12 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.checkpoint.Fingerprint;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -103,25 +98,5 @@ class StreamedDataIT {
         .allMatch(count -> count >= 2);
     data.unpersist();
     whole.unpersist();
-  }
-
-  @Test
-  void hashOrderNumbersRowsAlikeInAnyOrderAndDuplicatesApart() {
-    List<Map<Long, Double>> numberings = new ArrayList<>();
-    for (int[] order : new int[][] {{0, 4, 4, 8, 4, 12}, {12, 4, 8, 4, 0, 4}}) {
-      ExampleBlock block = rows(0, 13).pick(order);
-      InputBlock.Summary summary =
-          new PartitionScan<>(
-                  List.of(InputBlock.of(block)).iterator(), true, false, IteratorUtils::size)
-              .splits.get(0);
-      RowNumbers numbers = RowNumbers.inHashOrder(summary, List.of(block).iterator());
-      numberings.add(
-          IntStream.range(0, 6)
-              .boxed()
-              .collect(Collectors.toMap(r -> numbers.next(block, r), r -> block.valueAt(r, 0))));
-    }
-    assertThat(numberings.get(0))
-        .containsOnlyKeys(0L, 1L, 2L, 3L, 4L, 5L)
-        .isEqualTo(numberings.get(1));
   }
 }

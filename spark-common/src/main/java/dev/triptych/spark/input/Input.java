@@ -1,4 +1,4 @@
-package dev.triptych.spark.data;
+package dev.triptych.spark.input;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.spark.read.DataFiles;
@@ -20,15 +20,15 @@ import org.apache.spark.sql.Row;
  * @param labelField where a record has its label
  * @param hasLines whether a record is a line of its file
  */
-record Input(String name, JavaRDD<InputBlock> blocks, String labelField, boolean hasLines) {
+public record Input(String name, JavaRDD<InputBlock> blocks, String labelField, boolean hasLines) {
 
   /** Blocks that were made, not read. */
-  static Input of(JavaRDD<ExampleBlock> blocks) {
+  public static Input of(JavaRDD<ExampleBlock> blocks) {
     return new Input("data", blocks.map(InputBlock::of), "label", false);
   }
 
   /** Splits the rows by their number. Runs a Spark job that checks and counts them. */
-  Holdout.Parts<Input> split(Holdout holdout) {
+  public Holdout.Parts<Input> split(Holdout holdout) {
     InputIndex index = InputIndex.of(this, blocks, false);
     Holdout.Rule rule = holdout.rule(index.numRows());
     return new Holdout.Parts<>(

@@ -1,8 +1,9 @@
-package dev.triptych.spark.data;
+package dev.triptych.spark.write;
 
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.data.EvenRanges;
 import dev.triptych.spark.read.DataFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;

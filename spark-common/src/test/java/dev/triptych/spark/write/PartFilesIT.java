@@ -1,4 +1,4 @@
-package dev.triptych.spark.data;
+package dev.triptych.spark.write;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,4 +1,4 @@
-package dev.triptych.spark.data;
+package dev.triptych.spark.input;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.BlockBuilder;
@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  * with a block that carries the error as data: nothing is thrown in a task, so Spark neither
  * retries nor logs, and the driver can name the line. A read error fails the task.
  */
-final class InputBlocks implements Iterator<InputBlock> {
+public final class InputBlocks implements Iterator<InputBlock> {
   // Small, because a Java serialization stream retains 100 blocks while Spark spills them. Just
   // below a power of two, so that the arrays fill the regions of the G1 collector.
   private static final int MAX_ENTRIES = 120_000;
   private static final int MAX_ROWS = 1 << 14;
 
   /** Makes examples of the records of one file, or of one part of it. */
-  interface RecordParser {
+  public interface RecordParser {
     /**
      * Adds the record's example, if it holds one.
      *
@@ -45,7 +45,7 @@ final class InputBlocks implements Iterator<InputBlock> {
   }
 
   /** Makes a parser for each part of a file. */
-  interface Parsers extends Serializable {
+  public interface Parsers extends Serializable {
     RecordParser open();
   }
 
@@ -59,7 +59,7 @@ final class InputBlocks implements Iterator<InputBlock> {
   private UTF8String file = UTF8String.fromString("");
   private long start = -1;
 
-  InputBlocks(Iterator<InternalRow> records, Parsers parsers, boolean tracksFiles) {
+  public InputBlocks(Iterator<InternalRow> records, Parsers parsers, boolean tracksFiles) {
     this.tracksFiles = tracksFiles;
     this.records = records;
     this.parsers = parsers;

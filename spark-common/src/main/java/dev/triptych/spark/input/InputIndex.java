@@ -1,11 +1,12 @@
-package dev.triptych.spark.data;
+package dev.triptych.spark.input;
 
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelReader;
-import dev.triptych.spark.data.InputBlock.Summary;
+import dev.triptych.spark.data.BlockSummarizer;
+import dev.triptych.spark.input.InputBlock.Summary;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.read.ReadFailure;
 import java.io.Serializable;
@@ -31,7 +32,7 @@ import org.apache.spark.rdd.DeterministicLevel;
  * @param isOrdered whether a recomputed partition has its rows in the same order
  */
 @SuppressWarnings("ArrayRecordComponent")
-record InputIndex(
+public record InputIndex(
     List<List<Summary>> partitions,
     List<Summary> ordered,
     long[] rowsPerLabel,
@@ -47,7 +48,7 @@ record InputIndex(
    * @param byLabel whether rows will be dealt by label
    * @throws InvalidInputException for the first bad record, or if there are no rows
    */
-  static InputIndex of(Input input, JavaRDD<InputBlock> blocks, boolean byLabel) {
+  public static InputIndex of(Input input, JavaRDD<InputBlock> blocks, boolean byLabel) {
     InputIndex index =
         ReadFailure.unwrapped(() -> scan(blocks, byLabel, IteratorUtils::size, count -> {}));
     requireGood(input, index.ordered);
@@ -55,7 +56,7 @@ record InputIndex(
   }
 
   /** Indexes the blocks without validation, and summarizes each partition in the same job. */
-  static <T> InputIndex scan(
+  public static <T> InputIndex scan(
       JavaRDD<InputBlock> blocks,
       boolean byLabel,
       BlockSummarizer<T> summarizer,
@@ -86,7 +87,7 @@ record InputIndex(
   }
 
   /** Maps each partition together with its rows' numbers. A task fails if its rows have changed. */
-  <T> JavaRDD<T> mapNumbered(
+  public <T> JavaRDD<T> mapNumbered(
       JavaRDD<InputBlock> blocks,
       Function2<Iterator<ExampleBlock>, RowNumbers, Iterator<T>> function) {
     RowChecksum.Match match = isOrdered ? RowChecksum.Match.ORDER : RowChecksum.Match.CONTENT;
@@ -105,20 +106,20 @@ record InputIndex(
         .toJavaRDD();
   }
 
-  long[] rowsPerPartition() {
+  public long[] rowsPerPartition() {
     return checksums.stream().mapToLong(checksum -> checksum.numRows).toArray();
   }
 
-  long numRows() {
+  public long numRows() {
     return ordered.stream().mapToLong(s -> s.numRows).sum();
   }
 
-  long numEntries() {
+  public long numEntries() {
     return ordered.stream().mapToLong(s -> s.numEntries).sum();
   }
 
   /** Largest feature number that any block names. */
-  int numFeatures() {
+  public int numFeatures() {
     return ordered.stream().mapToInt(s -> s.numFeatures).max().orElse(0);
   }
 

@@ -1,4 +1,4 @@
-package dev.triptych.spark.data;
+package dev.triptych.spark.input;
 
 import dev.triptych.core.data.ExampleBlock;
 import java.io.Serializable;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Consecutive rows of one input file as they were read. A plain final class, as {@link Summary} is:
  * Spark's Kryo serializer cannot read records.
  */
-final class InputBlock implements Serializable {
+public final class InputBlock implements Serializable {
   final ExampleBlock rows;
   final Summary summary;
   final RowChecksum checksum;
@@ -30,7 +30,7 @@ final class InputBlock implements Serializable {
   }
 
   /** What the driver has to know of a block, or of consecutive ones. */
-  static final class Summary implements Serializable {
+  public static final class Summary implements Serializable {
     /** Address of the file; empty for rows that come from no file. */
     final String file;
 
@@ -47,13 +47,13 @@ final class InputBlock implements Serializable {
     int numFeatures;
 
     /** The first label 0 or −1 that the task met, if that was in this block, else NaN. */
-    double negativeLabel = Double.NaN;
+    public double negativeLabel = Double.NaN;
 
     /** Records of this block before that label. */
     long negativeLabelAt;
 
     /** Why reading stopped behind these rows; null when it did not. */
-    @Nullable String error;
+    public @Nullable String error;
 
     /** The different labels, ascending; only 0 where rows are not dealt by label. */
     double[] labels = {0};
