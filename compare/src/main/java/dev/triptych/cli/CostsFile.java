@@ -1,6 +1,7 @@
 package dev.triptych.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.triptych.cli.output.Text;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.core.virtual.Scatter;
@@ -60,7 +61,7 @@ final class CostsFile {
     Costs.Compute compute = costs.compute();
     Costs.Software software = costs.software();
     Costs.Network network = costs.network();
-    return OptionValues.text(
+    return Text.text(
         """
         # Cluster cost model, in seconds, for bin/triptych simulate --costs.
         # Measured on %s. You can edit these values.

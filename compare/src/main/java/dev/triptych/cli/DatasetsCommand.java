@@ -1,6 +1,6 @@
 package dev.triptych.cli;
 
-import static dev.triptych.cli.OptionValues.text;
+import static dev.triptych.cli.output.Text.text;
 
 import dev.triptych.datasets.Catalogue;
 import dev.triptych.datasets.DataFile;

@@ -1,5 +1,6 @@
 package dev.triptych.cli;
 
+import dev.triptych.cli.progress.ConsoleProgress;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.datasets.Catalogue;
 import dev.triptych.datasets.DataFile;
@@ -52,7 +53,9 @@ final class FetchCommand extends Subcommand {
         PrintWriter err = err();
         try {
           Fetch.Fetched fetched =
-              noProgress ? fetch.fetch(dataset, split) : fetch(fetch, dataset, split, err);
+              noProgress
+                  ? fetch.fetch(dataset, split)
+                  : ConsoleProgress.fetch(fetch, dataset, split, err);
           out().println(fetched.path() + (fetched.downloaded() ? "" : " (cached)"));
         } catch (InvalidInputException e) {
           // The other files may be had; the status tells that one was not.
@@ -62,18 +65,5 @@ final class FetchCommand extends Subcommand {
       }
     }
     return status;
-  }
-
-  /** Fetches a file, telling how far it is unless it is there already. */
-  static Fetch.Fetched fetch(Fetch fetch, Dataset dataset, String split, PrintWriter err) {
-    String task = dataset.name() + " " + split;
-    try (TaskProgress progress = TaskProgress.ofFiles(task, TaskProgress.BYTES, err)) {
-      Fetch.Fetched fetched =
-          fetch
-              .telling((file, bytes, total) -> progress.progressed(bytes, total))
-              .fetch(dataset, split);
-      progress.end("");
-      return fetched;
-    }
   }
 }

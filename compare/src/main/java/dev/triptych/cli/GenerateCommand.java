@@ -1,8 +1,9 @@
 package dev.triptych.cli;
 
-import static dev.triptych.cli.OptionValues.text;
+import static dev.triptych.cli.output.Text.text;
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.cli.progress.TaskProgress;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.datasets.RowText;
 import dev.triptych.datasets.SyntheticSpec;

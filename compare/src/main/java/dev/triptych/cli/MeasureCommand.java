@@ -2,6 +2,9 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.cli.measure.Measurement;
+import dev.triptych.cli.measure.NetworkProbe;
+import dev.triptych.cli.output.Location;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.spark.UrlPasswords;
 import dev.triptych.spark.worker.TaskSlots;
@@ -54,7 +57,7 @@ final class MeasureCommand extends Subcommand {
       Costs costs = Measurement.costs(context, hosts, SECONDS);
       target.write(CostsFile.text(costs, context.master()));
       out().println("Cost model written to " + UrlPasswords.hidden(out) + ".");
-      if (costs.network().equals(SimulationOptions.USUAL.network())) {
+      if (costs.network().equals(Measurement.USUAL.network())) {
         out().println("No network between hosts was found; using default network costs.");
       }
     }

@@ -24,7 +24,6 @@ import dev.triptych.sync.SyncSettings;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -69,11 +68,6 @@ final class OptionValues {
 
   private static <E extends OptionName> void registerNames(CommandLine line, Class<E> type) {
     line.registerConverter(type, name -> OptionName.parse(type, name));
-  }
-
-  /** Formats as in English, whatever the machine's language. */
-  static String text(String format, @Nullable Object... values) {
-    return String.format(Locale.ROOT, format, values);
   }
 
   /** Reads {@code 5ms}, {@code 2.5s}, {@code 3m}, {@code 3min} or {@code 1h}. */

@@ -2,6 +2,10 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.cli.output.Location;
+import dev.triptych.cli.output.PredictionWriter;
+import dev.triptych.cli.output.SavedPipeline;
+import dev.triptych.cli.output.SharedFolderCheck;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.data.InputLoader;

@@ -2,6 +2,7 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.report.ReportFiles;
 import dev.triptych.report.RunsFile;
 import java.nio.file.Files;

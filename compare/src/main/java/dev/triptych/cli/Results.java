@@ -1,8 +1,13 @@
 package dev.triptych.cli;
 
-import static dev.triptych.cli.OptionValues.text;
+import static dev.triptych.cli.output.Text.text;
 
 import dev.triptych.async.train.WeightsSink;
+import dev.triptych.cli.measure.Measurement;
+import dev.triptych.cli.measure.NetworkProbe;
+import dev.triptych.cli.output.ModelFiles;
+import dev.triptych.cli.output.ResultFolder;
+import dev.triptych.cli.output.SparseModelFiles;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Experiment;

@@ -1,5 +1,7 @@
 package dev.triptych.cli;
 
+import dev.triptych.cli.output.ResultFolder;
+import dev.triptych.cli.progress.ConsoleProgress;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;

@@ -4,8 +4,8 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
+import dev.triptych.cli.measure.Measurement;
 import dev.triptych.core.virtual.Costs;
-import dev.triptych.core.virtual.Scatter;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.Mode;
 import java.nio.file.Path;
@@ -19,13 +19,6 @@ import picocli.CommandLine.Option;
 /** Options of a cluster that is not there. */
 final class SimulationOptions {
   private static final Pattern NETWORK = Pattern.compile("(\\d+(?:\\.\\d+)?)([GM])bit,(\\d.*)");
-
-  /** As measured on a machine with 2 cores; the network is that of one room. */
-  static final Costs USUAL =
-      new Costs(
-          new Costs.Compute(2e-7, 3e-9, Scatter.NONE),
-          new Costs.Software(2e-2, 7e-5, 6e-4, 1.4e-4, 3.5e-5, 8e-9),
-          new Costs.Network(1e-4, 1.25e9, 1));
 
   @Option(
       names = "--costs",
@@ -77,7 +70,7 @@ final class SimulationOptions {
         withoutTarget == null || options.run.target == null,
         "--target: not supported by %s, which uses 1%% relative suboptimality",
         withoutTarget);
-    Costs all = costs == null ? USUAL : CostsFile.read(costs);
+    Costs all = costs == null ? Measurement.USUAL : CostsFile.read(costs);
     return options.experiment(
         network == null ? all : all.with(network(network, all.network().workersPerHost())));
   }

@@ -1,5 +1,6 @@
 package dev.triptych.cli;
 
+import dev.triptych.cli.progress.TaskProgress;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.training.RunStoppedException;
 import java.io.PrintWriter;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.triptych.cli.measure.Measurement;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -142,7 +143,7 @@ class SimulateCommandIT {
   void aWrongFieldOfTheCostsIsNamed(String right, String wrong, String expected)
       throws IOException {
     Path costs = folder.resolve("costs.yaml");
-    String text = CostsFile.text(SimulationOptions.USUAL, "here").replaceAll(" +", " ");
+    String text = CostsFile.text(Measurement.USUAL, "here").replaceAll(" +", " ");
     Files.writeString(costs, text.replace("1.00e-04", "1e-4").replace(right, wrong));
     CommandLineRun run = CommandLineRun.of("simulate", "--costs", costs.toString());
     assertThat(run.status()).isEqualTo(2);

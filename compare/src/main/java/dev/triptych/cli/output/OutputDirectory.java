@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.cli.output;
 
 import dev.triptych.core.InvalidInputException;
 import java.io.IOException;

@@ -1,6 +1,6 @@
-package dev.triptych.cli;
+package dev.triptych.cli.progress;
 
-import static dev.triptych.cli.OptionValues.text;
+import static dev.triptych.cli.output.Text.text;
 
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.StalenessHistogram;
@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** What is known of a run while it goes on, and when it is done, as HTML. Thread-safe. */
-final class LiveRun implements Progress.Step {
+public final class LiveRun implements Progress.Step {
   private static final int WIDTH = 480;
   private static final int HEIGHT = 120;
 

@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.cli.output;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -20,11 +20,11 @@ import org.apache.spark.util.SerializableConfiguration;
  * Verifies that the driver sees what executors write to a folder. Otherwise Spark would report
  * success and leave the parts of a model scattered over the hosts.
  */
-final class SharedFolderCheck {
+public final class SharedFolderCheck {
   private SharedFolderCheck() {}
 
   /** Runs one small task per slot. Does nothing in local mode. */
-  static void run(SparkContext spark, Location folder, Duration maxWait) throws IOException {
+  public static void run(SparkContext spark, Location folder, Duration maxWait) throws IOException {
     if (spark.isLocal()) {
       return;
     }

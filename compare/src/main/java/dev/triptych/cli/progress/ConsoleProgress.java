@@ -1,5 +1,6 @@
-package dev.triptych.cli;
+package dev.triptych.cli.progress;
 
+import dev.triptych.datasets.Dataset;
 import dev.triptych.datasets.Fetch;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
@@ -15,28 +16,28 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.apache.spark.sql.SparkSession;
 
 /** Shows an experiment's progress on standard error, and collects its runs for Spark's web UI. */
-final class ConsoleProgress implements Progress {
+public final class ConsoleProgress implements Progress {
   private final TimeBudget budget;
   private final List<LiveRun> live = new CopyOnWriteArrayList<>();
 
-  ConsoleProgress(TimeBudget budget) {
+  public ConsoleProgress(TimeBudget budget) {
     this.budget = budget;
   }
 
   /** Returns a runner without a time limit. */
-  static ExperimentRunner unlimited(SparkSession spark) {
+  public static ExperimentRunner unlimited(SparkSession spark) {
     TimeBudget budget = new TimeBudget(null);
     return new ExperimentRunner(spark, budget, new ConsoleProgress(budget));
   }
 
   /** Loads an experiment's problem and reports the stages of a long load. */
-  static LoadedProblem load(ExperimentRunner runner, Experiment experiment) {
+  public static LoadedProblem load(ExperimentRunner runner, Experiment experiment) {
     try (LoadProgress unused = LoadProgress.start(runner.spark().sparkContext())) {
       return runner.load(experiment);
     }
   }
 
-  List<LiveRun> liveRuns() {
+  public List<LiveRun> liveRuns() {
     return live;
   }
 
@@ -48,12 +49,25 @@ final class ConsoleProgress implements Progress {
   }
 
   @Override
-  public Fetch.Fetched fetch(dev.triptych.datasets.Dataset dataset, String split) {
-    return FetchCommand.fetch(
+  public Fetch.Fetched fetch(Dataset dataset, String split) {
+    return fetch(
         Fetch.fromEnvironment(System.getenv(), null),
         dataset,
         split,
         new PrintWriter(System.err, true, Charset.defaultCharset()));
+  }
+
+  /** Fetches a file, telling how far it is unless it is there already. */
+  public static Fetch.Fetched fetch(Fetch fetch, Dataset dataset, String split, PrintWriter err) {
+    String task = dataset.name() + " " + split;
+    try (TaskProgress progress = TaskProgress.ofFiles(task, TaskProgress.BYTES, err)) {
+      Fetch.Fetched fetched =
+          fetch
+              .telling((file, bytes, total) -> progress.progressed(bytes, total))
+              .fetch(dataset, split);
+      progress.end("");
+      return fetched;
+    }
   }
 
   @Override

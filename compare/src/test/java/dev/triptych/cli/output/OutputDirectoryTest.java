@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

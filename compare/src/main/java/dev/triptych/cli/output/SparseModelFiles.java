@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.cli.output;
 
 import dev.triptych.async.train.ServedWeights;
 import dev.triptych.core.data.FeatureScaling;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Saves linear and softmax models that are too large for a dense vector. The driver saves a model
  * with one feature, and an executor replaces its one row of data by the non-zero weights.
  */
-final class SparseModelFiles {
+public final class SparseModelFiles {
   private SparseModelFiles() {}
 
   private interface Source extends Serializable {
@@ -37,7 +37,8 @@ final class SparseModelFiles {
   }
 
   /** Saves weights that are on parameter servers, without passing them through the driver. */
-  static void save(Model model, LoadedInput input, ServedWeights weights, Location out, String run)
+  public static void save(
+      Model model, LoadedInput input, ServedWeights weights, Location out, String run)
       throws IOException {
     Source source =
         () -> {
@@ -47,7 +48,8 @@ final class SparseModelFiles {
     write(model, input, source, out, run);
   }
 
-  static void save(Model model, LoadedInput input, SparseWeights weights, Location out, String run)
+  public static void save(
+      Model model, LoadedInput input, SparseWeights weights, Location out, String run)
       throws IOException {
     Shared<SparseWeights> shared =
         new Shared<>(SparkSession.active().sparkContext(), weights, weights.indices().length);

@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.cli.output;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The folder that {@code --out} names, reserved for one command. Reports are written to a local
  * folder; if the target is on another file system, {@link #publish} copies them there.
  */
-final class ResultFolder implements AutoCloseable {
+public final class ResultFolder implements AutoCloseable {
   private static final String IN_USE = ".in-use";
 
   private final OutputDirectory local;
@@ -36,7 +36,7 @@ final class ResultFolder implements AutoCloseable {
    * @param out path or Hadoop URL; null for the first free default name
    * @throws InvalidInputException if it is in use or cannot be written
    */
-  static ResultFolder claim(@Nullable String out, SparkConf conf) {
+  public static ResultFolder claim(@Nullable String out, SparkConf conf) {
     if (out == null || !Location.isRemote(out)) {
       OutputDirectory local = OutputDirectory.claim(out == null ? null : Location.localPath(out));
       return new ResultFolder(
@@ -63,22 +63,22 @@ final class ResultFolder implements AutoCloseable {
   }
 
   /** Returns the folder for the driver's text files. */
-  Path local() {
+  public Path local() {
     return local.path();
   }
 
   /** Returns the folder that Spark writes models to. */
-  Location target() {
+  public Location target() {
     return target;
   }
 
   /** Names a file of the results for the user. */
-  String shown(String file) {
+  public String shown(String file) {
     return isRemote ? target.resolve(file).toString() : local().resolve(file).toString();
   }
 
   /** Makes the files in {@link #local} appear in the target. */
-  void publish() throws IOException {
+  public void publish() throws IOException {
     if (!isRemote) {
       return;
     }

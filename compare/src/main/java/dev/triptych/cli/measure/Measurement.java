@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.cli.measure;
 
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.AsyncSettings;
@@ -46,7 +46,14 @@ import org.jspecify.annotations.Nullable;
  * two messages workers sleep, so that threads have to wake up as they do when gradients take their
  * time. That sleep, and what the network takes, which is measured by itself, are taken off.
  */
-final class Measurement {
+public final class Measurement {
+  /** As measured on a machine with 2 cores; the network is that of one room. */
+  public static final Costs USUAL =
+      new Costs(
+          new Costs.Compute(2e-7, 3e-9, Scatter.NONE),
+          new Costs.Software(2e-2, 7e-5, 6e-4, 1.4e-4, 3.5e-5, 8e-9),
+          new Costs.Network(1e-4, 1.25e9, 1));
+
   private static final String SMALL = "synthetic:clicklog,features=64,nonzeros=8,rows=";
   private static final String LARGE = "synthetic:clicklog,features=200000,nonzeros=8,rows=";
   private static final int ROWS_PER_WORKER = 64;
@@ -80,14 +87,14 @@ final class Measurement {
    * @param hosts where each of at least 2 workers is
    * @param minSeconds that it shall take, for JVMs that have just started
    */
-  static Costs costs(JavaSparkContext spark, List<String> hosts, double minSeconds)
+  public static Costs costs(JavaSparkContext spark, List<String> hosts, double minSeconds)
       throws IOException {
     int numWorkers = hosts.size();
     Costs.@Nullable Network found = NetworkProbe.run(spark, hosts);
     Costs.Network none = new Costs.Network(0, Double.MAX_VALUE, numWorkers);
     return new Measurement(spark, numWorkers, minSeconds, found == null ? none : found)
         .costs()
-        .with(found == null ? SimulationOptions.USUAL.network() : found);
+        .with(found == null ? USUAL.network() : found);
   }
 
   private Costs costs() {

@@ -1,4 +1,6 @@
-package dev.triptych.cli;
+package dev.triptych.cli.progress;
+
+import static dev.triptych.cli.output.Text.text;
 
 import java.time.Duration;
 import java.util.Comparator;
@@ -37,7 +39,7 @@ final class LoadProgress implements AutoCloseable {
   }
 
   private String line(StageData stage) {
-    return OptionValues.text(
+    return text(
         "loading: stage %d, %d of %d tasks done, %.0f MB read, %.0f s",
         stage.stageId(),
         stage.numCompleteTasks(),

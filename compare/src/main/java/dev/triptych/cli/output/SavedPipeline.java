@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.cli.output;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * A pipeline in {@code OUT/pipeline/MODE}: MLlib's files, and beside them {@code input.json} with
  * the schema of the training data, which plain Spark ignores.
  */
-record SavedPipeline(Location folder, InputSchema schema) {
+public record SavedPipeline(Location folder, InputSchema schema) {
   static final String FOLDER = "pipeline";
 
   private static final String SCHEMA_FILE = "input.json";
@@ -45,7 +45,7 @@ record SavedPipeline(Location folder, InputSchema schema) {
    * @param model the output folder of a training, or one pipeline in it
    * @param mode null for the only one, or else sync
    */
-  static SavedPipeline find(Location model, @Nullable String mode) {
+  public static SavedPipeline find(Location model, @Nullable String mode) {
     try {
       require(model.exists(), "--model: %s: no such folder", model);
       Location folder =
@@ -81,7 +81,7 @@ record SavedPipeline(Location folder, InputSchema schema) {
     return all.resolve(chosen);
   }
 
-  PipelineModel load() {
+  public PipelineModel load() {
     try {
       return PipelineModel.load(folder.url());
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.

@@ -1,6 +1,6 @@
-package dev.triptych.cli;
+package dev.triptych.cli.progress;
 
-import static dev.triptych.cli.OptionValues.text;
+import static dev.triptych.cli.output.Text.text;
 
 import dev.triptych.spark.ProgressListener;
 import java.io.PrintWriter;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * most one per interval, the first after one, and one at the end. Says nothing of a task that never
  * moves.
  */
-final class TaskProgress implements ProgressListener, AutoCloseable {
+public final class TaskProgress implements ProgressListener, AutoCloseable {
   private static final int SCALE = 1000;
   private static final int TERMINAL_MILLIS = 200;
   private static final double KILO = 1e3;
@@ -30,17 +30,17 @@ final class TaskProgress implements ProgressListener, AutoCloseable {
               done, all == Math.rint(all) ? String.valueOf((long) all) : String.valueOf(all));
 
   /** Of a download. */
-  static final Amounts BYTES =
+  public static final Amounts BYTES =
       (done, all) ->
           all < 10 * MEGA
               ? text("%.0f of %.0f kB", done / KILO, all / KILO)
               : text("%.1f of %.1f MB", done / MEGA, all / MEGA);
 
   /** Of files that tasks write side by side. */
-  static final Amounts PARTS = (done, all) -> text("part %.0f of %.0f", done, all);
+  public static final Amounts PARTS = (done, all) -> text("part %.0f of %.0f", done, all);
 
   /** What is counted, in words. */
-  interface Amounts {
+  public interface Amounts {
     String inWords(double done, double all);
   }
 
@@ -74,7 +74,7 @@ final class TaskProgress implements ProgressListener, AutoCloseable {
   }
 
   /** Of files, which are said to be on their way every five seconds. */
-  static TaskProgress ofFiles(String task, Amounts amounts, PrintWriter out) {
+  public static TaskProgress ofFiles(String task, Amounts amounts, PrintWriter out) {
     return new TaskProgress(task, amounts, Duration.ofSeconds(5), out, System::nanoTime);
   }
 
@@ -85,7 +85,7 @@ final class TaskProgress implements ProgressListener, AutoCloseable {
   }
 
   /** Whether somebody watches; a log gets lines. */
-  static boolean isTerminal() {
+  public static boolean isTerminal() {
     return System.console() != null && System.getenv("CI") == null;
   }
 
@@ -125,7 +125,7 @@ final class TaskProgress implements ProgressListener, AutoCloseable {
    *
    * @param result what came of it, at the end of the line
    */
-  void end(String result) {
+  public void end(String result) {
     if (all > 0) {
       out.println(line(clock.getAsLong()) + ", done" + result);
     }

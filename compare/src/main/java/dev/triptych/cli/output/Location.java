@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.cli.output;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -23,11 +23,11 @@ import org.apache.spark.deploy.SparkHadoopUtil;
  * A file or folder of results. A URL is resolved by Hadoop; a plain path is always local, whatever
  * the cluster's default file system is.
  */
-record Location(FileSystem files, Path path) {
+public record Location(FileSystem files, Path path) {
   private static final Pattern URL = Pattern.compile("[a-zA-Z][\\w+.-]+:/.*");
 
   /** Resolves the value of an option, with the Hadoop settings among Spark's. */
-  static Location of(String option, String name, SparkConf conf) {
+  public static Location of(String option, String name, SparkConf conf) {
     require(!name.isBlank(), "%s: expected a path or URL, got nothing", option);
     try {
       Path path =
@@ -44,26 +44,26 @@ record Location(FileSystem files, Path path) {
     }
   }
 
-  static boolean isRemote(String name) {
+  public static boolean isRemote(String name) {
     return URL.matcher(name).matches() && !name.startsWith("file:");
   }
 
   /** Converts a plain path or a {@code file:} URL. */
-  static java.nio.file.Path localPath(String name) {
+  public static java.nio.file.Path localPath(String name) {
     return java.nio.file.Path.of(
         name.startsWith("file:/") ? new Path(name).toUri().getPath() : name);
   }
 
-  Location resolve(String child) {
+  public Location resolve(String child) {
     return new Location(files, new Path(path, new Path(null, null, "./" + child)));
   }
 
-  Location parent() {
+  public Location parent() {
     return new Location(files, path.getParent());
   }
 
   /** Returns the form that Spark's readers and writers take. It may contain a password. */
-  String url() {
+  public String url() {
     return path.toString();
   }
 
@@ -72,7 +72,7 @@ record Location(FileSystem files, Path path) {
   }
 
   /** Rejects an {@code --out} that exists or whose folder cannot be created. */
-  void requireNew() {
+  public void requireNew() {
     try {
       require(!exists(), "--out: %s exists; name another file or remove it", this);
       require(files.mkdirs(path.getParent()), "--out: cannot create the folder %s", parent());
@@ -82,7 +82,7 @@ record Location(FileSystem files, Path path) {
   }
 
   /** Returns the names in this folder, sorted. */
-  List<String> list() throws IOException {
+  public List<String> list() throws IOException {
     return Arrays.stream(files.listStatus(path))
         .map(entry -> entry.getPath().getName())
         .sorted()
@@ -96,7 +96,7 @@ record Location(FileSystem files, Path path) {
   }
 
   /** Writes or replaces a file. A failed write leaves the old content. */
-  void write(String text) throws IOException {
+  public void write(String text) throws IOException {
     Location temporary = parent().resolve("." + path.getName() + ".tmp");
     try {
       try (OutputStream out = files.create(temporary.path)) {

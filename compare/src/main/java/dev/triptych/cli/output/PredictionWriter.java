@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.cli.output;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -24,11 +24,11 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.functions;
 
 /** Writes predictions in parallel, and publishes them complete or not at all. */
-final class PredictionWriter {
+public final class PredictionWriter {
   private PredictionWriter() {}
 
   /** Writes one CSV file if the name ends in {@code .csv}, else a Parquet folder. */
-  static void write(Dataset<Row> table, Location target) throws IOException {
+  public static void write(Dataset<Row> table, Location target) throws IOException {
     Location staging = target.parent().resolve(".predictions-" + UUID.randomUUID());
     try {
       require(target.files().mkdirs(staging.path()), "--out: cannot write to %s", target.parent());

@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.cli.output;
 
 import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.model.FactorizationMachine;
@@ -27,7 +27,7 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.types.StructType;
 
 /** Saves trained weights as MLlib's own models, so that plain Spark serves them. */
-final class ModelFiles {
+public final class ModelFiles {
   static final String WEIGHTS = "weights";
 
   private ModelFiles() {}
@@ -37,7 +37,7 @@ final class ModelFiles {
    * which takes raw columns. A user's own model, which MLlib does not have, is written as a Parquet
    * table of its weights that are not zero.
    */
-  static void save(
+  public static void save(
       LoadedProblem problem, double[] weights, Location out, String run, boolean withPipeline)
       throws IOException {
     SparkSession spark = SparkSession.active();
