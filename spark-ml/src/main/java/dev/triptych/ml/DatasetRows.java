@@ -207,13 +207,7 @@ public final class DatasetRows implements AutoCloseable {
     } else if (features == null) {
       features = rows.statistics(numFeatures);
     }
-    return new DatasetStatistics(
-        numFeatures,
-        features,
-        labels,
-        classWeights,
-        parts.stream().mapToLong(part -> part.labels.numRows()).toArray(),
-        numStored);
+    return new DatasetStatistics(numFeatures, features, labels, classWeights);
   }
 
   /**

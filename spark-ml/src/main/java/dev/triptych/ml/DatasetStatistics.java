@@ -23,17 +23,10 @@ import scala.Predef;
  * @param labels of the labels, as the values of one feature
  * @param classWeights Σ of the weights of each class k = 0, 1, …, up to the largest one that
  *     occurs; empty where labels are numbers
- * @param rowsPerBlock by partition
- * @param numStored stored values of all rows
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record DatasetStatistics(
-    int numFeatures,
-    FeatureStatistics features,
-    FeatureStatistics labels,
-    double[] classWeights,
-    long[] rowsPerBlock,
-    long numStored) {
+    int numFeatures, FeatureStatistics features, FeatureStatistics labels, double[] classWeights) {
 
   /** d, by the column's metadata, else by its first row, which takes a Spark job. */
   public static int numFeatures(Dataset<?> dataset, String featuresCol) {

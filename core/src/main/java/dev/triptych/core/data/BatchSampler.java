@@ -42,11 +42,6 @@ public final class BatchSampler {
     return batchSize;
   }
 
-  /** Rows of a mini-batch / rows of the worker. */
-  public double shareOfEpoch() {
-    return (double) batchSize / numRows;
-  }
-
   /** Mini-batches in one epoch. */
   public int batchesPerEpoch() {
     return batchesPerEpoch;
