@@ -7,14 +7,19 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.data.DataSource;
+import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.data.LoadOptions;
+import dev.triptych.spark.data.LoadPlan;
 import dev.triptych.spark.data.Ratings;
-import dev.triptych.spark.data.RatingsLoader;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.table.ColumnOptions;
 import dev.triptych.testing.DatasetMirror;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.ml.recommendation.ALSModel;
@@ -141,9 +146,17 @@ class ModelsIT {
         "60",
         "--seed",
         "7");
+    InputLoader loader =
+        new InputLoader(
+            SparkSessions.local2(),
+            LoadOptions.of(2, 7, LabelKind.REAL),
+            ReadOptions.DETECT,
+            ColumnOptions.ofLabel(null),
+            null,
+            new InputNotes(),
+            LoadPlan.COMPLETE);
     Ratings ratings =
-        RatingsLoader.load(
-            SparkSessions.local2(), DataSource.of(file), LoadOptions.of(2, 7, LabelKind.REAL), 0.2);
+        Objects.requireNonNull(loader.loadRatings(DataSource.of(file), 0.2).ratings());
     Dataset<Row> train = table(ratings, ratings.data().blocks()).cache();
     JavaRDD<ExampleBlock> heldOut = ratings.data().test();
     assertThat(heldOut).isNotNull();

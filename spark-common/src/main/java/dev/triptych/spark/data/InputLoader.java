@@ -53,17 +53,6 @@ public record InputLoader(
     LoadPlan plan) {
   private static final Logger LOG = LoggerFactory.getLogger(InputLoader.class);
 
-  /** Creates a loader whose data suits every algorithm. */
-  public InputLoader(
-      SparkSession spark,
-      LoadOptions options,
-      ReadOptions reading,
-      ColumnOptions columns,
-      @Nullable Holdout holdout,
-      InputNotes notes) {
-    this(spark, options, reading, columns, holdout, notes, LoadPlan.COMPLETE);
-  }
-
   /** Loads with everything detected, and logs what was understood. */
   static LoadedInput withDefaults(
       SparkSession spark, LoadOptions options, Function<InputLoader, LoadedInput> load) {
@@ -76,7 +65,8 @@ public record InputLoader(
                 ReadOptions.DETECT,
                 ColumnOptions.ofLabel(options.labelColumn()),
                 null,
-                notes));
+                notes,
+                LoadPlan.COMPLETE));
     notes.lines().forEach(LOG::info);
     notes.warnings().forEach(warning -> LOG.warn(UrlPasswords.hidden(warning)));
     return loaded;

@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
@@ -24,7 +23,6 @@ import org.apache.spark.broadcast.Broadcast;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
-import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.functions;
 import org.jspecify.annotations.Nullable;
 
@@ -38,21 +36,10 @@ public final class RatingsLoader {
   private RatingsLoader() {}
 
   /**
-   * @param testShare of the ratings that are held out, in [0, 1)
-   * @throws InvalidInputException files as in {@link DataLoader}, less than two columns beside the
-   *     rating, users or items that are no whole numbers in the range of an int
-   */
-  public static Ratings load(
-      SparkSession spark, DataSource source, LoadOptions options, double testShare) {
-    return Objects.requireNonNull(
-        InputLoader.withDefaults(spark, options, loader -> loader.loadRatings(source, testShare))
-            .ratings());
-  }
-
-  /**
    * All ratings of a table with the columns of a file.
    *
-   * @throws InvalidInputException as for files
+   * @throws InvalidInputException less than two columns beside the rating, users or items that are
+   *     no whole numbers in the range of an int
    */
   public static Ratings load(Dataset<Row> table, LoadOptions options) {
     return ReadFailure.unwrapped(
@@ -87,7 +74,7 @@ public final class RatingsLoader {
    * testing, in parallel.
    *
    * @param generator of rows of two values, the numbers of user and item, with the rating as label
-   * @throws InvalidInputException as for files
+   * @throws InvalidInputException as for a table
    */
   public static Ratings generate(
       JavaSparkContext spark,

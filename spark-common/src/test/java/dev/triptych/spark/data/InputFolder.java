@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -42,7 +43,8 @@ record InputFolder(Path folder) {
         reading,
         columns,
         holdout,
-        new InputNotes());
+        new InputNotes(),
+        LoadPlan.COMPLETE);
   }
 
   static InputLoader loader() {
@@ -74,5 +76,15 @@ record InputFolder(Path folder) {
       }
     }
     return rows.stream().sorted().toList();
+  }
+
+  /** Loads all ratings of a file. */
+  static Ratings ratings(Path file, int numWorkers) {
+    return Objects.requireNonNull(
+        InputLoader.withDefaults(
+                SparkSessions.local2(),
+                LoadOptions.of(numWorkers, 7, LabelKind.REAL),
+                loader -> loader.loadRatings(DataSource.of(file.toString()), 0))
+            .ratings());
   }
 }

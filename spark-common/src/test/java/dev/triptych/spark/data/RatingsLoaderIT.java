@@ -3,8 +3,6 @@ package dev.triptych.spark.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.testing.SparkSessions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,13 +17,7 @@ class RatingsLoaderIT {
   void blocksThatWereLostWithTheirExecutorAreMadeAgain(@TempDir Path folder) throws Exception {
     Path file = folder.resolve("ratings.csv");
     Files.write(file, List.of("user,item,rating", "7,1,3", "7,2,4", "9,2,5", "8,5,1"));
-    TrainingData data =
-        RatingsLoader.load(
-                SparkSessions.local2(),
-                DataSource.of(file.toString()),
-                LoadOptions.of(2, 7, LabelKind.REAL),
-                0)
-            .data();
+    TrainingData data = InputFolder.ratings(file, 2).data();
     List<ExampleBlock> before = data.blocks().collect();
 
     data.blocks().unpersist(true);

@@ -133,12 +133,7 @@ class TableEncodingIT {
         "{\"userId\":7,\"movieId\":106,\"rating\":2,\"timestamp\":1}\n{\"userId\":9,\"movieId\":106,\"rating\":4,\"timestamp\":2}"
       })
   void findsUserItemAndRating(String text) throws IOException {
-    Ratings ratings =
-        RatingsLoader.load(
-            SparkSessions.local2(),
-            DataSource.of(files.write("ratings", text).toString()),
-            LoadOptions.of(1, 7, LabelKind.REAL),
-            0);
+    Ratings ratings = InputFolder.ratings(files.write("ratings", text), 1);
     assertThat(ratings.users()).containsExactly(7, 9);
     assertThat(ratings.items()).containsExactly(106);
     assertThat(ratings.mean()).isEqualTo(3);
