@@ -63,7 +63,7 @@ public final class ConsoleProgress implements Progress {
     try (TaskProgress progress = TaskProgress.ofFiles(task, TaskProgress.BYTES, err)) {
       Fetch.Fetched fetched =
           fetch
-              .telling((file, bytes, total) -> progress.progressed(bytes, total))
+              .telling((file, bytes, total) -> progress.progressed((double) bytes, (double) total))
               .fetch(dataset, split);
       progress.end("");
       return fetched;
