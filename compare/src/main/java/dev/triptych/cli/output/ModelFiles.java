@@ -1,0 +1,113 @@
+package dev.triptych.cli.output;
+
+import dev.triptych.core.data.FeatureScaling;
+import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.FittedModel;
+import dev.triptych.core.model.Model;
+import dev.triptych.experiment.LoadedProblem;
+import dev.triptych.spark.data.Ratings;
+import dev.triptych.spark.model.MllibModels;
+import dev.triptych.spark.table.InputSchema;
+import dev.triptych.spark.table.ServingPipeline;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.apache.spark.ml.PipelineModel;
+import org.apache.spark.ml.PredictionModel;
+import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.ml.util.Identifiable;
+import org.apache.spark.ml.util.MLWritable;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.RowFactory;
+import org.apache.spark.sql.SaveMode;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.types.StructType;
+
+/** Saves trained weights as MLlib's own models, so that plain Spark serves them. */
+public final class ModelFiles {
+  static final String WEIGHTS = "weights";
+
+  private ModelFiles() {}
+
+  /**
+   * Writes {@code weights/RUN}, which takes unscaled feature vectors, and {@code pipeline/RUN},
+   * which takes raw columns. A user's own model, which MLlib does not have, is written as a Parquet
+   * table of its weights that are not zero.
+   */
+  public static void save(
+      LoadedProblem problem, double[] weights, Location out, String run, boolean withPipeline)
+      throws IOException {
+    SparkSession spark = SparkSession.active();
+    String path = out.resolve(WEIGHTS).resolve(run).url();
+    Model model = problem.objective().model();
+    InputSchema schema = problem.input().schema();
+    FeatureScaling scaling = problem.input().scaling();
+    Ratings ratings = problem.ratings();
+    Supplier<PipelineModel> pipeline;
+    if (ratings != null) {
+      ALSModel als =
+          MllibModels.als(
+              Identifiable.randomUID("triptych"),
+              (FactorizationMachine) model,
+              weights,
+              ratings.users(),
+              ratings.items(),
+              spark);
+      als.write().overwrite().save(path);
+      pipeline = () -> ServingPipeline.ofRatings(spark, schema, als, ratings.mean());
+    } else if (MllibModels.of(model, weights).isPresent()) {
+      FittedModel trained = new FittedModel(model, weights);
+      FittedModel raw = scaling == null ? trained : trained.unscaled(scaling);
+      ((MLWritable) mllib(raw)).write().overwrite().save(path);
+      pipeline =
+          () ->
+              ServingPipeline.of(
+                  spark,
+                  schema,
+                  (PredictionModel<?, ?>)
+                      MllibModels.dense(mllib(raw.truncated(schema.numFeatures()))));
+    } else {
+      table(weights).write().mode(SaveMode.Overwrite).parquet(path);
+      if (scaling != null) {
+        table(scaling, model.numFeatures())
+            .write()
+            .mode(SaveMode.Overwrite)
+            .parquet(out.resolve("scaling").url());
+      }
+      return;
+    }
+    if (withPipeline) {
+      Location folder = out.resolve(SavedPipeline.FOLDER).resolve(run);
+      pipeline.get().write().overwrite().save(folder.url());
+      new SavedPipeline(folder, schema).writeSchema();
+    }
+  }
+
+  static PredictionModel<?, ?> mllib(FittedModel fitted) {
+    return (PredictionModel<?, ?>) MllibModels.of(fitted.model(), fitted.weights()).orElseThrow();
+  }
+
+  private static Dataset<Row> table(FeatureScaling scaling, int numFeatures) {
+    return SparkSession.active()
+        .createDataFrame(
+            IntStream.range(0, numFeatures)
+                .mapToObj(j -> RowFactory.create(j, scaling.shiftOf(j), scaling.factorOf(j)))
+                .toList(),
+            StructType.fromDDL("feature INT, shift DOUBLE, factor DOUBLE"));
+  }
+
+  private static Dataset<Row> table(double[] weights) {
+    List<Row> rows = new ArrayList<>();
+    for (int j = 0; j < weights.length; j++) {
+      if (weights[j] != 0) {
+        rows.add(RowFactory.create(j, weights[j]));
+      }
+    }
+    return SparkSession.active()
+        .createDataFrame(
+            rows, StructType.fromDDL("parameter INT NOT NULL, weight DOUBLE NOT NULL"));
+  }
+}

@@ -1,0 +1,107 @@
+package dev.triptych.cli.progress;
+
+import dev.triptych.datasets.Dataset;
+import dev.triptych.datasets.Fetch;
+import dev.triptych.experiment.Experiment;
+import dev.triptych.experiment.ExperimentRunner;
+import dev.triptych.experiment.LoadedProblem;
+import dev.triptych.experiment.Progress;
+import dev.triptych.experiment.TimeBudget;
+import dev.triptych.spark.ProgressListener;
+import java.io.PrintWriter;
+import java.nio.charset.Charset;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.spark.sql.SparkSession;
+
+/** Shows an experiment's progress on standard error, and collects its runs for Spark's web UI. */
+public final class ConsoleProgress implements Progress {
+  private final TimeBudget budget;
+  private final List<LiveRun> live = new CopyOnWriteArrayList<>();
+
+  public ConsoleProgress(TimeBudget budget) {
+    this.budget = budget;
+  }
+
+  /** Returns a runner without a time limit. */
+  public static ExperimentRunner unlimited(SparkSession spark) {
+    TimeBudget budget = new TimeBudget(null);
+    return new ExperimentRunner(spark, budget, new ConsoleProgress(budget));
+  }
+
+  /** Loads an experiment's problem and reports the stages of a long load. */
+  public static LoadedProblem load(ExperimentRunner runner, Experiment experiment) {
+    try (LoadProgress unused = LoadProgress.start(runner.spark().sparkContext())) {
+      return runner.load(experiment);
+    }
+  }
+
+  public List<LiveRun> liveRuns() {
+    return live;
+  }
+
+  @Override
+  public void announce(String line) {
+    if (!TaskProgress.isTerminal()) {
+      System.err.println(isLimited() ? line + "; " + timeLeft(budget.secondsLeft()) : line);
+    }
+  }
+
+  @Override
+  public Fetch.Fetched fetch(Dataset dataset, String split) {
+    return fetch(
+        Fetch.fromEnvironment(System.getenv(), null),
+        dataset,
+        split,
+        new PrintWriter(System.err, true, Charset.defaultCharset()));
+  }
+
+  /** Fetches a file, telling how far it is unless it is there already. */
+  public static Fetch.Fetched fetch(Fetch fetch, Dataset dataset, String split, PrintWriter err) {
+    String task = dataset.name() + " " + split;
+    try (TaskProgress progress = TaskProgress.ofFiles(task, TaskProgress.BYTES, err)) {
+      Fetch.Fetched fetched =
+          fetch
+              .telling((file, bytes, total) -> progress.progressed((double) bytes, (double) total))
+              .fetch(dataset, split);
+      progress.end("");
+      return fetched;
+    }
+  }
+
+  @Override
+  public Progress.Step begin(String title, boolean isTimed) {
+    // A race has no planned number of epochs, so its bar shows the budget.
+    AtomicReference<String> phase = new AtomicReference<>("");
+    TaskProgress bar =
+        TaskProgress.ofTraining(
+            title,
+            (done, all) ->
+                isLimited()
+                    ? timeLeft(budget.secondsLeft())
+                    : phase.get() + TaskProgress.EPOCHS.inWords(done, all));
+    ProgressListener listener =
+        isLimited()
+            ? (epochs, all) ->
+                bar.progressed(budget.totalSeconds() - budget.secondsLeft(), budget.totalSeconds())
+            : bar;
+    listener.progressed(0, 1);
+    LiveRun run = new LiveRun(title, listener, phase::set, bar::close);
+    if (isTimed) {
+      live.add(run);
+    }
+    return run;
+  }
+
+  private boolean isLimited() {
+    return Double.isFinite(budget.totalSeconds());
+  }
+
+  static String timeLeft(double seconds) {
+    long whole = (long) Math.ceil(seconds);
+    return whole < 120
+        ? "at most " + whole + " s left"
+        : "at most " + (whole + 59) / 60 + " min left";
+  }
+}

@@ -1,0 +1,67 @@
+package dev.triptych.spark.input;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.spark.read.DataFiles;
+import dev.triptych.spark.read.Holdout;
+import dev.triptych.spark.read.InternalRows;
+import java.net.URI;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.apache.commons.collections4.IteratorUtils;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+
+/**
+ * Examples as Spark's data sources read them, and how messages call them.
+ *
+ * @param name of the files or the table, as the user says it
+ * @param blocks not persisted
+ * @param labelField where a record has its label
+ * @param hasLines whether a record is a line of its file
+ */
+public record Input(String name, JavaRDD<InputBlock> blocks, String labelField, boolean hasLines) {
+
+  /** Blocks that were made, not read. */
+  public static Input of(JavaRDD<ExampleBlock> blocks) {
+    return new Input("data", blocks.map(InputBlock::of), "label", false);
+  }
+
+  /** Splits the rows by their number. Runs a Spark job that checks and counts them. */
+  public Holdout.Parts<Input> split(Holdout holdout) {
+    InputIndex index = InputIndex.of(this, blocks, false);
+    Holdout.Rule rule = holdout.rule(index.numRows());
+    return new Holdout.Parts<>(
+        part(index.partitions(), rule, false), part(index.partitions(), rule, true));
+  }
+
+  private Input part(List<List<InputBlock.Summary>> counted, Holdout.Rule rule, boolean heldOut) {
+    JavaRDD<InputBlock> kept =
+        blocks.mapPartitionsWithIndex(
+            (partition, all) -> {
+              RowNumbers numbers = RowNumbers.inReadOrder(counted.get(partition));
+              return IteratorUtils.transformedIterator(
+                  all,
+                  block -> {
+                    int[] rows =
+                        IntStream.range(0, block.rows.numRows())
+                            .filter(r -> rule.test(numbers.next(block.rows, r)) == heldOut)
+                            .toArray();
+                    return new InputBlock(block.rows.pick(rows).compressed(), block.summary);
+                  });
+            },
+            false);
+    return new Input(name, kept, labelField, hasLines);
+  }
+
+  /** The rows of a table, in Spark's own form, as blocks. */
+  static JavaRDD<InputBlock> read(Dataset<Row> table, InputBlocks.Parsers parsers) {
+    return InternalRows.of(table).mapPartitions(rows -> new InputBlocks(rows, parsers, true));
+  }
+
+  /** Where a record is, counted from 1. */
+  String place(String file, long record) {
+    String shown = file.isEmpty() ? name : DataFiles.shown(URI.create(file));
+    return shown + (hasLines ? ":" : ": row ") + record;
+  }
+}

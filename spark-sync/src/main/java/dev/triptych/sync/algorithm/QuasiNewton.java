@@ -1,0 +1,182 @@
+package dev.triptych.sync.algorithm;
+
+import dev.triptych.core.minimizer.Coordinates;
+import dev.triptych.core.minimizer.Evaluation;
+import dev.triptych.core.minimizer.Lbfgs;
+import dev.triptych.core.minimizer.Minimum;
+import dev.triptych.core.minimizer.NewtonCoordinates;
+import dev.triptych.core.minimizer.OwlQn;
+import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.minimizer.Watcher;
+import dev.triptych.core.model.Curvature;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.training.StopReason;
+import dev.triptych.sync.SyncSettings;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * L-BFGS, OWL-QN where the objective has an L1 term, or gradient descent with a line search: the
+ * workers compute F and its gradient over all examples, the minimizer decides where to look next.
+ * An epoch is a pass over the data, an update an iteration; the last line search may end a few
+ * passes beyond what was asked for.
+ */
+final class QuasiNewton implements Algorithm {
+  /** Second derivatives are looked at anew after 3 and after 8 iterations, if they are cheap. */
+  private static final int[] STAGES = {3, 5, Integer.MAX_VALUE};
+
+  private static final int[] ONE_STAGE = {Integer.MAX_VALUE};
+
+  private final Workers workers;
+  private final TrainingPlan plan;
+  private final Objective objective;
+  private final long maxPasses;
+  private int passes;
+  private boolean isRestart;
+  private double firstValue = Double.NaN;
+  private @Nullable StopReason stopped;
+
+  QuasiNewton(Workers workers, TrainingPlan plan) {
+    this.workers = workers;
+    this.plan = plan;
+    this.objective = plan.batches().objective();
+    this.maxPasses = Math.max(1, Math.round(plan.settings().run().epochs()));
+  }
+
+  @Override
+  public Outcome run(double[] start, Observer observer) {
+    LocalStart local = plan.localStart();
+    double[] weights = local == null ? start : trainLocally(local, start, observer);
+    if (stopped != null) {
+      return new Outcome(stopped, passes, weights);
+    }
+    return descend(weights, passes, observer);
+  }
+
+  /**
+   * Keeps the iterate and the iteration count; the curvature pairs are collected anew. The passes
+   * that recompute the gradient and the Hessian there have been counted already.
+   */
+  @Override
+  public Outcome resume(RecoveryPoint from, Observer observer) {
+    int repeated = plan.curvature() == null ? 1 : 2;
+    passes = Math.max(0, Math.toIntExact(Math.round(from.progress().epochs())) - repeated);
+    isRestart = true;
+    return descend(from.weights(), from.progress().updates(), observer);
+  }
+
+  private Outcome descend(double[] start, long updatesBefore, Observer observer) {
+    double[] weights = start;
+    long updates = updatesBefore;
+    long localPasses = plan.localStart() == null ? 0 : plan.localStart().numPasses();
+    long last = Math.max(updates, localPasses + plan.settings().stop().maxIterations());
+    double value = Double.NaN;
+    Curvature curvature = plan.curvature();
+    StopReason reason = null;
+    for (int stage = 0; reason == null; stage++) {
+      int[] stages = curvature != null && curvature.isCheap() ? STAGES : ONE_STAGE;
+      Coordinates coordinates = coordinatesAt(weights);
+      int iterations = (int) Math.min(stages[stage], last - updates);
+      Minimum minimum = minimize(coordinates, weights, iterations, updates, observer);
+      weights = coordinates.weights(minimum.weights());
+      value = minimum.value();
+      updates += minimum.iterations();
+      boolean goesOn =
+          minimum.ending() == Minimum.Ending.MAX_ITERATIONS
+              && updates < last
+              && stage < stages.length - 1;
+      if (minimum.ending() == Minimum.Ending.NOT_FINITE) {
+        reason = StopReason.DIVERGED;
+      } else if (!goesOn) {
+        reason = stopped == null ? StopReason.COMPLETED : stopped;
+      }
+    }
+    double[] found = weights;
+    observer.see(updates, passes, () -> found, value, true);
+    return new Outcome(reason, updates, found);
+  }
+
+  /** In each pass workers train by themselves, then their weights are averaged. */
+  private double[] trainLocally(LocalStart local, double[] start, Observer observer) {
+    observer.see(0, 0, () -> start, null, false);
+    LocalSgd training = new LocalSgd(workers, local.batches(), local.stepsPerPass());
+    double[] latest = start;
+    while (stopped == null && passes < local.numPasses()) {
+      latest = training.step(latest);
+      passes++;
+      stopped = observer.see(passes, passes, training::averaged, null, false);
+    }
+    return passes == 0 ? start : training.averaged();
+  }
+
+  /** Those in which F is rounder, as far as that is known. */
+  private Coordinates coordinatesAt(double[] weights) {
+    Curvature curvature = plan.curvature();
+    if (curvature == null) {
+      return plan.coordinates();
+    }
+    double[] sum =
+        pass(
+            weights,
+            curvature.length(),
+            (total, w, worker, examples) ->
+                examples.forEach(block -> curvature.add(block, w, total)));
+    Coordinates newton = NewtonCoordinates.of(weights.length, curvature.matrix(sum));
+    return newton == null ? plan.coordinates() : newton;
+  }
+
+  private Minimum minimize(
+      Coordinates coordinates, double[] weights, int iterations, long before, Observer observer) {
+    Evaluation smooth = coordinates.of(this::evaluate);
+    double[] start = coordinates.coordinates(weights);
+    SyncSettings settings = plan.settings();
+    StopRule rule =
+        new StopRule(
+            iterations, settings.stop().tolerance(), settings.stop().extrapolates(), isRestart);
+    Watcher watcher =
+        (iteration, point, value) -> {
+          stopped =
+              observer.see(
+                  before + iteration, passes, () -> coordinates.weights(point), value, false);
+          firstValue = Double.isNaN(firstValue) ? value : firstValue;
+          // A restart has forgotten where the trial began.
+          boolean failsTrial = !isRestart && settings.stop().failsTrial(passes, firstValue, value);
+          boolean goesOn = stopped == null && passes < maxPasses && !failsTrial;
+          if (goesOn && before + iteration > 0) {
+            observer.offer(before + iteration, passes, () -> List.of(coordinates.weights(point)));
+          }
+          return goesOn;
+        };
+    boolean remembers = settings.algorithm() == SyncSettings.Algorithm.LBFGS;
+    int memory = remembers ? Lbfgs.memoryFor(workers.numParameters(start)) : 0;
+    if (objective.regularizer().l1() == 0) {
+      return new Lbfgs(memory, coordinates.firstStep())
+          .minimize(smooth, start, rule, watcher, workers.slices());
+    }
+    double[] l1 = coordinates.l1(objective.l1Factors());
+    return new OwlQn(memory).minimize(smooth, l1, start, rule, watcher, workers.slices());
+  }
+
+  /** The smooth part of F. */
+  private double evaluate(double[] weights, double[] gradient) {
+    Model model = objective.model();
+    int length = gradient.length;
+    long numRows = plan.numRows();
+    double[] sum =
+        pass(
+            weights,
+            length + 1,
+            (total, w, worker, examples) ->
+                examples.forEach(
+                    block ->
+                        total[length] += model.addLossGradient(block, w, 1.0 / numRows, total)));
+    System.arraycopy(sum, 0, gradient, 0, length);
+    objective.addSmoothPenaltyGradient(weights, gradient);
+    return sum[length] / numRows + objective.smoothPenalty(weights);
+  }
+
+  private double[] pass(double[] weights, int length, Workers.Part part) {
+    return workers.sum(weights, Workers.Round.pass(length, passes++, part));
+  }
+}

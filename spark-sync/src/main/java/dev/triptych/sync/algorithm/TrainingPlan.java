@@ -1,0 +1,207 @@
+package dev.triptych.sync.algorithm;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
+import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.minimizer.Coordinates;
+import dev.triptych.core.minimizer.Preconditioned;
+import dev.triptych.core.model.Curvature;
+import dev.triptych.core.model.InitialWeights;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.plan.LbfgsPlan;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.spark.data.SummarizedData;
+import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.worker.WatchedJob;
+import dev.triptych.sync.SyncSettings;
+import java.io.Serializable;
+import java.time.Duration;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Everything that a run does whoever its workers are; goes to the tasks that stay.
+ *
+ * @param batches that a step takes, of the size that the algorithm needs
+ * @param all all examples as one mini-batch
+ * @param numRows n
+ * @param localStart what comes before L-BFGS, if anything
+ * @param curvature what L-BFGS asks for on its way, if it is cheap
+ * @param coordinates in which L-BFGS works if nothing better is found out on the way
+ */
+public record TrainingPlan(
+    SyncSettings settings,
+    MiniBatches batches,
+    MiniBatches all,
+    long numRows,
+    @Nullable LocalStart localStart,
+    @Nullable Curvature curvature,
+    Coordinates coordinates)
+    implements Serializable {
+  public static TrainingPlan of(Objective objective, TrainingData data, SyncSettings settings) {
+    check(objective, settings);
+    TrainingPlan plain = unprepared(objective, data, settings);
+    if (settings.algorithm() != SyncSettings.Algorithm.LBFGS) {
+      return plain;
+    }
+    RunSettings run = settings.run();
+    LbfgsPlan lbfgs =
+        LbfgsPlan.of(
+            objective,
+            SummarizedData.of(data, "").summary(),
+            settings.localPasses(),
+            run.batchSize(),
+            run.epochs());
+    int warmStartPasses = lbfgs.warmStartPasses().value();
+    return new TrainingPlan(
+        settings,
+        plain.batches,
+        plain.all,
+        data.numRows(),
+        warmStartPasses == 0 ? null : LocalStart.of(objective, data, settings, warmStartPasses),
+        lbfgs.hessian(),
+        lbfgs.isDiagonal()
+            ? preconditioner(objective, statistics(data, run))
+            : new Coordinates.Weights());
+  }
+
+  /** Throws {@link InvalidInputException} if the algorithm cannot minimize the objective. */
+  public static void check(Objective objective, SyncSettings settings) {
+    SyncSettings.Algorithm algorithm = settings.algorithm();
+    if (!algorithm.searchesLines()) {
+      settings.run().checkStart(objective);
+    }
+    if (algorithm == SyncSettings.Algorithm.GD_LINE_SEARCH && objective.regularizer().l1() > 0) {
+      throw InvalidInputException.of(
+          null,
+          "%s gd-line-search: an L1 penalty is not differentiable; choose lbfgs",
+          Setting.SYNC_ALGORITHM);
+    }
+  }
+
+  /** Returns a plan without local passes, Hessian estimate or preconditioner; runs no job. */
+  public static TrainingPlan unprepared(
+      Objective objective, TrainingData data, SyncSettings settings) {
+    MiniBatches all = MiniBatches.of(objective, data, settings, 0);
+    int batchSize = settings.run().batchSize();
+    return new TrainingPlan(
+        settings,
+        settings.isFullBatch() ? all : MiniBatches.of(objective, data, settings, batchSize),
+        all,
+        data.numRows(),
+        null,
+        null,
+        new Coordinates.Weights());
+  }
+
+  /** Returns the same steps for one model-parallel worker's slice of the objective. */
+  public TrainingPlan ofSlice(Objective slice, Coordinates own) {
+    return new TrainingPlan(
+        settings, batches.with(slice), all.with(slice), numRows, null, null, own);
+  }
+
+  private static FeatureStatistics statistics(TrainingData data, RunSettings run) {
+    return WatchedJob.run(
+        JavaSparkContext.fromSparkContext(data.blocks().context()),
+        "statistics of " + data.numFeatures() + " features",
+        run.maxWait(),
+        data::featureStatistics);
+  }
+
+  public static boolean isPreconditioned(Model model, SyncSettings settings) {
+    return settings.algorithm() == SyncSettings.Algorithm.LBFGS
+        && LbfgsPlan.hasDiagonalPreconditioner(model, settings.localPasses());
+  }
+
+  public static Coordinates preconditioner(Objective objective, FeatureStatistics features) {
+    Model model = objective.model();
+    return new Preconditioned(
+        features,
+        model.parametersPerFeature(),
+        model.curvatureBound(model.hasIntercepts() ? 0 : 1),
+        objective::penaltyCurvature,
+        model.hasIntercepts());
+  }
+
+  /** Runs the algorithm on these workers, from the initial weights unless a point is given. */
+  public Algorithm.Outcome run(
+      Workers workers,
+      InitialWeights start,
+      @Nullable RecoveryPoint from,
+      Algorithm.Observer observer) {
+    return from == null
+        ? on(workers).run(start.toArray(numParameters()), observer)
+        : on(workers).resume(from, observer);
+  }
+
+  /** Call it on the driver: an objective leaves its warm start behind when it is serialized. */
+  public InitialWeights initialWeights() {
+    return batches.objective().initialWeights(settings.run().seed());
+  }
+
+  public int numParameters() {
+    return batches.objective().model().numParameters();
+  }
+
+  /** Estimates the size of a {@link RecoveryPoint} of long-running tasks. */
+  public long recoveryBytes() {
+    int stateVectors =
+        settings.algorithm().searchesLines() ? 0 : settings.run().optimizer().numStateVectors();
+    return (1L + stateVectors) * Double.BYTES * numParameters();
+  }
+
+  /** The algorithm, for a run on these workers. */
+  public Algorithm on(Workers workers) {
+    return switch (settings.algorithm()) {
+      case GD, SGD -> new SynchronousTraining(workers, batches);
+      case LOCAL_SGD -> new LocalSgd(workers, batches, settings.localSteps());
+      case SVRG -> new Svrg(workers, batches, all);
+      case GD_LINE_SEARCH, LBFGS -> new QuasiNewton(workers, this);
+    };
+  }
+
+  /** Estimates the heap that one copy of the algorithm takes, with its temporary vectors. */
+  public long heapBytes() {
+    return heapBytes(numParameters());
+  }
+
+  public long heapBytes(long numWeights) {
+    return (settings.algorithm().searchesLines() ? 32L : 8L) * Double.BYTES * numWeights;
+  }
+
+  /** Updates from one trace point to the next. */
+  public long snapshotInterval() {
+    if (settings.algorithm().searchesLines()) {
+      return 1;
+    }
+    RunSettings run = settings.run();
+    double epochsPerUpdate = batchesPerSum() * batches.epochsPerStep();
+    return run.snapshotInterval(0, Math.max(1, Math.round(run.epochs() / epochsPerUpdate)));
+  }
+
+  /** Mini-batches that a worker computes before it waits for others, at most. */
+  private int batchesPerSum() {
+    return switch (settings.algorithm()) {
+      case GD, SGD, GD_LINE_SEARCH -> 1;
+      case LOCAL_SGD -> settings.localSteps();
+      case SVRG -> 2;
+      case LBFGS -> localStart == null ? 1 : localStart.stepsPerPass();
+    };
+  }
+
+  /** The longest that any sum may take. */
+  public Duration maxWait() {
+    return maxWait(batchesPerSum());
+  }
+
+  /** The bound of a sum: of a wait, and what stragglers are asked to take. */
+  public Duration maxWait(int numBatches) {
+    RunSettings run = settings.run();
+    long delay = 0;
+    for (int worker = 0; worker < run.numWorkers(); worker++) {
+      delay = Math.max(delay, run.stragglers().totalNanos(worker, 0, 0));
+    }
+    return run.maxWait().plusNanos(numBatches * delay);
+  }
+}
