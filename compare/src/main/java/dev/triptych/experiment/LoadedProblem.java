@@ -49,12 +49,7 @@ public record LoadedProblem(
   /** The same for a simulation with so many workers. */
   LoadedProblem gathered(int numWorkers) {
     return new LoadedProblem(
-        objective,
-        SummarizedData.of(data().gathered(numWorkers), "simulated"),
-        input,
-        notes,
-        problem,
-        facts);
+        objective, summarized.gathered(numWorkers), input, notes, problem, facts);
   }
 
   /** The same, its optimum known. */

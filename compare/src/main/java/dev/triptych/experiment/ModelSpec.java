@@ -69,6 +69,11 @@ public record ModelSpec(
     };
   }
 
+  /** Returns a lower bound, since the number of classes is not known before loading. */
+  int weightsPerFeature() {
+    return name.equals(NETWORK) ? layers.get(1) : hasFactors() ? factors + 1 : 1;
+  }
+
   /** Estimates the cost of a stored value, relative to a linear model. */
   double costPerValue() {
     return Math.max(1, (name.equals(NETWORK) ? layers.get(1) : hasFactors() ? factors : 1) / 4.0);

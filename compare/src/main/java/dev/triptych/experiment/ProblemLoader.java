@@ -78,7 +78,12 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
             problem.columns(),
             problem.holdoutShare() == null ? null : new Holdout(problem.holdoutShare(), run.seed()),
             new InputNotes(),
-            new LoadPlan(request, numSlots, !run.stragglers().isNone(), limit));
+            new LoadPlan(
+                request,
+                problem.model().weightsPerFeature(),
+                numSlots,
+                !run.stragglers().isNone(),
+                limit));
     ProblemLoader load = new ProblemLoader(experiment, loader, named, scaling);
     return isRatings ? load.ratings() : load.examples();
   }
@@ -102,7 +107,7 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
                               ? new ClassLabels(input.schema().classes())
                               : null)
                       .weigh(data.data()))
-              .profiled(false);
+              .profiled(loader.plan().statistics(data.data().numFeatures()));
     }
     Model model = spec.build(data.data().numFeatures(), input.schema().classes().size());
     if (named.generated() == null && named.catalogued() == null && !spec.isUserDefined()) {

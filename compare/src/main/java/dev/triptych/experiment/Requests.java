@@ -42,8 +42,16 @@ record Requests(Experiment experiment) {
             budget.target()),
         sync.localPasses(),
         aggregation == null ? null : aggregation.optionName(),
-        // A disconnected graph is meant to show that its nodes disagree.
-        sync.mayRefine() && !experiment.gossip().allowDisconnected() ? null : false);
+        refinement());
+  }
+
+  private @Nullable Choice<Boolean> refinement() {
+    if (!experiment.sync().mayRefine()) {
+      return new Choice<>(false, Choice.SET);
+    }
+    return experiment.gossip().allowDisconnected()
+        ? new Choice<>(false, "it would hide that the nodes disagree")
+        : null;
   }
 
   /** Returns the request of the L-BFGS run that finds the optimum of a comparison. */

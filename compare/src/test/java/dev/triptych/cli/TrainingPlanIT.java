@@ -84,7 +84,11 @@ class TrainingPlanIT {
             "--explain --data %s --mode %s --lambda 0.01 --intercept --workers 3 --local-passes 2 --out %s --conf spark.extraListeners=%s"
                 .formatted(data, mode, folder.resolve("out"), JobCounter.class.getName()));
 
-    assertThat(run.out()).endsWith(expected + "\n").contains("Features:    standardized");
+    // The command line limits the passes of L-BFGS, and the estimator its iterations.
+    String limit = "(Main run: .* to tolerance 1e-6), at most .*";
+    assertThat(run.out().replaceAll(limit, "$1"))
+        .endsWith(expected.replaceAll(limit, "$1") + "\n")
+        .contains("Features:    standardized");
     assertThat(JobCounter.take()).isBetween(1, 3);
     assertThat(folder.resolve("out")).doesNotExist();
   }
@@ -132,6 +136,14 @@ class TrainingPlanIT {
     assertThat(phases(resumed)).containsExactly("refinement");
     assertThat(resumed.get("finalObjective").asDouble())
         .isCloseTo(whole.get("finalObjective").asDouble(), within(1e-6));
+    train(
+        "gossip",
+        arguments
+            + "--no-refinement --seed 2 --checkpoint-every 5epochs --checkpoint-dir "
+            + saved);
+    assertThat(phases(train("gossip", arguments + "--seed 2 --resume " + saved)))
+        .as("a later run in the same directory")
+        .containsExactly("main", "refinement");
     assertThat(phases(pure)).containsExactly("main");
     assertThat(passes(pure)).isCloseTo(10, within(0.1));
   }

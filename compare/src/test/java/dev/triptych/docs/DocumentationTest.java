@@ -44,6 +44,7 @@ class DocumentationTest {
           "--headless", // chromium
           "--files",
           "--num-executors",
+          "--driver-memory",
           "--executor-cores",
           "--executor-memory");
 

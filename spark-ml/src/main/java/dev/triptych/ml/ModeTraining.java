@@ -149,7 +149,9 @@ record ModeTraining(ModeParams<?> params) {
             null),
         params.isDefined(params.localPasses()) ? (Integer) params.getLocalPasses() : null,
         params.isDefined(params.aggregation()) ? params.getAggregation() : null,
-        params.isDefined(params.refinement()) ? (Boolean) params.getRefinement() : null);
+        params.isDefined(params.refinement())
+            ? new Choice<>(params.getRefinement(), Choice.SET)
+            : null);
   }
 
   private TrainingMethod sync(Objective objective, TrainingData data) {

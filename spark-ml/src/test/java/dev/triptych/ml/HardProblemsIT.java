@@ -86,7 +86,7 @@ class HardProblemsIT {
       assertThat(warnings.lines()).isEmpty();
 
       logistic("sync").setMaxIter(0).fit(rows);
-      logistic("gossip").setOptimizer("adagrad").fit(rows);
+      logistic("gossip").setOptimizer("adagrad").setStepSize(0.01).fit(rows);
       assertThat(warnings.lines()).hasSize(2);
       assertThat(warnings.lines().get(0))
           .contains("far from a stationary point", "increase maxIter");

@@ -45,7 +45,8 @@ class ModesIT {
               "objective",
               "bytes",
               "consensusDistance",
-              "maxStaleness");
+              "maxStaleness",
+              "phase");
       assertThat(trace.count()).isEqualTo(summary.run().trace().size()).isGreaterThan(4);
       assertThat(trace.filter("consensusDistance is null").count() == 0)
           .isEqualTo(mode.equals("gossip"));

@@ -22,6 +22,15 @@ public record DataSummary(
     @Nullable DataProfile profile,
     @Nullable ExampleBlock sample) {
 
+  /** Which statistics a summary collects. */
+  public enum Statistics {
+    NONE,
+    LABELS,
+    /** Also those of the features, unless all values are 0 or 1. */
+    SCALES,
+    ALL
+  }
+
   /** Returns the size of a worker's share of the sample, which must fit on the driver. */
   public static int sampledRows(double valuesPerRow, int numWorkers) {
     double rows = Math.min(StepSizeProbe.ROWS, (1 << 22) / Math.max(1, valuesPerRow));

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param stop the rule of the refinement; its first passes may be a trial
  * @param aggregation of refinement and check
+ * @param prunes whether the zeros of an L1 penalty are restored where no refinement has done so
  * @param checksByLbfgs whether a few passes, which are discarded, look for a lower objective where
  *     no refinement has converged; otherwise only the trace is examined
  * @param isBadlyScaled whether the features need a standardization that the model is too wide for
@@ -20,6 +21,7 @@ public record Finish(
     Choice<Refinement> refinement,
     StopRule stop,
     Choice<String> aggregation,
+    boolean prunes,
     boolean checksByLbfgs,
     boolean isBadlyScaled) {
 
@@ -48,11 +50,10 @@ public record Finish(
         iteration <= CostModel.LONG_PASS && !(isLong && CostModel.isWide(work.numWeights()));
     // Workers exchange sparse messages, whereas L-BFGS sums a dense vector from each of them.
     boolean isAffordable =
-        iteration
-                <= Math.max(
-                    CostModel.LONG_PASS, main.epochs().value() * (double) work.data().numStored())
+        isLong
+            && iteration <= main.epochs().value() * (double) work.data().numStored()
             && resources.fits(CostModel.LBFGS_VECTORS + 1, work.numWeights(), 0.25);
-    boolean isForced = Boolean.TRUE.equals(request.refinement());
+    boolean isForced = request.refinement() != null;
 
     Choice<Refinement> refinement;
     StopRule stop = main.lbfgs();
@@ -62,9 +63,7 @@ public record Finish(
     } else if (isForced) {
       refinement = new Choice<>(Refinement.ALWAYS, Choice.SET);
     } else if (!isCheap && !isAffordable) {
-      refinement =
-          new Choice<>(
-              Refinement.NEVER, "L-BFGS on this many weights costs more than the main run");
+      refinement = new Choice<>(Refinement.NEVER, "the weights would dominate the cost of L-BFGS");
     } else {
       String need = needForAllPasses(work);
       refinement =
@@ -73,10 +72,19 @@ public record Finish(
               need != null ? need : "convex fits return the optimum");
       stop = need != null ? stop : stop.withTrial(MIN_GAIN);
     }
+    // Pruning needs several dense copies of the model on the driver.
+    boolean prunes =
+        !request.method().isLbfgs()
+            && work.isConvex()
+            && work.objective().regularizer().l1() > 0
+            && (isCheap || !request.method().isModelParallel())
+            && (request.frontEnd() == Request.FrontEnd.ESTIMATOR
+                || work.numWeights() <= CostModel.MAX_COLLECTED_WEIGHTS);
     return new Finish(
         refinement,
         stop,
         Messages.aggregation(request, true, work, resources),
+        prunes,
         isCheap,
         !request.method().isLbfgs() && Preparation.isOutOfReach(work));
   }
@@ -93,7 +101,7 @@ public record Finish(
     } else if (request.limits().target() != null) {
       return "a target is set";
     } else if (request.refinement() != null) {
-      return request.refinement() ? null : Choice.SET;
+      return request.refinement().value() ? null : request.refinement().reason();
     } else if (request.limits().epochs() != null) {
       return "epochs are set";
     } else if (request.steps().optimizer() != null) {

@@ -29,7 +29,8 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
           limits.epochs(), request.frontEnd().isTimed() ? "limits of the comparison" : Choice.SET);
     } else if (!request.method().isLbfgs()) {
       return new Choice<>(limits.defaultEpochs(), "default");
-    } else if (maxIterations < Integer.MAX_VALUE) {
+    } else if (maxIterations < Integer.MAX_VALUE
+        || request.frontEnd() == Request.FrontEnd.ESTIMATOR) {
       return new Choice<>(1 + PASSES_PER_ITERATION * maxIterations, "MLlib's params");
     }
     return work.isConvex() || limits.isToleranceSet()

@@ -2,12 +2,10 @@ package dev.triptych.core.plan;
 
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Steps;
 import java.util.Arrays;
-import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,8 +24,9 @@ public final class Messages {
   private Messages() {}
 
   /** Decides whether async workers pull and push only the weights that a mini-batch touches. */
-  public static Choice<Boolean> areSparse(
-      Objective objective, DataSummary data, Steps steps, int pushEvery) {
+  public static Choice<Boolean> areSparse(Workload work, Steps steps, int pushEvery) {
+    Objective objective = work.objective();
+    DataSummary data = work.data();
     Model model = objective.model();
     boolean averages = steps.optimizer().averages();
     double rows = (double) steps.batchSize() * pushEvery;
@@ -35,14 +34,14 @@ public final class Messages {
     if (obstacle != null) {
       return new Choice<>(false, obstacle);
     }
-    ExampleBlock sample = Objects.requireNonNull(data.sample());
+
     int numShared = model.numParameters() - model.numFeatureParameters();
-    double features = touchedFeatures(sample, rows);
+    double features = touchedFeatures(work.sample(), rows);
     double share =
         Math.min(1, (features * model.parametersPerFeature() + numShared) / model.numParameters());
-    if (share <= MAX_TOUCHED_SHARE && !averages) {
+    if (share <= MAX_TOUCHED_SHARE && !averages && !objective.regularizer().isNone()) {
       double shrinkage =
-          steps.stepSize().initial() * objective.lambda() / rareShare(data, sample) / rows;
+          steps.stepSize().initial() * objective.lambda() * work.maxInverseFrequency() / rows;
       if (objective.isOfScaledFeatures() || shrinkage > MAX_SHRINKAGE) {
         return new Choice<>(false, "sparse updates would make the penalty unstable");
       }
@@ -83,20 +82,6 @@ public final class Messages {
     double unseen = once * once / (2 * Math.max(1, twice));
     return counts.length
         + (once == 0 ? 0 : -unseen * Math.expm1(-(numRows / size - 1) * once / unseen));
-  }
-
-  /** Returns the share of the rows that store the rarest feature, or a lower bound on it. */
-  private static double rareShare(DataSummary data, ExampleBlock sample) {
-    FeatureStatistics features = data.features();
-    long count =
-        features == null
-            ? Math.round(sample.numRows() / CompactBlock.of(sample).frequency().maxInverse())
-            : IntStream.range(0, features.numFeatures())
-                .mapToLong(features::count)
-                .filter(c -> c > 0)
-                .min()
-                .orElse(1);
-    return (double) Math.max(1, count) / (double) data.numRows();
   }
 
   /** Decides how a synchronous phase sums its gradients. */

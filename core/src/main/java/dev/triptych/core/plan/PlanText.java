@@ -2,7 +2,6 @@ package dev.triptych.core.plan;
 
 import static dev.triptych.core.plan.Choice.text;
 
-import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.training.Decision;
 import java.math.BigDecimal;
@@ -101,13 +100,10 @@ record PlanText(Plan plan) {
       lines.add(finish.refinement().line("Refinement", refines ? refinement(finish) : "none"));
     }
     if (!refines && lbfgs == null && !plan.request().frontEnd().isTimed()) {
-      boolean prunes =
-          plan.transform().objective().regularizer().l1() > 0
-              && Standardization.isAffine(plan.transform().objective().model());
       lines.add(
           new Decision(
               "Check",
-              (prunes ? "prunes small weights, then " : "")
+              (finish.prunes() ? "prunes small weights, then " : "")
                   + (finish.checksByLbfgs()
                       ? text("%d discarded passes of L-BFGS", StopRule.TRIAL_PASSES)
                       : "examines the trace"),

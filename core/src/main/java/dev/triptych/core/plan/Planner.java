@@ -87,7 +87,7 @@ public final class Planner {
         method.family().isSync()
             ? Messages.aggregation(request, method.isLbfgs(), work, resources)
             : null,
-        isAsync ? Messages.areSparse(objective, work.data(), steps, method.pushEvery()) : null,
+        isAsync ? Messages.areSparse(work, steps, method.pushEvery()) : null,
         main,
         Finish.of(request, work, resources, steps.optimizer(), main));
   }

@@ -23,7 +23,7 @@ public record Request(
     Limits limits,
     @Nullable Integer localPasses,
     @Nullable String aggregation,
-    @Nullable Boolean refinement) {
+    @Nullable Choice<Boolean> refinement) {
 
   /** Who asks. Front ends differ only in their released defaults, and in whether runs are timed. */
   public enum FrontEnd {
@@ -86,11 +86,18 @@ public record Request(
   }
 
   /**
-   * Returns true if the preconditioner or the choice of messages needs statistics even of binary
-   * features.
+   * Returns the statistics that planning or the preconditioner uses; those of features take much
+   * memory.
    */
-  public boolean needsFeatureCounts() {
-    return (method.isLbfgs() && !method.isModelParallel() && !frontEnd.isTimed())
-        || (steps.optimizer() != null && (frontEnd.isTimed() || !method.family().isSync()));
+  public DataSummary.Statistics statistics(long numWeights) {
+    if (numWeights > CostModel.MAX_COLLECTED_WEIGHTS) {
+      return DataSummary.Statistics.LABELS;
+    } else if (method.isLbfgs() && !method.isModelParallel() && !frontEnd.isTimed()) {
+      return DataSummary.Statistics.ALL;
+    }
+    boolean mayStandardize = steps.stepSize() == null && steps.optimizer() == null;
+    return mayStandardize || !CostModel.isWide((int) numWeights)
+        ? DataSummary.Statistics.SCALES
+        : DataSummary.Statistics.LABELS;
   }
 }

@@ -2,20 +2,31 @@ package dev.triptych.core.plan;
 
 import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.AutoStepSize;
 import dev.triptych.core.optimizer.StepSizeProbe;
 import java.util.Objects;
+import java.util.function.DoubleSupplier;
+import java.util.stream.IntStream;
 
 /** An objective with its data, both in the variables that training uses. Not thread-safe. */
 public final class Workload {
   private final Objective objective;
   private final DataSummary data;
   private final long seed;
+  private final DoubleSupplier countInverseFrequency;
   private double tunedStepSize = Double.NaN;
 
-  /** The seed is that of the step-size search, which all plans for this workload share. */
-  public Workload(Objective objective, DataSummary data, long seed) {
+  /**
+   * Creates a workload, whose plans share one step-size search with this seed.
+   *
+   * @param countInverseFrequency finds 1 over the share of rows with the rarest feature. Only some
+   *     explicit optimizers need it, and only if the summary has no feature statistics
+   */
+  public Workload(
+      Objective objective, DataSummary data, long seed, DoubleSupplier countInverseFrequency) {
+    this.countInverseFrequency = countInverseFrequency;
     this.objective = objective;
     this.data = data;
     this.seed = seed;
@@ -35,6 +46,20 @@ public final class Workload {
 
   boolean isConvex() {
     return Standardization.isAffine(objective.model());
+  }
+
+  double maxInverseFrequency() {
+    FeatureStatistics features = data.features();
+    if (features == null) {
+      return countInverseFrequency.getAsDouble();
+    }
+    long rarest =
+        IntStream.range(0, features.numFeatures())
+            .mapToLong(features::count)
+            .filter(count -> count > 0)
+            .min()
+            .orElse(1);
+    return (double) data.numRows() / (double) rarest;
   }
 
   ExampleBlock sample() {

@@ -1,12 +1,14 @@
 package dev.triptych.core.plan;
 
 import static dev.triptych.core.plan.Method.Family.GOSSIP;
+import static dev.triptych.core.plan.Method.Family.LBFGS;
 import static dev.triptych.core.plan.Method.Family.SERVER;
 import static dev.triptych.core.plan.Request.FrontEnd.TRAIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.data.CompactBlock;
+import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.DampedAdaGrad;
 import dev.triptych.core.optimizer.Sgd;
@@ -148,5 +150,30 @@ class PlannerTest {
 
     assertThat(Messages.touchedFeatures(scenario.rows(2048, 1), batchSize))
         .isBetween(0.9 * actual, 1.1 * actual);
+  }
+
+  @Test
+  void anEstimatorWithoutAnIterationLimitIsNotGivenOne() {
+    Scenario network =
+        Scenario.census(LBFGS)
+            .with(
+                s -> {
+                  s.model = new MultilayerPerceptron(new int[] {126, 2, 2});
+                  s.maxIter = Integer.MAX_VALUE;
+                });
+
+    assertThat(network.plan().main().epochs().value()).isGreaterThan(1e9);
+  }
+
+  @Test
+  void wideFeatureStatisticsAreCollectedOnlyIfTheyAreUsed() {
+    Scenario clicks = Scenario.clicks(SERVER);
+    assertThat(clicks.plan().request().statistics(1 << 20))
+        .isEqualTo(DataSummary.Statistics.SCALES);
+    assertThat(clicks.plan().request().statistics(1 << 23))
+        .isEqualTo(DataSummary.Statistics.LABELS);
+    clicks.steps = new Request.StepSettings(new Sgd(), null, null, null);
+    assertThat(clicks.plan().request().statistics(1 << 20))
+        .isEqualTo(DataSummary.Statistics.LABELS);
   }
 }

@@ -46,6 +46,7 @@ final class Scenario {
   boolean standardization;
   boolean hasHeavyRows;
   int numPartitions = 8;
+  int maxIter = 100;
   Integer workers;
   Request.StepSettings steps = Request.StepSettings.NONE;
   Double epochs;
@@ -131,13 +132,17 @@ final class Scenario {
         Planner.prepare(request, new Objective(model, penalty), factors, summary(layout, rows));
     FeatureTransform transform = preparation.transform().value();
     Workload work =
-        new Workload(transform.objective(), summary(layout, transform.rows().apply(rows)), 1);
+        new Workload(
+            transform.objective(),
+            summary(layout, transform.rows().apply(rows)),
+            1,
+            () -> (double) numRows);
     return Planner.plan(request, preparation, work, resources, saved);
   }
 
   private Request request() {
     String name = family.name().toLowerCase(Locale.ROOT).replace('_', ' ');
-    int maxIterations = frontEnd == FrontEnd.ESTIMATOR ? 100 : Integer.MAX_VALUE;
+    int maxIterations = frontEnd == FrontEnd.ESTIMATOR ? maxIter : Integer.MAX_VALUE;
     return new Request(
         frontEnd,
         new Method(family, name, isModelParallel, 1),
@@ -151,7 +156,7 @@ final class Scenario {
             target),
         localPasses,
         aggregation,
-        refinement);
+        refinement == null ? null : new Choice<>(refinement, Choice.SET));
   }
 
   private DataProfile profile(ExampleBlock rows) {

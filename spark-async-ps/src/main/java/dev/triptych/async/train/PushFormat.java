@@ -2,6 +2,7 @@ package dev.triptych.async.train;
 
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Messages;
+import dev.triptych.core.plan.Workload;
 import dev.triptych.core.training.Steps;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
@@ -26,8 +27,8 @@ enum PushFormat {
       isSparse =
           Messages.obstacleToSparse(objective.model(), rows.summary(), steps) == null
               && Messages.areSparse(
-                      objective,
-                      rows.profiled(objective.lambda() > 0).summary(),
+                      new Workload(
+                          objective, rows.sampled().summary(), 0, data::maxInverseFrequency),
                       steps,
                       settings.traffic().pushEvery())
                   .value();

@@ -130,14 +130,15 @@ public final class CheckpointDirectory {
       failing = true;
       return false;
     }
-    removeOld();
+    keepNewest(KEPT);
     return true;
   }
 
-  private void removeOld() {
+  /** Removes older checkpoints; a failure is a warning in the log. */
+  public void keepNewest(int count) {
     try {
       List<Path> checkpoints = List.copyOf(existing().values());
-      for (Path old : checkpoints.subList(0, Math.max(0, checkpoints.size() - KEPT))) {
+      for (Path old : checkpoints.subList(0, Math.max(0, checkpoints.size() - count))) {
         files.delete(old, true);
       }
     } catch (IOException | FSError e) {

@@ -235,7 +235,7 @@ public final class DataLoader {
           numBytes == 0 ? assignment.blocks() : assignment.blocks().copy(numBytes);
       SummarizedData data =
           ReadFailure.unwrapped(
-              () -> SummarizedData.fill(blocks, numFeatures, layout, plan.request()));
+              () -> SummarizedData.fill(blocks, numFeatures, layout, plan.statistics(numFeatures)));
       if (numBytes > 0) {
         rows.close();
       }

@@ -5,7 +5,6 @@ import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureIndex;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.data.OccurringFeatures;
-import dev.triptych.core.plan.CostModel;
 import java.util.Iterator;
 
 /** Per-feature summaries of a data set. Each is one Spark job with one result on the driver. */
@@ -21,12 +20,7 @@ final class FeatureSums {
 
   /** Without {@code countsOnes}, rows are added one by one, which rounds differently. */
   static FeatureStatistics statistics(WorkerBlocks data, int numFeatures, boolean countsOnes) {
-    HeapLimit.check(
-        data.context(),
-        "computing feature statistics",
-        numFeatures,
-        2.0 * STATISTICS_BYTES * numFeatures,
-        2.0 * STATISTICS_BYTES * numFeatures);
+    checkHeap(data, numFeatures);
     return data.summarize(
         blocks -> statistics(blocks, numFeatures, countsOnes),
         FeatureStatistics::merge,
@@ -67,6 +61,12 @@ final class FeatureSums {
               own, statistics(rows.map(index::renumber).iterator(), width));
         },
         OccurringFeatures::merge,
-        STATISTICS_BYTES * Math.min(perWorker, CostModel.MAX_COLLECTED_WEIGHTS));
+        STATISTICS_BYTES * perWorker);
+  }
+
+  static void checkHeap(WorkerBlocks data, int numFeatures) {
+    double numBytes = 2.0 * STATISTICS_BYTES * numFeatures;
+    HeapLimit.check(
+        data.context(), "computing feature statistics", numFeatures, numBytes, numBytes);
   }
 }

@@ -6,6 +6,7 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.plan.DataSummary;
 import dev.triptych.spark.UrlPasswords;
 import dev.triptych.spark.input.Input;
 import dev.triptych.spark.input.LibsvmInput;
@@ -280,7 +281,8 @@ public record InputLoader(
     }
     int largest =
         (int)
-            Objects.requireNonNull(loaded.summarized().profiled(false).summary().profile())
+            Objects.requireNonNull(
+                    loaded.summarized().profiled(DataSummary.Statistics.LABELS).summary().profile())
                 .labels()
                 .max(0);
     return ClassLabels.numbered(Math.max(2, largest + 1)).names();

@@ -1,5 +1,6 @@
 package dev.triptych.spark.data;
 
+import dev.triptych.core.plan.DataSummary;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Request;
 import dev.triptych.spark.read.RowLimit;
@@ -12,14 +13,25 @@ import org.jspecify.annotations.Nullable;
  *     LoadOptions}, which suits every algorithm
  */
 public record LoadPlan(
-    @Nullable Request request, int numSlots, boolean hasStragglers, RowLimit limit) {
+    @Nullable Request request,
+    int weightsPerFeature,
+    int numSlots,
+    boolean hasStragglers,
+    RowLimit limit) {
   /** Loads every row for the requested workers, in a form that suits every algorithm. */
-  public static final LoadPlan COMPLETE = new LoadPlan(null, 0, false, RowLimit.NONE);
+  public static final LoadPlan COMPLETE = new LoadPlan(null, 1, 0, false, RowLimit.NONE);
 
   Layout layout(PackedRows rows, int numFeatures, LoadOptions options) {
     boolean isIid = options.distribution().kind() == DataDistribution.Kind.IID;
     return request == null
         ? Layout.given(options.numWorkers(), false, "as loaded")
-        : rows.layout(request, numFeatures, 1, hasStragglers || !isIid, numSlots);
+        : rows.layout(request, numFeatures, weightsPerFeature, hasStragglers || !isIid, numSlots);
+  }
+
+  /** Returns the statistics that the planner will ask for. */
+  public DataSummary.Statistics statistics(int numFeatures) {
+    return request == null
+        ? DataSummary.Statistics.NONE
+        : request.statistics((long) numFeatures * weightsPerFeature);
   }
 }

@@ -3,6 +3,7 @@ package dev.triptych.spark.data;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.plan.DataSummary;
+import dev.triptych.core.plan.DataSummary.Statistics;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,15 +12,6 @@ import org.jspecify.annotations.Nullable;
 /** What one Spark job finds out about the workers' rows. A plain class, for Kryo. */
 final class RowSummary implements Serializable {
   private static final long serialVersionUID = 1L;
-
-  /** Which statistics to collect, besides the size. */
-  enum Statistics {
-    NONE,
-    LABELS,
-    /** Also those of the features, unless all values are 0 or 1. */
-    SCALES,
-    ALL
-  }
 
   long numStored;
   double squaredNorms;
@@ -34,6 +26,9 @@ final class RowSummary implements Serializable {
     int numWorkers = blocks.layout.rowsPerWorker().length;
     long bytesEach =
         wanted.compareTo(Statistics.SCALES) >= 0 ? FeatureSums.STATISTICS_BYTES * numFeatures : 0;
+    if (wanted == Statistics.ALL) {
+      FeatureSums.checkHeap(blocks, numFeatures);
+    }
     return blocks.summarizeWorkers(
         rows -> new RowSummary(rows, numFeatures, wanted, withSample ? numWorkers : 0),
         RowSummary::merge,

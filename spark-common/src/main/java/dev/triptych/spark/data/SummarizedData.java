@@ -6,11 +6,10 @@ import dev.triptych.core.conditioning.RowSplitting;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.plan.Choice;
-import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.DataSummary;
+import dev.triptych.core.plan.DataSummary.Statistics;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Preparation;
-import dev.triptych.core.plan.Request;
 import dev.triptych.spark.rdd.Shared;
 import java.util.Arrays;
 import java.util.Objects;
@@ -53,35 +52,15 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
         uncachedBytes);
   }
 
-  /** Fills the cache of new blocks, and collects what the planner will ask for. */
+  /** Fills the cache of new blocks, and collects these statistics with a sample. */
   static SummarizedData fill(
-      WorkerBlocks blocks, int numFeatures, Layout layout, @Nullable Request request) {
+      WorkerBlocks blocks, int numFeatures, Layout layout, Statistics wanted) {
     return Caching.fill(
-        blocks,
-        () ->
-            request == null
-                ? summarize(blocks, numFeatures, layout, RowSummary.Statistics.NONE, false)
-                : summarize(
-                    blocks,
-                    numFeatures,
-                    layout,
-                    statistics(numFeatures, request.needsFeatureCounts()),
-                    true));
-  }
-
-  private static RowSummary.Statistics statistics(int numFeatures, boolean withCounts) {
-    if (numFeatures > CostModel.MAX_COLLECTED_WEIGHTS) {
-      return RowSummary.Statistics.LABELS;
-    }
-    return withCounts ? RowSummary.Statistics.ALL : RowSummary.Statistics.SCALES;
+        blocks, () -> summarize(blocks, numFeatures, layout, wanted, wanted != Statistics.NONE));
   }
 
   private static SummarizedData summarize(
-      WorkerBlocks blocks,
-      int numFeatures,
-      Layout layout,
-      RowSummary.Statistics wanted,
-      boolean withSample) {
+      WorkerBlocks blocks, int numFeatures, Layout layout, Statistics wanted, boolean withSample) {
     RowSummary rows = RowSummary.of(blocks, numFeatures, wanted, withSample);
     long[] rowsPerWorker = blocks.layout.rowsPerWorker();
     TrainingData data =
@@ -92,13 +71,13 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
             rows.numStored,
             rows.squaredNorms / (double) Arrays.stream(rowsPerWorker).sum());
     FeatureStatistics features = rows.features;
-    if (features == null && !rows.isBinary && wanted == RowSummary.Statistics.SCALES) {
+    if (features == null && !rows.isBinary && wanted == Statistics.SCALES) {
       features = data.featureStatistics(); // Only some workers have other values than 0 and 1.
     }
     return of(
         data.with(null, features),
         layout,
-        wanted == RowSummary.Statistics.NONE ? null : new DataProfile(rows.labels, features),
+        wanted == Statistics.NONE ? null : new DataProfile(rows.labels, features),
         withSample ? ExampleBlock.concat(rows.samples) : null,
         0);
   }
@@ -108,19 +87,34 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
     return of(other, summary.layout(), null, null, 0);
   }
 
+  /** Returns the same rows for this many simulated workers, whose shares need a new sample. */
+  public SummarizedData gathered(int numWorkers) {
+    return of(
+        data.gathered(numWorkers),
+        Layout.given(numWorkers, false, "simulated"),
+        summary.profile(),
+        null,
+        0);
+  }
+
+  /** Adds a sample of the cached rows, unless there is one. */
+  public SummarizedData sampled() {
+    return summary.sample() != null
+        ? this
+        : withCached(
+            data,
+            summarize(data.grouped(), data.numFeatures(), summary.layout(), Statistics.NONE, true)
+                .summary
+                .sample());
+  }
+
   /** Adds a profile and a sample, unless there is a profile. */
-  public SummarizedData profiled(boolean withFeatureCounts) {
+  public SummarizedData profiled(Statistics wanted) {
     if (summary.profile() != null) {
       return this;
     }
     DataSummary found =
-        summarize(
-                data.grouped(),
-                data.numFeatures(),
-                summary.layout(),
-                statistics(data.numFeatures(), withFeatureCounts),
-                true)
-            .summary;
+        summarize(data.grouped(), data.numFeatures(), summary.layout(), wanted, true).summary;
     FeatureStatistics known =
         data.known() != null ? data.known() : Objects.requireNonNull(found.profile()).features();
     return of(
@@ -191,7 +185,7 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
 
   private SummarizedData cached(boolean inColumnOrder, boolean withSample, boolean replacesSource) {
     if (!inColumnOrder && uncachedBytes == 0) {
-      return this;
+      return withSample ? sampled() : this;
     } else if (replacesSource && data.isInPlace() && !withSample) {
       // Small copies are filled by the first pass.
       return withCached(inColumnOrder ? data.inColumnOrder() : data.materialized(), null);
@@ -206,11 +200,7 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
               blocks,
               () ->
                   summarize(
-                      blocks,
-                      data.numFeatures(),
-                      summary.layout(),
-                      RowSummary.Statistics.NONE,
-                      withSample));
+                      blocks, data.numFeatures(), summary.layout(), Statistics.NONE, withSample));
       copy = withCached(filled.data.with(data.test(), data.known()), filled.summary.sample());
     }
     if (replacesSource) {

@@ -9,6 +9,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.plan.DataSummary;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.rdd.TreeReduction;
@@ -71,7 +72,7 @@ public record TrainingData(
   /** Adds up what must be known of the blocks; a Spark job, which fills their cache. */
   static TrainingData measured(WorkerBlocks blocks, int numFeatures) {
     Layout layout = Layout.given(blocks.layout.groups().length, false, "");
-    return SummarizedData.fill(blocks, numFeatures, layout, null).data();
+    return SummarizedData.fill(blocks, numFeatures, layout, DataSummary.Statistics.NONE).data();
   }
 
   WorkerBlocks grouped() {

@@ -73,10 +73,7 @@ record FinalPhases(
     } else if (refines && run.weights() != null) {
       return refine(run);
     }
-    // Pruning needs several dense copies of the model.
-    boolean isPartitioned =
-        plan.request().method().isModelParallel() && !plan.finish().checksByLbfgs();
-    TrainingRun result = isLbfgs || isPartitioned ? run : prune(run);
+    TrainingRun result = prune(run);
     check(result, isLbfgs);
     return result;
   }
@@ -150,7 +147,7 @@ record FinalPhases(
 
   private TrainingRun prune(TrainingRun run) {
     long begin = System.nanoTime();
-    double[] pruned = L1Pruning.apply(objective(), data, run);
+    double[] pruned = plan.finish().prunes() ? L1Pruning.apply(objective(), data, run) : null;
     return pruned == null
         ? run
         : append(

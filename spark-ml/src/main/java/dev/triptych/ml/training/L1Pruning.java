@@ -1,6 +1,5 @@
 package dev.triptych.ml.training;
 
-import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
@@ -27,7 +26,7 @@ final class L1Pruning {
   static double @Nullable [] apply(Objective objective, TrainingData data, TrainingRun run) {
     Model model = objective.model();
     double[] weights = run.weights();
-    if (weights == null || objective.regularizer().l1() == 0 || !Standardization.isAffine(model)) {
+    if (weights == null) {
       return null;
     }
 

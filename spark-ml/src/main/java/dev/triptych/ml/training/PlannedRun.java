@@ -72,6 +72,7 @@ public final class PlannedRun {
     if (resumesRefinement && plan.finish().refinement().value() != Finish.Refinement.NEVER) {
       result = rest.resume();
     } else {
+      SavedPlan.removeStaleRefinement(mode, data.blocks().context().hadoopConfiguration());
       result = main(run, units.convert(progress));
       result = result.stopReason() == StopReason.COMPLETED ? rest.after(result) : result;
     }

@@ -1,5 +1,6 @@
 package dev.triptych.ml.training;
 
+
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.OptionName;
@@ -14,13 +15,12 @@ import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
+import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.sync.SyncSettings;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.apache.hadoop.conf.Configuration;
 import org.jspecify.annotations.Nullable;
 
@@ -49,13 +49,18 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
     Map<String, String> refinement =
         CheckpointDirectory.newestFingerprint(
             SyncSettings.checkpointFolder(refinementDirectory(mode.resumeFrom())), conf);
-    // A directory can still hold the refinement of an earlier run on another problem.
-    boolean isSameRun =
-        !refinement.isEmpty()
-            && Stream.of("plan-data", RECIPE, "parameters", "lambda", "l1")
-                .allMatch(
-                    key -> main.isEmpty() || Objects.equals(main.get(key), refinement.get(key)));
-    return new SavedPlan(main.isEmpty() && isSameRun ? refinement : main, isSameRun);
+    return new SavedPlan(main.isEmpty() ? refinement : main, !refinement.isEmpty());
+  }
+
+  /** Removes the refinement of an earlier run, which a later resume would take for this run's. */
+  static void removeStaleRefinement(ModeRunner mode, Configuration conf) {
+    Checkpoints saving = mode.checkpoints();
+    if (saving != null
+        && !mode.method().isLbfgs()
+        && !saving.directory().equals(mode.resumeFrom())) {
+      String folder = SyncSettings.checkpointFolder(refinementDirectory(saving.directory()));
+      CheckpointDirectory.at(Setting.CHECKPOINT_DIR, folder, "model", conf).keepNewest(0);
+    }
   }
 
   /** Returns the lines that a plan adds to a manifest. The trainers add the steps. */

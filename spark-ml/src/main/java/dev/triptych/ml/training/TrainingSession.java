@@ -89,7 +89,7 @@ public final class TrainingSession implements AutoCloseable {
    * @param settings their steps are ignored, and so are their epochs unless the run is timed
    */
   public PlannedRun plan(Request request, TrainingMethod method, RunSettings settings) {
-    input = input.profiled(request.needsFeatureCounts());
+    input = input.profiled(request.statistics(objective.model().numParameters()));
     SparkContext spark = input.data().blocks().context();
     ModeRunner mode = ModeRunner.of(method, settings, request.steps());
     SavedPlan saved = SavedPlan.read(mode, spark.hadoopConfiguration());
@@ -136,7 +136,12 @@ public final class TrainingSession implements AutoCloseable {
           SummarizedData cached =
               ReadFailure.unwrapped(() -> rows.prepared(preparation, withSample, !isTimed));
           return new Prepared(
-              cached.data(), new Workload(transform.objective(), cached.summary(), seed));
+              cached.data(),
+              new Workload(
+                  transform.objective(),
+                  cached.summary(),
+                  seed,
+                  cached.data()::maxInverseFrequency));
         });
   }
 
@@ -148,7 +153,7 @@ public final class TrainingSession implements AutoCloseable {
   }
 
   private Preparation sharedPreparation(Request request) {
-    input = input.profiled(false);
+    input = input.profiled(request.statistics(objective.model().numParameters()));
     return Planner.prepare(request, objective, factors, input.summary());
   }
 
