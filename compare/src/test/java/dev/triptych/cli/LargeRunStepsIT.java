@@ -34,14 +34,12 @@ class LargeRunStepsIT {
     return CommandLineRun.run(out, mode);
   }
 
-  /**
-   * An explicit batch size of 128 gives the checkpoint that the first releases wrote by default.
-   */
+  /** An explicit batch size keeps the damping, whose constants depend on it. */
   @ParameterizedTest
   @CsvSource({
-    "async, --batch=128, averaged-adagrad",
+    "async, --batch=128, damped-adagrad",
     "async, --step-size=auto, damped-adagrad",
-    "gossip, --batch=128, averaged-adagrad",
+    "gossip, --batch=128, damped-adagrad",
     "gossip, --step-size=auto, damped-adagrad"
   })
   void aRunResumesWithTheStepsThatItBeganWith(String mode, String option, String optimizer)
