@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.apache.commons.io.FileUtils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -146,5 +147,23 @@ class TrainingPlanIT {
         .containsExactly("main", "refinement");
     assertThat(phases(pure)).containsExactly("main");
     assertThat(passes(pure)).isCloseTo(10, within(0.1));
+  }
+
+  @Test
+  void storedCheckpointsResumeInBothPhasesWithTheirPlan() throws IOException {
+    Path saved = folder.resolve("saved");
+    FileUtils.copyDirectory(
+        Path.of("src/test/resources/planned-checkpoint").toFile(), saved.toFile());
+    String arguments =
+        "--data src/test/resources/released/e6d4b57c/raw.csv --intercept --resume " + saved;
+    JsonNode refinement = train("gossip", arguments);
+    FileUtils.deleteDirectory(saved.resolve("refinement").toFile());
+    JsonNode main = train("gossip", arguments + " --no-refinement");
+
+    assertThat(phases(refinement)).containsExactly("refinement");
+    assertThat(refinement.get("finalObjective").asDouble()).isCloseTo(0.4350113196, within(1e-9));
+    assertThat(main.at("/settings/batch").asInt()).isEqualTo(10);
+    assertThat(main.get("trace").findValues("objective"))
+        .anyMatch(value -> Math.abs(value.asDouble() - 0.43700498260429005) < 1e-12);
   }
 }
