@@ -29,13 +29,18 @@ class ModeParams(JavaParams):
     numWorkers : logical workers; defaults to Spark's default parallelism, except that small L-BFGS
         fits use one worker on a cluster and one per partition in local mode
     seed : random seed
-    syncAlgorithm : ``lbfgs`` (the default) uses maxIter and tol, others epochs and stepSize
+    syncAlgorithm : ``lbfgs`` (the default) uses maxIter and tol, others epochs and stepSize;
+        factorization machines and networks with enough rows default to ``sgd``
     syncParallelism : ``data`` (the default) partitions rows, ``model`` columns and their weights
     aggregation : ``tree``, ``all-reduce`` or ``reduce-scatter`` for sync mode; by default all-reduce
         for ``lbfgs`` in local mode or with one worker, else tree
     localPasses : maximum passes of local SGD that warm-start ``lbfgs`` (default: none)
     epochs : passes over the data, counted over all workers together (default: up to 10);
-        setting it, even to 10, turns off early stopping and the default refinement
+        setting it, even to 10, turns off the default early stopping and refinement
+    validationIndicatorCol : boolean column that marks validation rows; training stops when their
+        loss no longer improves, and the model has the weights with the lowest one
+    validationFraction : share of the rows to hold out for the same purpose; by default a few percent
+        for factorization machines, ALS and networks unless epochs is set, else none
     refinement : whether synchronous L-BFGS finishes a convex model after mini-batch training; by
         default it does in async and gossip modes unless epochs or optimizer is set
     batchSize : mini-batch size per worker, 0 for full batch; by default chosen from the data
@@ -81,11 +86,14 @@ class ModeParams(JavaParams):
     checkpointDir = _param("checkpointDir", TypeConverters.toString, "directory for checkpoints")
     checkpointSeconds = _param("checkpointSeconds", TypeConverters.toFloat, "seconds between checkpoints (> 0)")
     resumeFrom = _param("resumeFrom", TypeConverters.toString, "checkpointDir of an earlier fit to continue")
+    validationIndicatorCol = _param("validationIndicatorCol", TypeConverters.toString, "true for validation rows")
+    validationFraction = _param("validationFraction", TypeConverters.toFloat, "share of the rows to hold out")
 
     _NAMES = (
         "mode numWorkers seed syncAlgorithm epochs batchSize stepSize schedule optimizer consistency"
         " staleness numServers deployment topology mixing gossipAlgorithm tracePoints maxWait"
         " aggregation localPasses checkpointDir checkpointSeconds resumeFrom syncParallelism refinement"
+        " validationIndicatorCol validationFraction"
     ).split()
 
     def __init__(self, **params: Any) -> None:
@@ -338,3 +346,19 @@ class ModeParams(JavaParams):
     def getMaxWait(self) -> float:
         """Returns the worker timeout in seconds."""
         return self.getOrDefault(self.maxWait)
+
+    def setValidationIndicatorCol(self: Self, value: str) -> Self:
+        """Sets the boolean column that marks validation rows."""
+        return self._set(validationIndicatorCol=value)
+
+    def getValidationIndicatorCol(self) -> str:
+        """Returns the boolean column that marks validation rows."""
+        return self.getOrDefault(self.validationIndicatorCol)
+
+    def setValidationFraction(self: Self, value: float) -> Self:
+        """Sets the share of the rows to hold out for early stopping; 0 for none."""
+        return self._set(validationFraction=value)
+
+    def getValidationFraction(self) -> float:
+        """Returns the share of the rows to hold out for early stopping, if that was set."""
+        return self.getOrDefault(self.validationFraction)

@@ -7,6 +7,7 @@ import dev.triptych.cli.output.PredictionWriter;
 import dev.triptych.cli.output.SavedPipeline;
 import dev.triptych.cli.output.SharedFolderCheck;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.read.InputNotes;
@@ -16,7 +17,6 @@ import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.Predictions;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Map;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -88,9 +88,13 @@ final class PredictCommand extends Subcommand {
       print(notes);
       PredictionWriter.write(predictions.table(), target);
       out().println();
-      Map<String, Double> metrics = predictions.metrics();
-      if (!metrics.isEmpty()) {
-        out().println("Metrics: " + Results.describe(metrics));
+      Scorecard scores = predictions.scores();
+      if (!scores.model().isEmpty()) {
+        out().println("Metrics: " + scores.text());
+      }
+      String warning = scores.warning();
+      if (warning != null) {
+        Triptych.complain(err(), "warning: " + warning);
       }
       out()
           .println(

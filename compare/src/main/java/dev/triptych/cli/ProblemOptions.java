@@ -43,6 +43,15 @@ final class ProblemOptions {
   @Nullable String test;
 
   @Option(
+      names = "--validation",
+      paramLabel = "SHARE|NAME:SPLIT|PATH",
+      description =
+          "train: stop when the loss on these rows no longer improves, and keep the best weights. A share"
+              + " such as 0.1 holds out random training rows, and 0 none (default: a few percent for fm, mf"
+              + " and mlp without --epochs, otherwise none).")
+  @Nullable String validation;
+
+  @Option(
       names = "--problem",
       paramLabel = "NAME",
       description =
@@ -63,7 +72,7 @@ final class ProblemOptions {
       paramLabel = "S",
       defaultValue = "0.05",
       description =
-          "fm, mf: initialize factors uniformly between -S and S (default: ${DEFAULT-VALUE}).")
+          "fm, mf: initialize factors uniformly between -S and S (default: ${DEFAULT-VALUE}; 0.01 when train fits mf).")
   double initScale = 0.05;
 
   @Option(
@@ -78,7 +87,8 @@ final class ProblemOptions {
       names = "--lambda",
       paramLabel = "L",
       defaultValue = "1e-4",
-      description = "Regularization strength in (L/2)|w|^2 (default: ${DEFAULT-VALUE}).")
+      description =
+          "Regularization strength in (L/2)|w|^2 (default: ${DEFAULT-VALUE}; train gives fm and mf on sparse data a weight decay instead).")
   double lambda = 1e-4;
 
   @Option(
@@ -161,6 +171,18 @@ final class ProblemOptions {
     require(
         test == null || table.holdoutShare == null,
         "--holdout: expected either --holdout or --test, got both");
+    Double share = validationShare();
+    require(
+        share == null || (share >= 0 && share < 1),
+        "--validation: expected a share from 0 to below 1, or the path of a data file, got %s",
+        validation);
+    require(
+        validation == null || share != null || !model.isRatings(),
+        "--validation: expected a share such as 0.1 for --problem mf, got %s",
+        validation);
+    require(
+        validation == null || !(validation.equals(test) || validation.equals(data)),
+        "--validation: expected other rows than those of --data and --test; a share such as 0.1 holds out training rows");
     require(factors >= 1, "--factors: expected at least 1, got %d", factors);
     requirePositive("--init-scale", initScale);
     require(
@@ -187,6 +209,12 @@ final class ProblemOptions {
     }
   }
 
+  private @Nullable Double validationShare() {
+    return validation != null && validation.matches("[-+]?(\\d+\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?")
+        ? Double.valueOf(validation)
+        : null;
+  }
+
   private ModelSpec model() {
     return new ModelSpec(
         problem,
@@ -204,6 +232,8 @@ final class ProblemOptions {
         source,
         Secrets.hidden(source, conf),
         test,
+        validationShare() == null ? validation : null,
+        validationShare(),
         model(),
         reader.values(),
         table.columns(labelColumn),
@@ -238,6 +268,9 @@ final class ProblemOptions {
       details.put("class weights", classWeights);
     }
     details.putAll(table.details(seed));
+    if (validationShare() != null) {
+      details.put("validation", validation + ", seed " + seed);
+    }
     if (!reader.missingValues.isEmpty()) {
       details.put("missing values", String.join(",", reader.missingValues));
     }

@@ -8,6 +8,7 @@ import dev.triptych.cli.measure.NetworkProbe;
 import dev.triptych.cli.output.ModelFiles;
 import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.cli.output.SparseModelFiles;
+import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Experiment;
@@ -24,7 +25,6 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.apache.commons.lang3.function.FailableRunnable;
 import org.apache.spark.SparkContext;
@@ -188,11 +188,20 @@ final class Results implements ResultSink {
                 console.println(
                     label
                         + ": "
-                        + describe(file.runs().get(position).finalTestMetrics())
+                        + Scorecard.of(file.runs().get(position).finalTestMetrics(), Map.of())
+                            .text()
                         + " on the test set"));
       }
     } else {
-      file.runs().forEach(run -> console.println(reached(file, run)));
+      for (RunsFile.Run run : file.runs()) {
+        Scorecard scores = Scorecard.of(run.finalTestMetrics(), problem.constantMetrics());
+        console.println(reached(file, run, scores));
+        String warning = scores.warning();
+        if (warning != null && !run.diverged()) {
+          console.flush();
+          complain("warning: " + warning);
+        }
+      }
     }
     if (!reportMissing) {
       console.println();
@@ -202,14 +211,12 @@ final class Results implements ResultSink {
   }
 
   /** Such as {@code sync: objective 0.3245 after 0.35 s; accuracy 0.85 on the test set}. */
-  private static String reached(RunsFile file, RunsFile.Run run) {
+  private static String reached(RunsFile file, RunsFile.Run run, Scorecard scores) {
     if (run.diverged()) {
       return run.mode() + " diverged at update " + run.divergedAtUpdate();
     }
-    String metric =
-        run.finalTestMetrics().isEmpty()
-            ? ""
-            : "; " + describe(run.finalTestMetrics()) + " on the test set";
+    String metric = scores.model().isEmpty() ? "" : "; " + scores.text() + " on the test set";
+    String validation = run.settings().get(ConvergencePolicy.VALIDATION);
     String conditions = Runs.conditions(file, run);
     String refinement = run.settings().get(ConvergencePolicy.REFINEMENT);
     return text(
@@ -219,23 +226,11 @@ final class Results implements ResultSink {
             run.trainSeconds(),
             conditions.isEmpty() ? "" : " (" + conditions + ")",
             metric)
+        + (validation == null ? "" : text("%nValidation: %s", validation))
         + (refinement == null
             ? ""
             : text(
                 "%nThis includes %s at the end; add --no-refinement to train in this mode only.",
                 refinement));
-  }
-
-  /** Such as {@code accuracy 0.8500, log loss 0.3245, AUC 0.9021}. */
-  static String describe(Map<String, Double> metrics) {
-    Map<String, String> names = Map.of("logLoss", "log loss", "areaUnderROC", "AUC");
-    return metrics.entrySet().stream()
-        .map(
-            each ->
-                text(
-                    each.getValue() < 1e4 || each.getValue() > 1e12 ? "%s %.4g" : "%s %.0f",
-                    names.getOrDefault(each.getKey(), each.getKey()),
-                    each.getValue()))
-        .collect(Collectors.joining(", "));
   }
 }

@@ -52,8 +52,8 @@ final class RunOptions {
       names = "--epochs",
       paramLabel = "E",
       description =
-          "Passes over the data by all workers together; turns off early stopping and refinement"
-              + " (default: train runs L-BFGS on a linear model to --tolerance, and anything else for up to 10;"
+          "Passes over the data by all workers together; turns off the default early stopping and refinement"
+              + " (default: train runs L-BFGS on a linear model to --tolerance, fm, mf and mlp for up to 100, and anything else for up to 10;"
               + " a comparison runs to --target or to 1%% and 0.1%% relative suboptimality, for at most ten times"
               + " the fastest time to --target or 1%%).")
   @Nullable Double epochs;

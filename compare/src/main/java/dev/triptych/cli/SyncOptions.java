@@ -21,7 +21,7 @@ final class SyncOptions {
           "lbfgs (L-BFGS, see --local-passes), gd (full-batch gradient descent),"
               + " gd-line-search (gd with line search), sgd (mini-batch SGD), local-sgd (averages"
               + " weights every --local-steps) or svrg (variance-reduced SGD) (default: lbfgs;"
-              + " sgd with --optimizer).")
+              + " sgd with --optimizer, and when train has enough rows for fm, mf or mlp).")
   @Nullable Algorithm algorithm;
 
   @Option(

@@ -102,6 +102,9 @@ final class TrainingOptions {
     require(
         compares || run.budget == null,
         "--budget: applies only to compare; limit a training with --epochs or --target");
+    require(
+        problem.validation == null || (!compares && !modes.contains(Mode.MLLIB)),
+        "--validation: applies only to train in sync, async or gossip mode; --test and --holdout measure held-out quality here");
     problem.check();
     run.check();
     sync.checkParallelism(

@@ -92,7 +92,9 @@ record EstimatorCall(Experiment experiment, Variant variant, ExecutedPlan plan) 
       SyncSettings.Algorithm algorithm = experiment.sync().algorithm();
       params.put(
           "syncAlgorithm",
-          algorithm == SyncSettings.Algorithm.LBFGS ? null : algorithm.optionName());
+          algorithm == SyncSettings.Algorithm.LBFGS && !experiment.problem().model().isFlexible()
+              ? null
+              : algorithm.optionName());
       params.put(variant.isModelParallel() ? "syncParallelism" : "aggregation", variant.way());
     } else if (variant.mode() == Mode.ASYNC) {
       Consistency.Kind kind = async.consistency().kind();

@@ -1,5 +1,7 @@
 package dev.triptych.experiment;
 
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.Objective;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
@@ -7,8 +9,11 @@ import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.evaluate.ValidationRows;
 import dev.triptych.spark.read.InputNotes;
 import java.util.Locale;
+import java.util.Map;
+import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,12 +39,23 @@ public record LoadedProblem(
   }
 
   TrainingSession newSession(long seed) {
-    return new TrainingSession(objective, summarized, null, seed);
+    return new TrainingSession(objective, summarized, null, seed)
+        .withValidation(input.validation());
   }
 
   /** Returns the users and items of a matrix factorization, else null. */
   public @Nullable Ratings ratings() {
     return input.ratings();
+  }
+
+  /** Returns the metrics of the best constant on the test set, or none without one; a Spark job. */
+  public Map<Metric, Double> constantMetrics() {
+    JavaRDD<ExampleBlock> test = data().test();
+    return test == null
+        ? Map.of()
+        : ValidationRows.labels(
+                test.map(block -> block.withWeights(null)), objective.model().labelKind())
+            .constantMetrics();
   }
 
   boolean isLocal() {

@@ -54,6 +54,11 @@ public record ModelSpec(
     return List.of(MACHINE, MACHINE_REGRESSION, RATINGS).contains(name);
   }
 
+  /** Returns true if {@code train} keeps the model from overfitting by default. */
+  boolean isFlexible() {
+    return hasFactors() || name.equals(NETWORK);
+  }
+
   /** Returns the layers as {@code --layers} takes them. */
   public String sizes() {
     return layers.stream().map(String::valueOf).collect(Collectors.joining(","));

@@ -100,20 +100,26 @@ record NamedData(
    * Reads or generates the examples; fetches a catalogue set that is not there yet.
    *
    * @param test as {@code --test} has it
+   * @param validation the same of {@code --validation}
    * @throws InvalidInputException if they cannot be had
    */
-  LoadedInput load(InputLoader loader, @Nullable String test) {
+  LoadedInput load(InputLoader loader, @Nullable String test, @Nullable String validation) {
     require(!hasRatings(false), "--data %s: ratings are trained with --problem mf", data);
     if (generated != null) {
       require(
           test == null,
           "--test: generated data includes its own test set; set test=ROWS in the spec");
+      require(
+          validation == null,
+          "--validation: expected a share such as 0.1 for generated data, got %s",
+          validation);
       ExampleGenerator rows = generator(generated, loader.options().labels().kind());
       return loader.generate(rows, generated.rows(), generated.testRows());
     }
+    DataSource validationSource = validation == null ? null : testSource(validation, loader);
     if (catalogued == null) {
       DataSource testSource = test == null ? null : testSource(test, loader);
-      return loader.load(DataSource.of(data), testSource);
+      return loader.load(DataSource.of(data), testSource, validationSource);
     }
     Fetch.Fetched train = progress.fetch(catalogued, "train");
     DataSource testSource =
@@ -126,7 +132,7 @@ record NamedData(
     return loader
         .withOptions(
             options.numFeatures() == null ? ofSet.withNumFeatures(catalogued.features()) : ofSet)
-        .load(source(train, loader), testSource);
+        .load(source(train, loader), testSource, validationSource);
   }
 
   /** Generated labels bypass the readers' checks, so they are matched to the problem here. */

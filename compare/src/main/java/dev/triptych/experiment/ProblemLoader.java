@@ -4,6 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelRule;
+import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
@@ -30,6 +31,7 @@ import dev.triptych.spark.table.InputSchema;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
@@ -90,25 +92,23 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
   private LoadedProblem examples() {
     ProblemSpec problem = experiment.problem();
     ModelSpec spec = problem.model();
-    LoadedInput input = named.load(loader, problem.test());
+    LoadedInput input = named.load(loader, problem.test(), problem.validationData());
     if (problem.numClasses() != null && spec.name().equals(ModelSpec.SOFTMAX)) {
       input = withClasses(input, problem.numClasses());
     }
     SummarizedData data = input.summarized();
     if (problem.classWeights() != null) {
       // Catalog datasets are documented with their mapped labels.
-      data =
-          data.with(
-                  ClassWeights.parse(
-                          problem.classWeights(),
-                          spec.labelKind(),
-                          named.catalogued() == null
-                              ? new ClassLabels(input.schema().classes())
-                              : null)
-                      .weigh(data.data()))
-              .profiled(loader.plan().statistics(data.data().numFeatures()));
+      input =
+          ClassWeights.parse(
+                  problem.classWeights(),
+                  spec.labelKind(),
+                  named.catalogued() == null ? new ClassLabels(input.schema().classes()) : null)
+              .weigh(input);
+      data = input.summarized().profiled(loader.plan().statistics(data.data().numFeatures()));
     }
     Model model = spec.build(data.data().numFeatures(), input.schema().classes().size());
+    requireKnownClasses(input, model);
     if (named.generated() == null && named.catalogued() == null && !spec.isUserDefined()) {
       InterceptWarning.addTo(loader.notes(), model, spec.lambda(), data.summary());
     }
@@ -122,11 +122,28 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
         spec.elasticNet() == 0
             && problem.classWeights() == null
             && problem.holdoutShare() == null
+            && problem.validationShare() == null
             && loader.notes().sample() == null
             && scaling.equals(named.defaultScale());
     Double optimum =
         isAsPublished ? named.optimum(spec.name(), spec.lambda(), spec.intercept()) : null;
     return problem(model, data, input, optimum, Map.of("scale", scaling));
+  }
+
+  private static void requireKnownClasses(LoadedInput input, Model model) {
+    JavaRDD<ExampleBlock> validation = input.validation();
+    int numClasses = input.schema().classes().size();
+    require(
+        validation == null
+            || model.labelKind() != LabelKind.CLASS
+            || validation
+                .filter(
+                    block ->
+                        IntStream.range(0, block.numRows())
+                            .anyMatch(r -> block.label(r) >= numClasses))
+                .isEmpty(),
+        "--validation: expected only the %d classes of the training data; remove the other rows",
+        numClasses);
   }
 
   private LoadedProblem ratings() {
@@ -151,7 +168,9 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
             problem.model().factors(),
             true,
             ratings.mean(),
-            problem.model().initScale());
+            experiment.compares() || experiment.arguments().options().containsKey("--init-scale")
+                ? problem.model().initScale()
+                : FactorizationMachine.INITIAL_SCALE_FOR_RATINGS);
     return problem(model, input.summarized(), input, null, sizes);
   }
 
@@ -214,6 +233,7 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
             schema.decimal(),
             schema.missingValues(),
             schema.indexBase());
-    return new LoadedInput(input.summarized(), extended, input.scaling(), input.ratings());
+    return new LoadedInput(
+        input.summarized(), extended, input.scaling(), input.ratings(), input.validation());
   }
 }

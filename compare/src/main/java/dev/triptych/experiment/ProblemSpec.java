@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param data a catalog name, a path, a table or a generator
  * @param shownName {@code data} without secrets
+ * @param validationData the rows that {@code --validation} names, unless it is a share
  * @param numClasses of softmax, if the data may lack some
  * @param details the options that change the objective, for {@code runs.json}
  */
@@ -21,6 +22,8 @@ public record ProblemSpec(
     String data,
     String shownName,
     @Nullable String test,
+    @Nullable String validationData,
+    @Nullable Double validationShare,
     ModelSpec model,
     ReadOptions reading,
     ColumnOptions columns,

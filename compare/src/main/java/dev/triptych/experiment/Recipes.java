@@ -59,6 +59,10 @@ record Recipes(
   /** Returns how to train like a run, up to the level of the headline. */
   Recipe of(Variant variant, TrainingRun run) {
     Map<String, String> options = optionsOf(variant);
+    if (variant.mode() == Mode.SYNC && experiment.problem().model().isFlexible()) {
+      options.put(
+          "--sync-algorithm", "--sync-algorithm " + experiment.sync().algorithm().optionName());
+    }
     List<String> words = new ArrayList<>(List.of("bin/triptych train"));
     words.addAll(options.values());
     words.add("--mode " + variant.mode().optionName());

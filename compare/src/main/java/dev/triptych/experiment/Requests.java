@@ -2,12 +2,15 @@ package dev.triptych.experiment;
 
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
 import dev.triptych.ml.training.Methods;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Translates an experiment's options into requests for the planner. */
@@ -42,7 +45,24 @@ record Requests(Experiment experiment) {
             budget.target()),
         sync.localPasses(),
         aggregation == null ? null : aggregation.optionName(),
-        refinement());
+        refinement(),
+        experiment.compares() || variant.mode() == Mode.MLLIB
+            ? Generalization.NONE
+            : generalization());
+  }
+
+  private Generalization generalization() {
+    ProblemSpec problem = experiment.problem();
+    Set<String> given = experiment.arguments().options().keySet();
+    return new Generalization(
+        problem.model().isFlexible(),
+        problem.validationData() != null,
+        problem.validationShare(),
+        null,
+        given.contains("--lambda") || given.contains("--elastic-net"),
+        Stream.of("--sync-algorithm", "--optimizer", "--local-passes", "--tolerance")
+            .anyMatch(given::contains),
+        null);
   }
 
   private @Nullable Choice<Boolean> refinement() {
@@ -69,7 +89,8 @@ record Requests(Experiment experiment) {
         limits(maxPasses, tolerance, null),
         localPasses,
         aggregation.optionName(),
-        null);
+        null,
+        Generalization.NONE);
   }
 
   private Request.Limits limits(

@@ -1,6 +1,8 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.Stragglers;
@@ -14,6 +16,7 @@ import dev.triptych.report.Runs;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.Slowdown;
 import dev.triptych.report.Verdict;
+import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.evaluate.TestMetric;
 import dev.triptych.spark.worker.TaskSlots;
 import java.time.Duration;
@@ -23,6 +26,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.spark.SparkContext;
@@ -156,9 +160,17 @@ final class RunLog {
         && test != null
         && weights != null
         && weights.length <= Experiment.MAX_COLLECTED
-        && problem.ratings() == null
         && DivergenceRule.isFinite(weights)) {
-      metrics.putAll(MllibEvaluation.of(model, weights, test));
+      Ratings ratings = problem.ratings();
+      metrics.putAll(
+          ratings == null
+              ? MllibEvaluation.of(model, weights, test)
+              : MllibEvaluation.ofRatings(model, weights, test, ratings.min(), ratings.max()));
+    }
+    Double rmse = metrics.get(Metric.RMSE.fieldName);
+    if (withAll && rmse != null && model.labelKind() == LabelKind.REAL) {
+      double deviation = Objects.requireNonNull(problem.constantMetrics().get(Metric.RMSE));
+      metrics.put(Metric.R2.fieldName, 1 - Math.pow(rmse / deviation, 2));
     }
     return metrics;
   }

@@ -2,6 +2,8 @@ package dev.triptych.peer;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.loss.PoissonLoss;
+import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.rdd.Broadcasts;
@@ -9,8 +11,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.api.java.function.Function;
 import org.apache.spark.broadcast.Broadcast;
 import org.apache.spark.ml.classification.ProbabilisticClassificationModel;
 import org.apache.spark.mllib.evaluation.BinaryClassificationMetrics;
@@ -28,7 +32,7 @@ public final class MllibEvaluation {
   private MllibEvaluation() {}
 
   /**
-   * The metrics by MLlib's names; none of regressions.
+   * The metrics by MLlib's names; of regressions only the mean Poisson deviance.
    *
    * @param weights length numParameters
    */
@@ -41,11 +45,13 @@ public final class MllibEvaluation {
         () -> {
           if (MllibModels.of(model, weights).orElse(null)
               instanceof ProbabilisticClassificationModel<?, ?>) {
-            double lossSum =
-                test.map(block -> model.lossSum(block.withWeights(null), shared.value()))
-                    .reduce(Double::sum);
-            double numRows = test.map(block -> (double) block.numRows()).reduce(Double::sum);
-            metrics.put("logLoss", lossSum / numRows);
+            metrics.put(
+                "logLoss",
+                mean(test, block -> model.lossSum(block.withWeights(null), shared.value())));
+          } else if (model instanceof LinearModel linear && linear.loss() instanceof PoissonLoss) {
+            metrics.put(
+                "deviance",
+                2 * mean(test, block -> model.lossSum(block.withWeights(null), shared.value())));
           }
           if (model.labelKind() == LabelKind.BINARY) {
             JavaRDD<Tuple2<Object, Object>> scored =
@@ -56,6 +62,30 @@ public final class MllibEvaluation {
           }
           return metrics;
         });
+  }
+
+  /**
+   * Returns the RMSE of ratings that are limited to a range, as the saved pipeline predicts them.
+   */
+  public static Map<String, Double> ofRatings(
+      Model model, double[] weights, JavaRDD<ExampleBlock> test, double min, double max) {
+    Broadcast<double[]> shared =
+        JavaSparkContext.fromSparkContext(test.context()).broadcast(weights);
+    Function<ExampleBlock, Double> squares =
+        block ->
+            IntStream.range(0, block.numRows())
+                .mapToDouble(
+                    r ->
+                        Math.max(min, Math.min(max, model.score(block, r, shared.value())))
+                            - block.label(r))
+                .map(error -> error * error)
+                .sum();
+    return Map.of("rmse", Math.sqrt(Broadcasts.destroyAfter(shared, () -> mean(test, squares))));
+  }
+
+  private static double mean(JavaRDD<ExampleBlock> test, Function<ExampleBlock, Double> sum) {
+    return test.map(sum).reduce(Double::sum)
+        / test.map(block -> (double) block.numRows()).reduce(Double::sum);
   }
 
   /** Score and label, 0 or 1, of each example. */

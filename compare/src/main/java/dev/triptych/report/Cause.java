@@ -184,6 +184,8 @@ record Cause(Side fast, Side slow) {
             case MAIN -> "";
             case REFINEMENT -> "only during the refinement with synchronous L-BFGS";
             case PRUNING -> "only when small weights were pruned after training";
+            case BEST_WEIGHTS -> "only when training returned to its best validated weights";
+            case INTERCEPT -> "only when the intercept was fitted after training";
           };
       if (!labels.isEmpty() && !when.isEmpty()) {
         sentences.add("%s %s %s.".formatted(Words.and(labels), level.words(), when));

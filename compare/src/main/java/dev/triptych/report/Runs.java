@@ -1,5 +1,6 @@
 package dev.triptych.report;
 
+import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.StalenessHistogram;
@@ -83,6 +84,7 @@ public final class Runs {
   }
 
   private static Point point(TracePoint point, boolean countsBytes, ExecutedPlan plan) {
+    Validation validation = point.validation();
     return new Point(
         point.seconds(),
         point.epochs(),
@@ -95,7 +97,9 @@ public final class Runs {
         point.nodeObjectives().stream().allMatch(Double::isFinite)
             ? point.nodeObjectives()
             : List.of(),
-        plan.equals(ExecutedPlan.NONE) ? null : plan.phaseOf(point).optionName());
+        plan.equals(ExecutedPlan.NONE) ? null : plan.phaseOf(point).optionName(),
+        validation == null ? null : finiteOrNull(validation.loss()),
+        validation == null ? null : finiteOrNull(validation.metric()));
   }
 
   private static Worker worker(WorkerActivity w) {

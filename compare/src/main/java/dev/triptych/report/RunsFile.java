@@ -393,8 +393,9 @@ public record RunsFile(
   /**
    * One trace point; see {@link dev.triptych.core.training.TracePoint}.
    *
-   * @param phase that led to the point: {@code warm-start}, {@code main}, {@code refinement} or
-   *     {@code pruning}; absent if the run has no plan
+   * @param phase that led to the point: {@code warm-start}, {@code main}, {@code refinement},
+   *     {@code best-weights}, {@code pruning} or {@code intercept}; absent if the run has no plan
+   * @param validationMetric AUC, accuracy, RMSE or deviance, by the kind of label
    */
   public record Point(
       double seconds,
@@ -406,8 +407,10 @@ public record RunsFile(
       @Nullable Double consensusDistance,
       @Nullable Integer maxStaleness,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Double> nodeObjectives,
-      @Nullable String phase) {
-    /** Creates a point without a phase. */
+      @Nullable String phase,
+      @Nullable Double validationLoss,
+      @Nullable Double validationMetric) {
+    /** Creates a point without a phase and without validation. */
     public Point(
         double seconds,
         double epochs,
@@ -428,6 +431,8 @@ public record RunsFile(
           consensusDistance,
           maxStaleness,
           nodeObjectives,
+          null,
+          null,
           null);
     }
   }

@@ -13,7 +13,7 @@ final class TraceCsv {
   /** The columns, named as in {@code runs.json}; a cell that has no meaning for a run is empty. */
   static final String COLUMNS =
       "mode,algorithm,seed,seconds,epochs,updates,objective,testMetric,bytes,consensusDistance,"
-          + "maxStaleness,bestNodeObjective,worstNodeObjective,conditions,phase";
+          + "maxStaleness,bestNodeObjective,worstNodeObjective,conditions,phase,validationLoss,validationMetric";
 
   private TraceCsv() {}
 

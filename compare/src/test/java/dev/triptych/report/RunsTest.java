@@ -77,7 +77,7 @@ class RunsTest {
     assertThat(read).isEqualTo(file);
     assertThat(read.runs()).extracting(Run::plan).containsExactly(decisions, List.of());
     assertThat(read.runs().get(0).from("merged").plan()).isEqualTo(decisions);
-    assertThat(TraceCsv.write(read).lines().map(line -> line.substring(line.lastIndexOf(',') + 1)))
+    assertThat(TraceCsv.write(read).lines().map(line -> line.split(",", -1)[14]))
         .containsExactly("phase", "warm-start", "warm-start", "main", "", "", "");
   }
 

@@ -21,6 +21,7 @@ public enum Setting implements OptionName {
   STEP_SIZE,
   SYNC_ALGORITHM,
   TOPOLOGY,
+  VALIDATION,
   WORKERS;
 
   /** Returns the command-line flag, which is the default spelling. */

@@ -2,6 +2,8 @@ package dev.triptych.spark;
 
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.TracePoint;
+import dev.triptych.spark.evaluate.Validator;
+import org.jspecify.annotations.Nullable;
 
 /** Hears how far a run is. Implementations return quickly and never throw. */
 @FunctionalInterface
@@ -29,4 +31,12 @@ public interface ProgressListener {
    * warm start.
    */
   default void began(Phase phase) {}
+
+  /**
+   * Returns the validator of a run whose budget {@linkplain
+   * dev.triptych.core.training.Budget#validates validates}.
+   */
+  default @Nullable Validator validator() {
+    return null;
+  }
 }

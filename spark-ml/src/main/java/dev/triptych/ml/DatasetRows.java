@@ -15,6 +15,7 @@ import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.data.OccurringFeatures;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Softmax;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Request;
@@ -35,6 +36,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.PredictionModel;
 import org.apache.spark.ml.PredictorParams;
 import org.apache.spark.ml.classification.Classifier;
@@ -42,6 +44,7 @@ import org.apache.spark.ml.feature.Instance;
 import org.apache.spark.ml.param.shared.HasAggregationDepth;
 import org.apache.spark.ml.param.shared.HasStandardization;
 import org.apache.spark.ml.param.shared.HasWeightCol;
+import org.apache.spark.ml.regression.FactorizationMachinesParams;
 import org.apache.spark.ml.regression.GeneralizedLinearRegression;
 import org.apache.spark.ml.util.DatasetUtils$;
 import org.apache.spark.rdd.RDD;
@@ -63,6 +66,7 @@ public final class DatasetRows implements AutoCloseable {
   private final Dataset<Row> table;
   private final double largestClass;
   private final Supplier<RDD<Instance>> checked;
+  private @Nullable DatasetRows validation;
   private Dataset<Row> executed;
   private @Nullable PackedRows packed;
   private int @Nullable [] columns;
@@ -88,6 +92,14 @@ public final class DatasetRows implements AutoCloseable {
    *     numbers
    */
   public static <E extends PredictorParams & ModeParams<?>> DatasetRows of(
+      E estimator, Dataset<?> dataset, @Nullable Integer numClasses) {
+    DatasetRows rows = ofAll(estimator, ValidationColumn.training(estimator, dataset), numClasses);
+    Dataset<?> validation = ValidationColumn.validation(estimator, dataset);
+    rows.validation = validation == null ? null : ofAll(estimator, validation, numClasses);
+    return rows;
+  }
+
+  private static <E extends PredictorParams & ModeParams<?>> DatasetRows ofAll(
       E estimator, Dataset<?> dataset, @Nullable Integer numClasses) {
     Column weight =
         estimator instanceof HasWeightCol weighted
@@ -155,6 +167,7 @@ public final class DatasetRows implements AutoCloseable {
     return params.getClass().equals(other.params.getClass())
         && largestClass == other.largestClass
         && aggregationDepth() == other.aggregationDepth()
+        && dropsAbsentFeatures() == other.dropsAbsentFeatures()
         && table.sameSemantics(other.table);
   }
 
@@ -164,10 +177,9 @@ public final class DatasetRows implements AutoCloseable {
         : TreeReduction.DEFAULT_DEPTH;
   }
 
-  private DatasetStatistics look() {
+  /** Reads and caches the rows; a Spark job. */
+  private PackedRows read(List<BlockSummary> parts) {
     boolean haveClasses = params instanceof Classifier;
-    List<BlockSummary> parts = new ArrayList<>();
-
     PackedRows rows =
         VectorRows.read(
             table,
@@ -182,6 +194,12 @@ public final class DatasetRows implements AutoCloseable {
           params.uid()
               + ": expected a valid label, a finite weight and finite features in every row");
     }
+    return rows;
+  }
+
+  private DatasetStatistics look() {
+    List<BlockSummary> parts = new ArrayList<>();
+    PackedRows rows = read(parts);
     FeatureStatistics labels = new FeatureStatistics(1);
     long numStored = 0;
     int numFeatures = 0;
@@ -207,7 +225,7 @@ public final class DatasetRows implements AutoCloseable {
     FeatureStatistics features = BlockSummary.featuresOf(parts);
     boolean dropsAbsent =
         CostModel.isWide(numFeatures)
-            && isLinear()
+            && dropsAbsentFeatures()
             && numStored < labels.numRows() * (double) numFeatures;
     if (dropsAbsent && parts.stream().allMatch(part -> part.hasOnlyOnes)) {
       FeatureHistogram occurring = rows.histogram(numFeatures);
@@ -273,6 +291,35 @@ public final class DatasetRows implements AutoCloseable {
         new DataProfile(seen.labels(), seen.features()));
   }
 
+  /**
+   * Reads the rows of {@code validationIndicatorCol} for this model, or returns null; a Spark job.
+   */
+  @Nullable JavaRDD<ExampleBlock> validation(Model model) {
+    if (validation == null) {
+      return null;
+    }
+    List<BlockSummary> parts = new ArrayList<>();
+    PackedRows rows = validation.read(parts);
+    parts.removeIf(part -> part.labels.numRows() == 0);
+    ValidationColumn.requireRows(params, parts.size());
+    LabelKind kind = model.labelKind();
+    for (BlockSummary part : parts) {
+      VectorRows.requireSize(statistics().numFeatures(), part.numFeatures);
+      requireLabels(kind, part.labels);
+      require(
+          !(model instanceof Softmax softmax) || part.classWeights.length <= softmax.numClasses(),
+          "validationIndicatorCol: expected only classes that the training rows have, got the label %d",
+          part.classWeights.length - 1);
+    }
+    String labelCol = ((PredictorParams) params).getLabelCol();
+    Shared<FeatureIndex> index =
+        columns == null ? null : new Shared<>(spark(), new FeatureIndex(columns), columns.length);
+    return rows.blocks()
+        .filter(block -> block.numRows() > 0)
+        .map(block -> kind == LabelKind.BINARY ? withSigns(block, labelCol) : block)
+        .map(block -> index == null ? block : index.get().restrict(block));
+  }
+
   /** Leaves out features that never occur. */
   private BlockTransform renumbering() {
     if (columns == null) {
@@ -282,19 +329,23 @@ public final class DatasetRows implements AutoCloseable {
     return block -> index.get().renumber(block);
   }
 
-  private BlockTransform preparation(LabelKind kind, DatasetStatistics seen) {
-    String labelCol = ((PredictorParams) params).getLabelCol();
+  private void requireLabels(LabelKind kind, FeatureStatistics seen) {
     LabelReader labels =
         new LabelReader(
             new LabelRule(kind, kind == LabelKind.BINARY ? Map.of(0.0, -1.0, 1.0, 1.0) : Map.of()));
-    for (double label : new double[] {seen.labels().min(0), seen.labels().max(0)}) {
+    for (double label : new double[] {seen.min(0), seen.max(0)}) {
       require(
           !Double.isNaN(labels.read(label)),
           "column %s: %s, got %s",
-          labelCol,
+          ((PredictorParams) params).getLabelCol(),
           labels.expected(label),
           label);
     }
+  }
+
+  private BlockTransform preparation(LabelKind kind, DatasetStatistics seen) {
+    String labelCol = ((PredictorParams) params).getLabelCol();
+    requireLabels(kind, seen.labels());
     double weightScale = seen.numRows() / seen.labels().weightSum();
     BlockTransform renumbering = renumbering();
     return block -> {
@@ -307,9 +358,12 @@ public final class DatasetRows implements AutoCloseable {
     return table.sparkSession().sparkContext();
   }
 
-  /** Whether weights of features that never occur are 0. */
-  private boolean isLinear() {
-    return params instanceof HasStandardization || params instanceof GeneralizedLinearRegression;
+  /** Returns true if features that never occur get weights of 0 without being trained. */
+  private boolean dropsAbsentFeatures() {
+    return params instanceof HasStandardization
+        || params instanceof GeneralizedLinearRegression
+        || (params instanceof FactorizationMachinesParams
+            && !EarlierCheckpoints.areResumed(params, spark()));
   }
 
   private static ExampleBlock withSigns(ExampleBlock block, String labelCol) {
@@ -329,6 +383,9 @@ public final class DatasetRows implements AutoCloseable {
   public void close() {
     if (packed != null) {
       packed.close();
+    }
+    if (validation != null) {
+      validation.close();
     }
   }
 }

@@ -4,14 +4,17 @@ import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.regression.FMRegressor;
 import dev.triptych.ml.training.Residuals;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.model.MllibModels;
 import java.util.Arrays;
 import org.apache.spark.ml.param.shared.HasStandardization;
+import org.apache.spark.ml.regression.FactorizationMachinesParams;
 import org.apache.spark.ml.regression.LinearRegression;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +37,7 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
    */
   public static Solver<Fit> of(
       ModeParams<?> params, DatasetRows rows, Objective objective, double @Nullable [] start) {
-    double[] factors = new double[objective.model().numFeatures()];
+    double[] factors = new double[rows.statistics().features().numFeatures()];
     Arrays.fill(factors, 1);
     if (params instanceof HasStandardization linear) {
       factors = rows.statistics().factors(linear.getStandardization());
@@ -68,31 +71,67 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
     double[] effective = new double[factors.length];
     Arrays.setAll(effective, j -> features.min(j) == 0 && features.max(j) == 0 ? 1 : factors[j]);
     Objective problem = trained;
-    return ModeTraining.of(
-        params,
-        problem,
-        request -> rows.assign(request, problem.model()),
-        FeatureTransform.unlessOnes(effective),
-        (planned, run) ->
-            new Fit(
-                model,
-                columns.weightsTo(run.collectedWeights(), model),
-                run,
-                params instanceof LinearRegression ? planned.residuals() : null));
+    return new ModeTraining(
+            params, weightDecay(params, rows), () -> rows.validation(problem.model()))
+        .solver(
+            problem,
+            request -> rows.assign(request, problem.model()),
+            FeatureTransform.unlessOnes(effective),
+            (planned, run) ->
+                new Fit(
+                    model,
+                    columns.weightsTo(run.collectedWeights(), model),
+                    run,
+                    params instanceof LinearRegression ? planned.residuals() : null));
   }
 
-  /** Trains on data whose feature j is multiplied by {@code factors[j]} already. */
-  public static Solver<Fit> of(
-      ModeParams<?> params, TrainingData data, Objective objective, double[] factors) {
+  /**
+   * MLlib's AdamW decays the weights by {@code regParam} whatever the gradient's size, so the label
+   * sets its unit. Its {@code gd} solver has an L2 penalty.
+   */
+  private static @Nullable WeightDecay weightDecay(ModeParams<?> params, DatasetRows rows) {
+    if (!(params instanceof FactorizationMachinesParams machine)
+        || !machine.isSet(machine.regParam())
+        || machine.getSolver().equals("gd")) {
+      return null;
+    }
+    double unit = params instanceof FMRegressor ? rows.statistics().labelDeviation() : 1;
+    return new WeightDecay(machine.getRegParam() * unit, 0);
+  }
+
+  /**
+   * Factorizes ratings with weight decay. The test set of the data is the validation set.
+   *
+   * @param factors null, or by feature: the objective of a checkpoint without weight decay refers
+   *     to the values times these
+   */
+  public static Solver<Fit> ofRatings(
+      ModeParams<?> params,
+      TrainingData data,
+      Objective objective,
+      WeightDecay weightDecay,
+      double @Nullable [] factors) {
     Model model = objective.model();
-    TrainedColumns columns = new TrainedColumns(null, factors);
-    return ModeTraining.of(
-        params,
-        objective,
-        request -> SummarizedData.of(data, "ratings"),
-        null,
-        (planned, run) ->
-            new Fit(model, columns.weightsTo(run.collectedWeights(), model), run, null));
+    TrainingData training =
+        TrainingData.of(
+            data.blocks(),
+            data.numFeatures(),
+            data.rowsPerWorker(),
+            data.numStored(),
+            data.meanSquaredNorm());
+    return new ModeTraining(params, weightDecay, data::test)
+        .solver(
+            objective,
+            request -> SummarizedData.of(training, "ratings"),
+            factors,
+            (planned, run) -> {
+              double[] weights = run.collectedWeights();
+              if (factors != null
+                  && planned.plan().request().generalization().weightDecay() == null) {
+                weights = new TrainedColumns(null, factors).weightsTo(weights, model);
+              }
+              return new Fit(model, weights, run, null);
+            });
   }
 
   /** MLlib's own model of these weights, of the class that goes with the kind of model. */

@@ -16,7 +16,6 @@ import org.apache.spark.ml.param.IntParam;
 import org.apache.spark.ml.param.LongParam;
 import org.apache.spark.ml.param.Param;
 import org.apache.spark.ml.param.ParamValidators;
-import org.apache.spark.ml.param.Params;
 
 /**
  * What our estimators have beyond MLlib's: the mode, and what belongs to it. Names and meanings are
@@ -25,7 +24,7 @@ import org.apache.spark.ml.param.Params;
  *
  * @param <E> the estimator, returned by every setter
  */
-public interface ModeParams<E> extends Params {
+public interface ModeParams<E> extends ValidationParams<E> {
   /** Sets the defaults; every estimator's constructor calls this. */
   static void setDefaults(ModeParams<?> estimator) {
     estimator.setDefault(estimator.mode(), "sync");
@@ -109,7 +108,7 @@ public interface ModeParams<E> extends Params {
   default Param<String> syncAlgorithm() {
     return choice(
         "syncAlgorithm",
-        "algorithm for sync mode; lbfgs uses maxIter and tol, the others epochs and stepSize",
+        "algorithm for sync mode; lbfgs uses maxIter and tol, the others epochs and stepSize; if not set, factorization machines and networks with enough rows use sgd",
         Arrays.stream(SyncSettings.Algorithm.values())
             .map(SyncSettings.Algorithm::optionName)
             .toList());
@@ -190,7 +189,7 @@ public interface ModeParams<E> extends Params {
         this,
         "epochs",
         "passes over the data (> 0), counted over all workers together; not used by lbfgs;"
-            + " setting it, even to 10, turns off early stopping and the default refinement",
+            + " setting it, even to 10, turns off the default early stopping and refinement",
         ParamValidators.gt(0));
   }
 

@@ -10,12 +10,18 @@ import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.Setting;
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
@@ -50,12 +56,22 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Translates an estimator's params into a request and a trainer, and executes the plan. */
-record ModeTraining(ModeParams<?> params) {
+/**
+ * Translates an estimator's params into a request and a trainer, and executes the plan.
+ *
+ * @param weightDecay what {@code regParam} means for a factorization, or null for an L2 penalty
+ * @param validation loads the rows of {@code validationIndicatorCol}, or returns null
+ */
+record ModeTraining(
+    ModeParams<?> params,
+    @Nullable WeightDecay weightDecay,
+    Supplier<@Nullable JavaRDD<ExampleBlock>> validation) {
   private static final Logger LOG = LoggerFactory.getLogger(ModeTraining.class);
 
   /**
@@ -65,18 +81,15 @@ record ModeTraining(ModeParams<?> params) {
    * @param factors null, or by feature: the objective refers to the values times these
    * @param result makes the result of a run, while its rows are still cached
    */
-  static <T> Solver<T> of(
-      ModeParams<?> params,
+  <T> Solver<T> solver(
       Objective objective,
       Function<Request, SummarizedData> rows,
       double @Nullable [] factors,
       BiFunction<PlannedRun, TrainingRun, T> result) {
-    ModeTraining training = new ModeTraining(params);
+
     return new Solver<>(
-        () ->
-            training.withPlan(
-                objective, rows, factors, run -> result.apply(run, training.fit(run))),
-        () -> training.withPlan(objective, rows, factors, run -> run.plan().decisions()));
+        () -> withPlan(objective, rows, factors, run -> result.apply(run, fit(run))),
+        () -> withPlan(objective, rows, factors, run -> run.plan().decisions()));
   }
 
   /** Prepares the data, whose caches last until the action returns. */
@@ -85,17 +98,18 @@ record ModeTraining(ModeParams<?> params) {
       Function<Request, SummarizedData> rows,
       double @Nullable [] factors,
       Function<PlannedRun, T> action) {
-    Request request = request();
+    Request request = request(objective.model());
     SummarizedData input = rows.apply(request);
     TrainingData data = input.data();
     try (TrainingSession session =
         new TrainingSession(objective, input, factors, params.getSeed())) {
+      session.withValidation(validation.get());
       TrainingMethod method =
           switch (params.getMode()) {
             case "sync" ->
                 params.isModelParallel()
                     ? modelParallel(session, objective)
-                    : sync(objective, data);
+                    : sync(request, objective, data);
             case "gossip" -> gossip(objective, data);
             default -> async(objective, data);
           };
@@ -105,6 +119,7 @@ record ModeTraining(ModeParams<?> params) {
 
   private TrainingRun fit(PlannedRun planned) {
     Solver.log(params, planned.plan().decisions());
+    IgnoredParams.warn(params, planned.plan());
     ProgressListener phases =
         new ProgressListener() {
           @Override
@@ -116,7 +131,8 @@ record ModeTraining(ModeParams<?> params) {
           }
         };
     Map<Setting, String> names = new HashMap<>(ParamNames.NAMES);
-    if (planned.plan().lbfgs() != null) {
+    if (planned.plan().lbfgs() != null
+        || (planned.plan().safeguards().isActive() && !params.isSet(params.epochs()))) {
       names.put(Setting.EPOCHS, "maxIter");
     }
     TrainingRun run =
@@ -131,7 +147,7 @@ record ModeTraining(ModeParams<?> params) {
     return run;
   }
 
-  private Request request() {
+  private Request request(Model model) {
     Method method =
         switch (params.getMode()) {
           case "sync" -> Methods.sync(algorithm(), params.isModelParallel());
@@ -144,22 +160,35 @@ record ModeTraining(ModeParams<?> params) {
         params.isDefined(params.numWorkers())
             ? new Choice<>(params.getNumWorkers(), Choice.SET)
             : null,
-        // L-BFGS uses maxIter and tol instead of the step params and epochs.
-        method.isLbfgs() ? Request.StepSettings.NONE : steps(),
+        steps(),
         new Request.Limits(
-            params.isSet(params.epochs()) && !method.isLbfgs() ? (Double) params.getEpochs() : null,
+            params.isSet(params.epochs()) ? (Double) params.getEpochs() : null,
             params.getEpochs(),
             new StopRule(params.getMaxIter(), params.getTol()),
-            params.hasParam("tol") && params.isSet(params.getParam("tol")),
+            isSet("tol"),
             null),
         params.isDefined(params.localPasses()) ? (Integer) params.getLocalPasses() : null,
         params.isDefined(params.aggregation()) ? params.getAggregation() : null,
         params.isDefined(params.refinement())
             ? new Choice<>(params.getRefinement(), Choice.SET)
-            : null);
+            : null,
+        new Generalization(
+            model instanceof FactorizationMachine || model instanceof MultilayerPerceptron,
+            ValidationColumn.isSet(params),
+            params.isDefined(params.validationFraction())
+                ? (Double) params.getValidationFraction()
+                : null,
+            weightDecay,
+            isSet("regParam"),
+            isSet("syncAlgorithm") || params.getLocalPasses() > 0,
+            isSet("maxIter") ? (Integer) params.getMaxIter() : null));
   }
 
-  private TrainingMethod sync(Objective objective, TrainingData data) {
+  private boolean isSet(String name) {
+    return params.hasParam(name) && params.isSet(params.getParam(name));
+  }
+
+  private TrainingMethod sync(Request request, Objective objective, TrainingData data) {
     SyncSettings.Algorithm algorithm = algorithm();
     boolean isLbfgs = algorithm == SyncSettings.Algorithm.LBFGS;
     Aggregation aggregation =
@@ -168,7 +197,10 @@ record ModeTraining(ModeParams<?> params) {
             : isLbfgs
                 ? TrainingMethod.Sync.fastestAggregation(objective.model(), data)
                 : Aggregation.TREE;
-    ModelFootprint.sync(isLbfgs, aggregation).check("sync", objective.model(), data);
+    Generalization asked = request.generalization();
+    boolean mayBeReplaced = asked.isFlexible() && !asked.isAlgorithmSet();
+    ModelFootprint.sync(isLbfgs && !mayBeReplaced, aggregation)
+        .check("sync", objective.model(), data);
     return new TrainingMethod.Sync(
         new SyncTrainer(),
         algorithm,

@@ -23,6 +23,7 @@ final class ParamNames {
           Map.entry(Setting.STEP_SIZE, "stepSize"),
           Map.entry(Setting.SYNC_ALGORITHM, "syncAlgorithm"),
           Map.entry(Setting.TOPOLOGY, "topology"),
+          Map.entry(Setting.VALIDATION, "validationFraction"),
           Map.entry(Setting.WORKERS, "numWorkers"));
 
   private ParamNames() {}

@@ -1,5 +1,6 @@
 package dev.triptych.ml;
 
+import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
@@ -55,11 +56,13 @@ public record RunSummary(TrainingRun run) {
    * The trace, one row per evaluated snapshot: {@code seconds} on the training clock, {@code
    * epochs}, {@code updates}, {@code objective} (as the estimator minimizes it), {@code bytes} sent
    * so far, and {@code consensusDistance} (gossip) and {@code maxStaleness} (async), null where
-   * they mean nothing, and the {@code phase} of the plan.
+   * they mean nothing, the {@code phase} of the plan, and {@code validationLoss} and {@code
+   * validationMetric} (AUC, accuracy, RMSE or deviance), null where the run was not validated.
    */
   public Dataset<Row> trace() {
     List<Row> rows = new ArrayList<>();
     for (TracePoint point : run.trace()) {
+      Validation validation = point.validation();
       rows.add(
           RowFactory.create(
               point.seconds(),
@@ -69,13 +72,15 @@ public record RunSummary(TrainingRun run) {
               point.bytes(),
               point.consensusDistance(),
               point.maxStaleness(),
-              run.plan().phaseOf(point).optionName()));
+              run.plan().phaseOf(point).optionName(),
+              validation == null ? null : (Double) validation.loss(),
+              validation == null ? null : (Double) validation.metric()));
     }
     StructType schema =
         StructType.fromDDL(
             "seconds DOUBLE NOT NULL, epochs DOUBLE NOT NULL, updates BIGINT NOT NULL, objective"
                 + " DOUBLE NOT NULL, bytes BIGINT NOT NULL, consensusDistance DOUBLE, maxStaleness"
-                + " INT, phase STRING NOT NULL");
+                + " INT, phase STRING NOT NULL, validationLoss DOUBLE, validationMetric DOUBLE");
     return SparkSession.active().createDataFrame(rows, schema);
   }
 }

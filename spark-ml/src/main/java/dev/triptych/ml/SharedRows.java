@@ -10,6 +10,7 @@ import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.catalyst.plans.logical.Filter;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.Project;
 import org.apache.spark.sql.catalyst.plans.logical.SubqueryAlias;
@@ -62,8 +63,8 @@ public final class SharedRows implements AutoCloseable {
   /** Returns the owner of the wanted rows' cache, or null if the dataset is not shared. */
   static @Nullable DatasetRows load(Dataset<?> dataset, DatasetRows wanted) {
     LogicalPlan plan = dataset.queryExecution().analyzed();
-    while (plan instanceof Project project) {
-      plan = project.child();
+    while (plan instanceof Project || plan instanceof Filter) {
+      plan = plan.children().head();
     }
     SharedRows shared = plan instanceof SubqueryAlias marked ? OPEN.get(marked.alias()) : null;
     return shared == null ? null : shared.load(wanted);

@@ -24,6 +24,7 @@ public record Solver<M>(Supplier<M> model, Supplier<List<Decision>> plan) {
     return new Solver<>(
         () -> {
           log(params, plan);
+          IgnoredParams.warnForMllib(params);
           return model.get();
         },
         () -> plan);

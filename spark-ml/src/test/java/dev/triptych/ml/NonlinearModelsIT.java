@@ -96,6 +96,7 @@ class NonlinearModelsIT {
             .setLabelCol("number")
             .setFitIntercept(false)
             .setRegParam(2)
+            .setSolver("gd")
             .setTol(1e-12)
             .fit(DATA)
             .linear()

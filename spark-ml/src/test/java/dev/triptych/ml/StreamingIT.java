@@ -106,7 +106,7 @@ class StreamingIT {
       Objective objective =
           new Objective(new LinearModel(new LogisticLoss(), factors.length, true), 0);
       long bytes =
-          new ModeTraining(estimator)
+          new ModeTraining(estimator, null, () -> null)
               .withPlan(
                   objective,
                   request -> rows.assign(request, objective.model()),

@@ -1,5 +1,6 @@
 package dev.triptych.sync;
 
+import dev.triptych.core.training.EarlyStopping;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
@@ -7,12 +8,17 @@ import dev.triptych.core.training.TargetRule;
 import dev.triptych.sync.algorithm.Algorithm;
 import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the trace of a model-parallel run. All workers see the same numbers and stop together. */
 record ColumnObserver(
-    TrainingPlan plan, ColumnWorker worker, ColumnPeers peers, List<TaskResult.Point> trace)
+    TrainingPlan plan,
+    ColumnWorker worker,
+    ColumnPeers peers,
+    List<TaskResult.Point> trace,
+    BiPredicate<Progress, double[]> validation)
     implements Algorithm.Observer {
   @Override
   public @Nullable StopReason see(
@@ -23,13 +29,24 @@ record ColumnObserver(
       boolean isLast) {
     boolean isRepeated =
         !trace.isEmpty() && trace.get(trace.size() - 1).progress().updates() == updates;
-    if (isRepeated || (updates % plan.snapshotInterval() != 0 && !isLast)) {
+    RunSettings run = plan.settings().run();
+    boolean isCheck =
+        run.budget().validates()
+            && updates > 0
+            && EarlyStopping.isDue(trace.get(trace.size() - 1).progress().epochs(), epochs);
+    if (isRepeated || (updates % plan.snapshotInterval() != 0 && !isLast && !isCheck)) {
       return null;
     }
-    RunSettings run = plan.settings().run();
     double value = peers.offClock(() -> known != null ? known : worker.objective(weights.get()));
     double seconds = peers.timeline.seconds();
-    trace.add(new TaskResult.Point(new Progress(updates, seconds, epochs, peers.bytes), value));
+    Progress at = new Progress(updates, seconds, epochs, peers.bytes);
+    trace.add(new TaskResult.Point(at, value));
+    if (isCheck
+        && Double.isFinite(value)
+        && peers.offClock(() -> validation.test(at, weights.get()))
+        && !TargetRule.isReached(run.target(), value)) {
+      return StopReason.COMPLETED;
+    }
     return TargetRule.stopReason(
         !Double.isFinite(value),
         TargetRule.isReached(run.target(), value),

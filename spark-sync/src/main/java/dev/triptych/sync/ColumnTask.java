@@ -13,6 +13,7 @@ import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerThreads;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 
 /**
  * Runs the model-parallel workers of one task, each in its own thread.
@@ -32,12 +33,18 @@ record ColumnTask(ColumnPlan plan, List<Shared<ColumnPlan.Slice>> slices, boolea
     try (HeapReservation unused =
         new HeapReservation(plan.whole().heapBytes(numFeatures * model.parametersPerFeature()))) {
       results =
-          WorkerThreads.runAll(workers, each -> train(each, peers.get(workers.indexOf(each))));
+          WorkerThreads.runAll(
+              workers,
+              each ->
+                  train(
+                      each,
+                      peers.get(workers.indexOf(each)),
+                      question -> TaskValidation.ask(task, ring, question)));
     }
     result.takeOver(results);
   }
 
-  private TaskResult train(Worker worker, TaskPeers peers) {
+  private TaskResult train(Worker worker, TaskPeers peers, Predicate<TaskValidation.Slice> driver) {
     int index = worker.index();
     int[] features = features(worker);
     ColumnPlan.Slice slice =
@@ -45,7 +52,15 @@ record ColumnTask(ColumnPlan plan, List<Shared<ColumnPlan.Slice>> slices, boolea
             ? ColumnPlan.Slice.of(plan.objective(), InitialWeights.zero(), features, index)
             : slices.get(index).get();
     TaskResult result = new TaskResult(worker.numWorkers());
-    double[] weights = new ColumnWorker(plan, slice, worker.rows(), peers, index).train(result);
+    double[] weights =
+        new ColumnWorker(plan, slice, worker.rows(), peers, index)
+            .train(
+                result,
+                (at, own) -> {
+                  SparseWeights part =
+                      SparseWeights.expand(own, features, plan.objective().model());
+                  return driver.test(new TaskValidation.Slice(at, part.indices(), part.values()));
+                });
     result.usedBatches[index] = peers.batches;
     result.busySeconds[index] = peers.busySeconds();
     if (returnsWeights && result.reason != StopReason.DIVERGED) {

@@ -9,6 +9,7 @@ import dev.triptych.core.minimizer.Evaluation;
 import dev.triptych.core.minimizer.Reduction;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.timeline.Activity;
+import dev.triptych.core.training.Progress;
 import dev.triptych.sync.algorithm.Algorithm;
 import dev.triptych.sync.algorithm.MiniBatches;
 import dev.triptych.sync.algorithm.ModelParallelGradient;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -62,15 +64,26 @@ final class ColumnWorker implements Workers {
         });
   }
 
-  /** Trains, and fills in the result's trace and totals. Returns the slice's final weights. */
-  double[] train(TaskResult result) {
+  /**
+   * Trains, and fills in the result's trace and totals. Returns the slice's final weights.
+   *
+   * @param validation takes the slice at a check, and returns true to stop
+   */
+  double[] train(TaskResult result, BiPredicate<Progress, double[]> validation) {
     peers.timeline.resume(peers.now());
     peers.timeline.record(Activity.COMPUTING, peers.now());
     Algorithm.Outcome outcome =
         plan.whole()
             .ofSlice(slice.objective(), coordinates())
             .on(this)
-            .run(slice.start(), new ColumnObserver(plan.whole(), this, peers, result.trace));
+            .run(
+                slice.start(),
+                new ColumnObserver(
+                    plan.whole(),
+                    this,
+                    peers,
+                    result.trace,
+                    (at, own) -> validation.test(at, withOneIntercept(own.clone()))));
     double[] weights = peers.offClock(() -> withOneIntercept(outcome.weights()));
     result.reason = outcome.reason();
     result.updates = outcome.updates();

@@ -1,6 +1,7 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.training.EarlyStopping;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Snapshot;
@@ -11,6 +12,7 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
+import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.sync.algorithm.Algorithm;
 import dev.triptych.sync.algorithm.RecoveryPoint;
 import dev.triptych.sync.algorithm.TrainingPlan;
@@ -36,6 +38,7 @@ final class JobObserver implements Algorithm.Observer {
   private final @Nullable SyncCheckpoints checkpoints;
   private final CheckpointSchedule schedule;
   private long latest = -1;
+  private double checkedEpochs;
   private @Nullable StopReason reason;
 
   JobObserver(
@@ -63,6 +66,7 @@ final class JobObserver implements Algorithm.Observer {
             workers.now());
     if (from != null) {
       latest = from.progress().updates();
+      checkedEpochs = from.progress().epochs();
       workers.bytes = from.progress().bytes();
       from.trace().forEach(point -> points.put(point.updates(), point));
     }
@@ -93,8 +97,16 @@ final class JobObserver implements Algorithm.Observer {
       progress.progressed(Math.min(run.epochs(), epochs), run.epochs());
       boolean isOutOfTime = !isLast && run.isOutOfTime(timeline.seconds());
       Progress here = new Progress(updates, timeline.seconds(), epochs, workers.bytes);
-      boolean isReached = keep(here, weights, value, isLast || isOutOfTime);
+      Validator validator = progress.validator();
+      boolean isCheck =
+          validator != null && updates > 0 && EarlyStopping.isDue(checkedEpochs, epochs);
+      boolean isReached = keep(here, weights, value, isLast || isOutOfTime || isCheck);
       reason = TargetRule.stopReason(false, isReached, () -> isOutOfTime);
+      if (validator != null && isCheck) {
+        checkedEpochs = epochs;
+        boolean stops = validator.check(here, weights.get());
+        reason = reason == null && stops ? StopReason.COMPLETED : reason;
+      }
       timeline.resume(workers.now());
     }
     return reason;
@@ -102,21 +114,21 @@ final class JobObserver implements Algorithm.Observer {
 
   /** Notes what the trace needs; whether the target is reached, as far as that is known. */
   private boolean keep(
-      Progress here, Supplier<double[]> weights, @Nullable Double value, boolean isLast) {
+      Progress here, Supplier<double[]> weights, @Nullable Double value, boolean isWanted) {
     long updates = here.updates();
     Double target = run.target();
     if (value != null) {
       points.put(updates, new TracePoint(here, value, null));
     }
     boolean isReached = value != null && TargetRule.isReached(target, value);
-    if (snapshots.isDue(updates) || isLast || isReached) {
+    if (snapshots.isDue(updates) || isWanted || isReached) {
       Snapshot snapshot = new Snapshot(here, weights.get());
       snapshots.keep(updates, snapshot);
-      if (value == null && target != null) {
+      if (value == null && (target != null || progress.validator() != null)) {
         TracePoint point = SnapshotEvaluator.trace(objective, data, List.of(snapshot)).get(0);
         points.put(updates, point);
         progress.evaluated(point);
-        return point.objective() <= target;
+        return TargetRule.isReached(target, point.objective());
       }
     }
     return isReached;

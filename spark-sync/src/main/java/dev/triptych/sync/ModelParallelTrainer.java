@@ -113,7 +113,8 @@ public record ModelParallelTrainer(
             progress);
     List<TaskResult> results = tasks.run();
     List<SparseWeights> parts = results.stream().flatMap(each -> each.slices.stream()).toList();
-    SparseWeights weights = parts.isEmpty() ? null : SparseWeights.merge(parts);
+    SparseWeights weights =
+        parts.isEmpty() ? null : tasks.select(results.get(0), SparseWeights.merge(parts));
     if (weights != null && sink != null) {
       sink.accept(weights);
     }

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.function.LongConsumer;
 import org.apache.spark.SparkException;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.jspecify.annotations.Nullable;
 
 /** One Spark job of long-running tasks, seen from the driver. It ends at the first failure. */
 final class StayingJob implements AutoCloseable {
@@ -43,7 +44,8 @@ final class StayingJob implements AutoCloseable {
       TrainingPlan plan,
       WorkerGroup workers,
       GangLaunch launch,
-      long firstStep) {
+      long firstStep,
+      @Nullable TaskValidation validation) {
     RunSettings run = plan.settings().run();
     Desk desk = Desk.open(jobId);
     this.spark = spark;
@@ -52,6 +54,9 @@ final class StayingJob implements AutoCloseable {
     this.launch = launch;
     this.tasks = new Rendezvous(desk, workers.numTasks(), run.maxWait());
     this.reports = new TaskReports(desk);
+    if (validation != null) {
+      validation.serve(desk);
+    }
     if (plan.settings().backupWorkers() > 0) {
       int numUsed = run.numWorkers() - plan.settings().backupWorkers();
       new Arrivals(desk, new FirstArrivals(run.numWorkers(), numUsed, firstStep), plan.maxWait());

@@ -4,6 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
@@ -12,6 +13,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
+import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.GangLaunch;
 import dev.triptych.spark.worker.Timeouts;
@@ -55,6 +57,7 @@ final class StayingTasks {
   private final boolean savesPoints;
   private final SyncCheckpoints checkpoints;
   private final Gang gang;
+  private final @Nullable TaskValidation validation;
   private byte @Nullable [] point;
   private Progress start = new Progress(0, 0, 0, 0);
   private long clockNanos;
@@ -79,7 +82,9 @@ final class StayingTasks {
     this.run = plan.settings().run();
     this.spark = JavaSparkContext.fromSparkContext(data.blocks().context());
     this.savesPoints = work.isRecoverable() && hasRoomForPoints();
-    this.checkpoints = new SyncCheckpoints(plan, data);
+    Validator validator = progress.validator();
+    this.validation = validator == null ? null : new TaskValidation(validator, run.numWorkers());
+    this.checkpoints = new SyncCheckpoints(plan, data, validator);
     RecoveryPoint saved = checkpoints.read();
     if (saved != null) {
       continueFrom(saved.encode());
@@ -148,7 +153,8 @@ final class StayingTasks {
     String jobId = numJobs == 0 ? runId : runId + "-" + numJobs;
     numJobs++;
     Broadcast<byte[]> from = point == null ? null : spark.broadcast(point);
-    try (StayingJob job = new StayingJob(jobId, spark, plan, workers, launch, start.updates())) {
+    try (StayingJob job =
+        new StayingJob(jobId, spark, plan, workers, launch, start.updates(), validation)) {
       TaskReports reports = job.reports();
       try {
         return job.run(
@@ -205,6 +211,13 @@ final class StayingTasks {
   private static boolean readRows(List<Worker> workers) {
     workers.forEach(worker -> worker.rows().forEach(block -> {}));
     return true;
+  }
+
+  /** Returns the final weights of a model-parallel run: the last, or the best validated ones. */
+  SparseWeights select(TaskResult first, SparseWeights last) {
+    return validation == null
+        ? last
+        : validation.best(first.trace.get(first.trace.size() - 1).progress(), last);
   }
 
   TrainingRun result(List<TaskResult> results) {

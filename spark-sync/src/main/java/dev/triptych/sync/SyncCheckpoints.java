@@ -7,6 +7,7 @@ import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.checkpoint.Fingerprint;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.sync.algorithm.RecoveryPoint;
 import dev.triptych.sync.algorithm.TrainingPlan;
 import java.io.IOException;
@@ -31,10 +32,12 @@ final class SyncCheckpoints {
   private final Configuration conf;
   private final Map<String, String> fingerprint;
   private final @Nullable CheckpointDirectory directory;
+  private final @Nullable Validator validator;
   private int numWritten;
 
   /** Reads all rows once if the run writes or resumes checkpoints. */
-  SyncCheckpoints(TrainingPlan plan, TrainingData data) {
+  SyncCheckpoints(TrainingPlan plan, TrainingData data, @Nullable Validator validator) {
+    this.validator = validator;
     Checkpoints saving = plan.settings().checkpoints();
     this.plan = plan;
     this.conf = HadoopConf.of(data.blocks().context());
@@ -98,6 +101,9 @@ final class SyncCheckpoints {
 
   /** Writes an encoded point; a failure is logged and does not end the run. */
   void write(double epochs, byte[] point) {
+    if (validator != null) {
+      validator.save();
+    }
     try {
       if (Objects.requireNonNull(directory)
           .write(

@@ -145,6 +145,21 @@ public record SyncSettings(
         resumeFrom);
   }
 
+  /** Returns the same settings with another algorithm. */
+  public SyncSettings with(Algorithm other) {
+    return new SyncSettings(
+        run,
+        other,
+        aggregation,
+        weightsWanted,
+        backupWorkers,
+        localSteps,
+        localPasses,
+        stop,
+        checkpoints,
+        resumeFrom);
+  }
+
   /** Returns the same settings with another rule for {@code lbfgs}. */
   public SyncSettings with(StopRule rule) {
     return new SyncSettings(

@@ -40,7 +40,7 @@ public final class SyncTrainer implements Trainer<SyncSettings> {
   /** Each step is a Spark job. */
   static TrainingRun trainInJobs(
       TrainingPlan plan, TrainingData data, long preparationNanos, ProgressListener progress) {
-    SyncCheckpoints checkpoints = new SyncCheckpoints(plan, data);
+    SyncCheckpoints checkpoints = new SyncCheckpoints(plan, data, progress.validator());
     RecoveryPoint from = checkpoints.read();
     long before = from == null ? 0 : Math.round(from.progress().seconds() * 1e9);
     StepTimeline timeline = new StepTimeline(before + preparationNanos);

@@ -1,6 +1,7 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.training.EarlyStopping;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
@@ -25,6 +26,7 @@ final class TaskObserver implements Algorithm.Observer {
   private final long interval;
   private final TaskRecovery recovery;
   private long latest = -1;
+  private double checkedEpochs;
   private @Nullable StopReason reason;
 
   TaskObserver(TaskRun here, @Nullable RecoveryPoint from) {
@@ -35,6 +37,7 @@ final class TaskObserver implements Algorithm.Observer {
         new TaskRecovery(here, from == null ? new Progress(0, 0, 0, 0) : from.progress());
     if (from != null) {
       latest = from.progress().updates();
+      checkedEpochs = from.progress().epochs();
       here.result().bytes = from.progress().bytes();
       for (TracePoint point : from.trace()) {
         here.result().trace.add(new TaskResult.Point(point.progress(), point.objective()));
@@ -61,19 +64,43 @@ final class TaskObserver implements Algorithm.Observer {
     if (updates == latest) {
       return reason;
     }
-    if (updates % interval != 0 && !isLast) {
+    boolean isCheck =
+        plan.settings().run().budget().validates()
+            && updates > 0
+            && EarlyStopping.isDue(checkedEpochs, epochs);
+    if (updates % interval != 0 && !isLast && !isCheck) {
       return null;
     }
     latest = updates;
     here.timeline().pause(HostClock.nanos());
     try {
       reason = evaluate(updates, epochs, weights, objective, isLast);
+      if (isCheck) {
+        checkedEpochs = epochs;
+        boolean stops = validate(weights);
+        reason = reason == null && stops ? StopReason.COMPLETED : reason;
+      }
       return reason;
     } catch (InterruptedException e) {
       throw new StayingTask.WorkerException(e);
     } finally {
       here.timeline().resume(HostClock.nanos());
     }
+  }
+
+  /** Returns true, in all tasks, if the run should stop at the latest trace point. */
+  private boolean validate(Supplier<double[]> weights) throws InterruptedException {
+    double[] stops = {0};
+    if (here.isFirst()) {
+      Progress at = here.result().trace.get(here.result().trace.size() - 1).progress();
+      stops[0] =
+          TaskValidation.ask(
+                  here.task(), here.ring(), new TaskValidation.Weights(at, weights.get()))
+              ? 1
+              : 0;
+    }
+    here.ring().sum(stops);
+    return stops[0] > 0;
   }
 
   private @Nullable StopReason evaluate(

@@ -81,7 +81,7 @@ final class TaskRecovery {
     }
     List<double[]> vectors = state.get();
     // Each task has the optimizer's state of its own slices, and zeros elsewhere.
-    for (int k = 1; isScattered && k < vectors.size(); k++) {
+    for (int k = 1; isScattered && k <= 2; k++) {
       here.ring().sum(vectors.get(k));
     }
     if (here.isFirst()) {

@@ -52,7 +52,8 @@ public record VirtualModelParallelTrainer(Costs costs) implements Trainer<SyncSe
         ColumnPlan.Slice.of(objective, objective.initialWeights(run.seed()), all.features(), 0);
     TaskResult result = new TaskResult(values.length);
     double[] weights =
-        new ColumnWorker(plan, slice, BlockSource.of(all.rows()), peers, 0).train(result);
+        new ColumnWorker(plan, slice, BlockSource.of(all.rows()), peers, 0)
+            .train(result, (at, own) -> false);
     progress.progressed(run.epochs(), run.epochs());
 
     Arrays.fill(result.usedBatches, peers.batches);

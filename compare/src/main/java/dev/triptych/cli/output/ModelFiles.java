@@ -57,7 +57,10 @@ public final class ModelFiles {
               ratings.items(),
               spark);
       als.write().overwrite().save(path);
-      pipeline = () -> ServingPipeline.ofRatings(spark, schema, als, ratings.mean());
+      pipeline =
+          () ->
+              ServingPipeline.ofRatings(
+                  spark, schema, als, ratings.mean(), ratings.min(), ratings.max());
     } else if (MllibModels.of(model, weights).isPresent()) {
       FittedModel trained = new FittedModel(model, weights);
       FittedModel raw = scaling == null ? trained : trained.unscaled(scaling);

@@ -13,6 +13,7 @@ import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.model.Softmax;
+import dev.triptych.core.model.WeightDecay;
 import java.io.Serializable;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A change of variables that centers and scales features and labels without changing the minimizer.
  * Features are mapped by a {@link ColumnTransform}, and the labels of a squared loss to (y − ν)/σ.
- * The penalty stays one on the original weights, so the new objective is exactly F/σ². Immutable.
+ * The penalty stays one on the original weights, so the new objective is exactly F/σ². Only the
+ * weight decay of a factorization machine refers to the centered features. Immutable.
  */
 public final class Standardization implements Serializable {
   /** Wider data is text or the like, where rare columns with small values are normal. */
@@ -157,7 +159,8 @@ public final class Standardization implements Serializable {
             m.hasLinear(),
             m.hasIntercept(),
             m.offset() / labelUnit,
-            m.initialScale())
+            m.initialScale(),
+            new WeightDecay(m.weightDecay().ofFactors() / labelUnit, m.weightDecay().ofLinear()))
         : model;
   }
 

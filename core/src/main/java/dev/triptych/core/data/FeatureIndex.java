@@ -48,4 +48,22 @@ public final class FeatureIndex implements Serializable {
         BlockTransforms.renumber(
             block.withLayout(block.numFeatures(), false).rows(), this::positionOf, size));
   }
+
+  /** Like {@link #renumber}, but leaves out the features that the set lacks. */
+  public ExampleBlock restrict(ExampleBlock block) {
+    BlockBuilder rows = new BlockBuilder(size);
+    for (int r = 0; r < block.numRows(); r++) {
+      int[] positions = new int[block.rowLength(r)];
+      double[] values = new double[positions.length];
+      int count = 0;
+      for (int k = 0; k < positions.length; k++) {
+        positions[count] = positionOf(block.columnAt(r, k));
+        values[count] = block.valueAt(r, k);
+        count += positions[count] >= 0 && values[count] != 0 ? 1 : 0;
+      }
+      rows.addSparse(block.label(r), positions, values, count);
+      rows.weigh(block.weight(r));
+    }
+    return rows.build();
+  }
 }

@@ -29,8 +29,12 @@ public record FactorizationMachine(
     boolean hasLinear,
     boolean hasIntercept,
     double offset,
-    double initialScale)
+    double initialScale,
+    WeightDecay weightDecay)
     implements Model {
+  /** Larger initial factors leave noise in the predictions for users and items with few ratings. */
+  public static final double INITIAL_SCALE_FOR_RATINGS = 0.01;
+
   /**
    * @throws IllegalArgumentException for what is out of range, or more weights than an array holds
    */
@@ -40,6 +44,26 @@ public record FactorizationMachine(
       throw new IllegalArgumentException("factors must not start at 0, scale " + initialScale);
     }
     Layout.requireArray((numFeatures + 1L) * (numFactors + 1L));
+  }
+
+  /** Without weight decay. */
+  public FactorizationMachine(
+      Loss loss,
+      int numFeatures,
+      int numFactors,
+      boolean hasLinear,
+      boolean hasIntercept,
+      double offset,
+      double initialScale) {
+    this(
+        loss,
+        numFeatures,
+        numFactors,
+        hasLinear,
+        hasIntercept,
+        offset,
+        initialScale,
+        WeightDecay.NONE);
   }
 
   /** With linear terms and an intercept. */
@@ -96,22 +120,24 @@ public record FactorizationMachine(
 
   @Override
   public double score(ExampleBlock block, int row, double[] weights) {
-    return score(block, row, weights, new double[numFactors]);
+    return score(block, row, weights, new double[numFactors + 1]);
   }
 
-  /** Leaves Σ_j v_jf x_j in {@code sums}. */
+  /** Leaves Σ_j v_jf x_j in {@code sums}, followed by the row's weight decay. */
   private double score(ExampleBlock block, int row, double[] weights, double[] sums) {
     int perFeature = parametersPerFeature();
     int first = hasLinear ? 1 : 0;
     Arrays.fill(sums, 0);
     double score = offset + (hasIntercept ? weights[numFeatures * perFeature] : 0);
     double squares = 0;
+    double linearSquares = 0;
     int length = block.rowLength(row);
     for (int e = 0; e < length; e++) {
       double x = block.valueAt(row, e);
       int at = block.columnAt(row, e) * perFeature;
       if (hasLinear) {
         score += weights[at] * x;
+        linearSquares += weights[at] * x * weights[at] * x;
       }
       at += first;
       for (int f = 0; f < numFactors; f++) {
@@ -120,6 +146,8 @@ public record FactorizationMachine(
         squares += term * term;
       }
     }
+    sums[numFactors] =
+        (weightDecay.ofFactors() * squares + weightDecay.ofLinear() * linearSquares) / 2;
     double pairs = -squares;
     for (int f = 0; f < numFactors; f++) {
       pairs += sums[f] * sums[f];
@@ -137,6 +165,8 @@ public record FactorizationMachine(
       double[] gradient) {
     double score = score(block, row, weights, sums);
     double derivative = scale * block.weight(row) * loss.derivative(score, block.label(row));
+    double decay = scale * block.weight(row) * weightDecay.ofFactors();
+    double linearDecay = scale * block.weight(row) * weightDecay.ofLinear();
     int perFeature = parametersPerFeature();
     int first = hasLinear ? 1 : 0;
     int length = block.rowLength(row);
@@ -144,12 +174,13 @@ public record FactorizationMachine(
       double x = block.valueAt(row, e);
       int at = block.columnAt(row, e) * perFeature;
       double slope = derivative * x;
+      double shrinkage = decay * x * x;
       if (hasLinear) {
-        gradient[at] += slope;
+        gradient[at] += slope + linearDecay * x * x * weights[at];
       }
       at += first;
       for (int f = 0; f < numFactors; f++) {
-        gradient[at + f] += slope * (sums[f] - weights[at + f] * x);
+        gradient[at + f] += slope * (sums[f] - weights[at + f] * x) + shrinkage * weights[at + f];
       }
     }
     if (hasIntercept) {
@@ -158,13 +189,17 @@ public record FactorizationMachine(
     return score;
   }
 
+  private double rowLoss(ExampleBlock block, int row, double score, double[] sums) {
+    return block.weight(row) * (loss.value(score, block.label(row)) + sums[numFactors]);
+  }
+
   @Override
   public double lossSum(ExampleBlock block, double[] weights) {
-    double[] sums = new double[numFactors];
+    double[] sums = new double[numFactors + 1];
     double sum = 0;
     int numRows = block.numRows();
     for (int row = 0; row < numRows; row++) {
-      sum += block.weight(row) * loss.value(score(block, row, weights, sums), block.label(row));
+      sum += rowLoss(block, row, score(block, row, weights, sums), sums);
     }
     return sum;
   }
@@ -178,7 +213,7 @@ public record FactorizationMachine(
       double[] weights,
       double scale,
       double[] gradient) {
-    double[] sums = new double[numFactors];
+    double[] sums = new double[numFactors + 1];
     for (int i = from; i < to; i++) {
       addRow(block, rows[i], weights, scale, sums, gradient);
     }
@@ -187,12 +222,12 @@ public record FactorizationMachine(
   @Override
   public double addLossGradient(
       ExampleBlock block, double[] weights, double scale, double[] gradient) {
-    double[] sums = new double[numFactors];
+    double[] sums = new double[numFactors + 1];
     double lossSum = 0;
     int numRows = block.numRows();
     for (int row = 0; row < numRows; row++) {
       double score = addRow(block, row, weights, scale, sums, gradient);
-      lossSum += block.weight(row) * loss.value(score, block.label(row));
+      lossSum += rowLoss(block, row, score, sums);
     }
     return lossSum;
   }
@@ -206,6 +241,18 @@ public record FactorizationMachine(
   @Override
   public FactorizationMachine withNumFeatures(int newNumFeatures) {
     return new FactorizationMachine(
-        loss, newNumFeatures, numFactors, hasLinear, hasIntercept, offset, initialScale);
+        loss,
+        newNumFeatures,
+        numFactors,
+        hasLinear,
+        hasIntercept,
+        offset,
+        initialScale,
+        weightDecay);
+  }
+
+  public FactorizationMachine withWeightDecay(WeightDecay decay) {
+    return new FactorizationMachine(
+        loss, numFeatures, numFactors, hasLinear, hasIntercept, offset, initialScale, decay);
   }
 }

@@ -68,6 +68,11 @@ public final class Objective implements Serializable {
     return new Objective(other, regularizer, scale, slotScale, start);
   }
 
+  /** Returns the same model and start with another penalty. */
+  public Objective withRegularizer(Regularizer other) {
+    return new Objective(model, other, scale, slotScale, start);
+  }
+
   /** Returns the objective over some features only, in this order and without a warm start. */
   public Objective restrictedTo(int[] features) {
     double[] all = scale;

@@ -18,7 +18,8 @@ public final class Optimizers {
           AveragedAdaGrad.of(1),
           new Adam(0.9, 0.999),
           new Ftrl(1, 0, 0),
-          new DampedAdaGrad(AveragedAdaGrad.of(1), 0, 1, 1));
+          new DampedAdaGrad(AveragedAdaGrad.of(1), 0, 1, 1),
+          new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0));
 
   private Optimizers() {}
 

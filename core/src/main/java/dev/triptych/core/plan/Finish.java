@@ -1,8 +1,13 @@
 package dev.triptych.core.plan;
 
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.loss.PoissonLoss;
+import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.Curvature;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Model;
 import dev.triptych.core.optimizer.Optimizer;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param stop the rule of the refinement; its first passes may be a trial
  * @param aggregation of refinement and check
  * @param prunes whether the zeros of an L1 penalty are restored where no refinement has done so
+ * @param fitsIntercept whether Newton steps on the intercept alone end the fit
  * @param checksByLbfgs whether a few passes, which are discarded, look for a lower objective where
  *     no refinement has converged; otherwise only the trace is examined
  * @param isBadlyScaled whether the features need a standardization that the model is too wide for
@@ -22,6 +28,7 @@ public record Finish(
     StopRule stop,
     Choice<String> aggregation,
     boolean prunes,
+    boolean fitsIntercept,
     boolean checksByLbfgs,
     boolean isBadlyScaled) {
 
@@ -43,7 +50,13 @@ public record Finish(
   private static final int SMALL_TABLE_ROWS = 10_000;
 
   static Finish of(
-      Request request, Workload work, Resources resources, Optimizer optimizer, MainRun main) {
+      Safeguards safeguards,
+      @Nullable ValidationPlan validation,
+      Workload work,
+      Resources resources,
+      Optimizer optimizer,
+      MainRun main) {
+    Request request = safeguards.request();
     boolean isLong = CostModel.isLongPass(work.data().numStored());
     double iteration = CostModel.LBFGS_WEIGHT * work.numWeights();
     boolean isCheap =
@@ -69,7 +82,9 @@ public record Finish(
       refinement =
           new Choice<>(
               isCheap ? Refinement.ALWAYS : Refinement.IF_IMPROVING,
-              need != null ? need : "convex fits return the optimum");
+              validation != null
+                  ? "kept only if it lowers the validation loss"
+                  : need != null ? need : "convex fits return the optimum");
       stop = need != null ? stop : stop.withTrial(MIN_GAIN);
     }
     // Pruning needs several dense copies of the model on the driver.
@@ -83,10 +98,20 @@ public record Finish(
     return new Finish(
         refinement,
         stop,
-        Messages.aggregation(request, true, work, resources),
+        Messages.aggregation(safeguards, validation, true, work, resources),
         prunes,
+        obstacle == null && hasCanonicalIntercept(work.objective().model()),
         isCheap,
         !request.method().isLbfgs() && Preparation.isOutOfReach(work));
+  }
+
+  /** With these losses, the intercept's gradient is the predicted total minus the observed one. */
+  private static boolean hasCanonicalIntercept(Model model) {
+    return model instanceof LinearModel linear
+        && linear.hasIntercepts()
+        && (linear.loss() instanceof LogisticLoss
+            || linear.loss() instanceof PoissonLoss
+            || linear.loss() instanceof SquaredLoss);
   }
 
   private static @Nullable String obstacle(Request request, Workload work, Optimizer optimizer) {

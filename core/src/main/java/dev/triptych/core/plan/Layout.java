@@ -37,12 +37,15 @@ public record Layout(Choice<Integer> workers, Choice<Boolean> inPlace) {
     return new Layout(new Choice<>(numWorkers, reason), new Choice<>(isInPlace, reason));
   }
 
-  static Layout of(Request request, Input input, Resources resources) {
+  static Layout of(Safeguards safeguards, Input input, Resources resources) {
+    Request request = safeguards.request();
     Choice<Integer> workers = workers(request, input, resources, request.frontEnd().minWorkers);
     // Full passes gain nothing from more workers than slots.
     Choice<Integer> inPlace = workers(request, input, resources, 0);
     String shuffle = reasonToShuffle(request, input, workers.value());
-    if (shuffle == null && !canOccupy(input, inPlace.value(), request.workers() != null)) {
+    if (shuffle == null && safeguards.heldOut().value() > 0) {
+      shuffle = "the held-out rows then do not depend on the input's partitions";
+    } else if (shuffle == null && !canOccupy(input, inPlace.value(), request.workers() != null)) {
       shuffle = "the input's partitions would leave workers idle";
     }
     return shuffle != null

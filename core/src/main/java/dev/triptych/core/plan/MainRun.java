@@ -21,12 +21,23 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
   /** Mini-batch methods would need hundreds of epochs for the default tolerance of L-BFGS. */
   private static final double DEFAULT_PLATEAU_TOLERANCE = 1e-3;
 
-  static Choice<Double> epochs(Request request, Workload work) {
+  /** Ends a run whose validation loss keeps falling; MLlib's default {@code maxIter}. */
+  private static final int MAX_VALIDATED_EPOCHS = 100;
+
+  static Choice<Double> epochs(Safeguards safeguards, Workload work, boolean isValidated) {
+    Request request = safeguards.request();
+    Integer maxPasses = request.generalization().maxPasses();
     Request.Limits limits = request.limits();
     int maxIterations = limits.lbfgs().maxIterations();
     if (limits.epochs() != null) {
       return new Choice<>(
           limits.epochs(), request.frontEnd().isTimed() ? "limits of the comparison" : Choice.SET);
+    } else if (safeguards.isActive() && !request.method().isLbfgs() && maxPasses != null) {
+      return new Choice<>((double) maxPasses, "MLlib's params");
+    } else if (safeguards.isActive()
+        && isValidated
+        && (!request.method().isLbfgs() || request.frontEnd() != Request.FrontEnd.ESTIMATOR)) {
+      return new Choice<>((double) MAX_VALIDATED_EPOCHS, "default with early stopping");
     } else if (!request.method().isLbfgs()) {
       return new Choice<>(limits.defaultEpochs(), "default");
     } else if (maxIterations < Integer.MAX_VALUE

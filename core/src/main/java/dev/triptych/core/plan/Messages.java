@@ -1,11 +1,15 @@
 package dev.triptych.core.plan;
 
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.Setting;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Steps;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -86,7 +90,28 @@ public final class Messages {
 
   /** Decides how a synchronous phase sums its gradients. */
   static Choice<String> aggregation(
-      Request request, boolean isLbfgs, Workload work, Resources resources) {
+      Safeguards safeguards,
+      @Nullable ValidationPlan validation,
+      boolean isLbfgs,
+      Workload work,
+      Resources resources) {
+    Request request = safeguards.request();
+    if (validation == null || validation.isOnDriver()) {
+      return aggregation(request, safeguards.smoothsSteps(), isLbfgs, work, resources);
+    }
+    String asked = Objects.requireNonNullElse(request.aggregation(), "tree");
+    require(
+        !request.method().isModelParallel() && asked.equals("tree"),
+        "%s: %d rows are too many for the driver, and long-running tasks leave no slot to evaluate them; use fewer rows, or %s data with %s tree",
+        Setting.VALIDATION,
+        validation.numRows(),
+        Setting.PARALLELISM,
+        Setting.AGGREGATION);
+    return new Choice<>("tree", "validation needs task slots between the steps");
+  }
+
+  private static Choice<String> aggregation(
+      Request request, boolean hasShortSteps, boolean isLbfgs, Workload work, Resources resources) {
     if (request.method().isModelParallel() && request.method().isLbfgs() == isLbfgs) {
       return new Choice<>("all-reduce", "model parallelism sums scores");
     } else if (request.aggregation() != null
@@ -94,7 +119,9 @@ public final class Messages {
       return new Choice<>(
           request.aggregation(), request.frontEnd().isTimed() ? "compared" : Choice.SET);
     } else if (!isLbfgs) {
-      return new Choice<>("tree", "native to Spark");
+      return hasShortSteps
+          ? new Choice<>("all-reduce", "a step takes less time than a Spark job")
+          : new Choice<>("tree", "native to Spark");
     }
     return lbfgsAggregation(work.numWeights(), work.data().numWorkers(), resources);
   }

@@ -41,6 +41,11 @@ public record Method(Family family, String name, boolean isModelParallel, int pu
       return this == GOSSIP || this == GRADIENT_TRACKING || this == PAIRWISE_GOSSIP;
     }
 
+    /** Returns true if the optimizer sees the mean gradient of all workers. */
+    boolean averagesGradients() {
+      return this == SGD || this == BSP_SERVER || this == GRADIENT_TRACKING;
+    }
+
     boolean searchesLines() {
       return this == LBFGS || this == LINE_SEARCH;
     }

@@ -8,13 +8,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Every decision about one run, each with its reason.
  *
+ * @param validation null if the run is not validated
  * @param data after the preparation
  * @param lbfgs null for other algorithms
  * @param aggregation null unless the mode is sync
  * @param sparseMessages null unless the mode is async
  */
 public record Plan(
-    Request request,
+    Safeguards safeguards,
+    @Nullable ValidationPlan validation,
     DataSummary data,
     Preparation preparation,
     StepPlan steps,
@@ -23,6 +25,10 @@ public record Plan(
     @Nullable Choice<Boolean> sparseMessages,
     MainRun main,
     Finish finish) {
+
+  public Request request() {
+    return safeguards.request();
+  }
 
   public FeatureTransform transform() {
     return preparation.transform().value();

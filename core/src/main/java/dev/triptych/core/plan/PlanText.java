@@ -3,6 +3,7 @@ package dev.triptych.core.plan;
 import static dev.triptych.core.plan.Choice.text;
 
 import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.training.Decision;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -16,7 +17,11 @@ record PlanText(Plan plan) {
     DataSummary data = plan.data();
     Layout layout = data.layout();
     List<Decision> lines = new ArrayList<>();
-    lines.add(new Decision("Mode", method.name(), ""));
+    lines.add(
+        new Decision(
+            "Mode",
+            method.name(),
+            plan.safeguards().replacesLbfgs() ? "mini-batches generalize better than L-BFGS" : ""));
     lines.add(
         new Decision(
             "Data",
@@ -24,6 +29,7 @@ record PlanText(Plan plan) {
                 "%,d rows, %,d features, %,d stored values",
                 data.numRows(), data.numFeatures(), data.numStored()),
             ""));
+    addValidation(lines);
     lines.add(layout.workers().line("Workers", text("%d", data.numWorkers())));
     lines.add(
         layout
@@ -37,6 +43,7 @@ record PlanText(Plan plan) {
                       case SCALED_ON_READ -> ", scaled on every read";
                     }));
     lines.add(plan.preparation().transform().line("Features", plan.transform().describe()));
+    addWeightDecay(lines);
     if (!method.family().searchesLines() || plan.warmStartPasses() > 0) {
       StepPlan steps = plan.steps();
       if (plan.lbfgs() == null) {
@@ -68,6 +75,38 @@ record PlanText(Plan plan) {
     return lines;
   }
 
+  private void addValidation(List<Decision> lines) {
+    Choice<Long> heldOut = plan.safeguards().heldOut();
+    ValidationPlan validation = plan.validation();
+    if (validation != null) {
+      lines.add(
+          heldOut.line(
+              "Validation",
+              text(
+                  "%,d %s rows, evaluated %s",
+                  validation.numRows(),
+                  heldOut.value() > 0 ? "held-out" : "given",
+                  validation.isOnDriver() ? "on the driver" : "in Spark jobs")));
+    } else if (!heldOut.reason().isEmpty()) {
+      lines.add(heldOut.line("Validation", "none"));
+    }
+  }
+
+  private void addWeightDecay(List<Decision> lines) {
+    if (plan.transform().original().model() instanceof FactorizationMachine machine
+        && !machine.weightDecay().isNone()) {
+      lines.add(
+          new Decision(
+              "Penalty",
+              "weight decay "
+                  + number(machine.weightDecay().ofFactors())
+                  + " on the factors that each row uses",
+              machine.weightDecay().equals(plan.request().generalization().weightDecay())
+                  ? "MLlib's params"
+                  : "most features are rare"));
+    }
+  }
+
   private void addPhases(List<Decision> lines) {
     MainRun main = plan.main();
     LbfgsPlan lbfgs = plan.lbfgs();
@@ -90,6 +129,11 @@ record PlanText(Plan plan) {
               + number(100 * main.plateauTolerance())
               + "% of the objective remains to gain";
     }
+    ValidationPlan validation = plan.validation();
+    if (validation != null) {
+      run +=
+          ", or until " + number(validation.patience()) + " epochs bring no lower validation loss";
+    }
     Double target = plan.request().limits().target();
     lines.add(
         main.epochs()
@@ -99,7 +143,13 @@ record PlanText(Plan plan) {
     if (lbfgs == null) {
       lines.add(finish.refinement().line("Refinement", refines ? refinement(finish) : "none"));
     }
-    if (!refines && lbfgs == null && !plan.request().frontEnd().isTimed()) {
+    if (finish.fitsIntercept()) {
+      lines.add(
+          new Decision("Intercept", "fitted last", "predicted and observed totals then agree"));
+    }
+    if (validation != null) {
+      lines.add(new Decision("Result", "the weights with the lowest validation loss", ""));
+    } else if (!refines && lbfgs == null && !plan.request().frontEnd().isTimed()) {
       lines.add(
           new Decision(
               "Check",

@@ -1,5 +1,6 @@
 package dev.triptych.core.plan;
 
+
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Steps;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * uses what the jobs before it have found:
  *
  * <ol>
- *   <li>{@link #layout}, from the size of the input: workers, and whether rows are shuffled.
+ *   <li>{@link #safeguards} and {@link #layout}, from the size of the input: the algorithm,
+ *       held-out rows, workers, and whether rows are shuffled.
  *   <li>{@link #prepare}, from the statistics of the features: the transform and the cache.
  *   <li>{@link #plan}, from a sample of the prepared rows: steps, messages and phases.
  * </ol>
@@ -20,9 +22,17 @@ public final class Planner {
 
   private Planner() {}
 
+  /** Decides how to prevent overfitting. The later steps take its request. */
+  public static Safeguards safeguards(
+      Request request, long numRows, long numStored, long numWeights) {
+    return Safeguards.of(request, numRows, numStored, numWeights);
+  }
+
   /** Assigns the rows to workers. */
   public static Layout layout(Request request, Layout.Input input, Resources resources) {
-    return Layout.of(request, input, resources);
+    long numWeights = (long) input.numFeatures() * input.weightsPerFeature();
+    return Layout.of(
+        safeguards(request, input.numRows(), input.numStored(), numWeights), input, resources);
   }
 
   /**
@@ -44,13 +54,18 @@ public final class Planner {
    * @param work the prepared problem, with a sample if the request {@linkplain Request#needsSample
    *     needs one}
    * @param saved the steps of a checkpoint that the run resumes
+   * @param validationSize null without validation rows
    */
   public static Plan plan(
-      Request request,
+      Safeguards safeguards,
       Preparation preparation,
       Workload work,
       Resources resources,
-      Request.StepSettings saved) {
+      Request.StepSettings saved,
+      ValidationPlan.@Nullable Size validationSize) {
+    Request request = safeguards.request();
+    ValidationPlan validation =
+        validationSize == null ? null : ValidationPlan.of(request, work, validationSize);
     Method method = request.method();
     Objective objective = work.objective();
     int localPasses = request.maxLocalPasses();
@@ -59,9 +74,9 @@ public final class Planner {
             && LbfgsPlan.obstacleToWarmStart(
                     objective, work.data().layout().inPlace().value(), localPasses)
                 == null;
-    Choice<Double> epochs = MainRun.epochs(request, work);
+    Choice<Double> epochs = MainRun.epochs(safeguards, work, validation != null);
     StepPlan stepPlan =
-        StepPlan.of(request, saved, work, epochs.value(), mayWarmStart || !method.isLbfgs());
+        StepPlan.of(safeguards, saved, work, epochs.value(), mayWarmStart || !method.isLbfgs());
     Steps steps = stepPlan.steps();
     MainRun main = MainRun.of(request, work, epochs, steps.optimizer().averages());
 
@@ -79,16 +94,17 @@ public final class Planner {
     boolean isAsync =
         method.family().usesServers() || method.family() == Method.Family.SHARED_MEMORY;
     return new Plan(
-        request,
+        safeguards,
+        validation,
         work.data(),
         preparation,
         stepPlan,
         lbfgs,
         method.family().isSync()
-            ? Messages.aggregation(request, method.isLbfgs(), work, resources)
+            ? Messages.aggregation(safeguards, validation, method.isLbfgs(), work, resources)
             : null,
         isAsync ? Messages.areSparse(work, steps, method.pushEvery()) : null,
         main,
-        Finish.of(request, work, resources, steps.optimizer(), main));
+        Finish.of(safeguards, validation, work, resources, steps.optimizer(), main));
   }
 }

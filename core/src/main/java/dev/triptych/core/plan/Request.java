@@ -23,7 +23,8 @@ public record Request(
     Limits limits,
     @Nullable Integer localPasses,
     @Nullable String aggregation,
-    @Nullable Choice<Boolean> refinement) {
+    @Nullable Choice<Boolean> refinement,
+    Generalization generalization) {
 
   /** Who asks. Front ends differ only in their released defaults, and in whether runs are timed. */
   public enum FrontEnd {
@@ -72,6 +73,25 @@ public record Request(
       StopRule lbfgs,
       boolean isToleranceSet,
       @Nullable Double target) {}
+
+  /** Returns the same request with another algorithm and other safeguards. */
+  public Request with(Method other, Generalization asked) {
+    return new Request(
+        frontEnd, other, workers, steps, limits, localPasses, aggregation, refinement, asked);
+  }
+
+  Request with(StepSettings otherSteps, Limits otherLimits) {
+    return new Request(
+        frontEnd,
+        method,
+        workers,
+        otherSteps,
+        otherLimits,
+        localPasses,
+        aggregation,
+        refinement,
+        generalization);
+  }
 
   /** Returns the passes that the warm start may take. Explicit optimizers do not average. */
   public int maxLocalPasses() {

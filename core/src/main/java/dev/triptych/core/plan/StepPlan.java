@@ -50,14 +50,18 @@ public record StepPlan(
    * @param takesSteps false if a line search makes all updates, so that no step size is tuned
    */
   static StepPlan of(
-      Request request,
+      Safeguards safeguards,
       Request.StepSettings saved,
       Workload work,
       double epochs,
       boolean takesSteps) {
+    Request request = safeguards.request();
     Request.StepSettings set = request.steps();
     Method.Family family = request.method().family();
     int numInFlight = family == Method.Family.SERVER ? work.data().numWorkers() : 1;
+    if (safeguards.smoothsSteps()) {
+      return flexible(request, saved, work, epochs, numInFlight);
+    }
     boolean isAdaptive =
         set.optimizer() == null && (family.usesServers() || family.isAdaptiveGossip());
     boolean averages =
@@ -109,6 +113,34 @@ public record StepPlan(
                     "")));
   }
 
+  private static StepPlan flexible(
+      Request request, Request.StepSettings saved, Workload work, double epochs, int numInFlight) {
+    Request.StepSettings set = request.steps();
+    Method method = request.method();
+    Method.Family family = method.family();
+    DataSummary data = work.data();
+    Choice<Integer> batch =
+        pick(
+            set.batchSize(),
+            saved.batchSize(),
+            () -> batchSize(family, data, true, batchThatOutweighsMessage(method, work, epochs)));
+    Choice<Double> stepSize =
+        pick(set.stepSize(), saved.stepSize(), () -> FlexibleSteps.stepSize(work));
+    double rows =
+        batch.value() == 0
+            ? (double) data.numRows() / data.numWorkers()
+            : (double) batch.value() * method.pushEvery();
+    int numAveraged = family.averagesGradients() ? data.numWorkers() : 1;
+    return new StepPlan(
+        pick(
+            null,
+            saved.optimizer(),
+            () -> FlexibleSteps.optimizer(work, stepSize.value(), rows * numAveraged, numInFlight)),
+        batch,
+        stepSize,
+        pick(set.schedule(), saved.schedule(), () -> new Choice<>(StepSize.Schedule.CONSTANT, "")));
+  }
+
   private static <T> Choice<T> pick(@Nullable T set, @Nullable T saved, Supplier<Choice<T>> rule) {
     if (set != null) {
       return new Choice<>(set, Choice.SET);
@@ -149,7 +181,9 @@ public record StepPlan(
         isServed
             ? (isWide ? 4 : 1) * CostModel.ROUND_TRIPS
             : CostModel.ROUND_TRIPS + CostModel.WEIGHT_EXCHANGE * work.numWeights();
-    double minSteps = Math.max(isServed ? 128 : isWide ? 48 : 256, MIN_STEPS / epochs);
+    double perEpoch =
+        isServed ? 128 : !work.isConvex() ? FlexibleSteps.STEPS_PER_EPOCH : isWide ? 48 : 256;
+    double minSteps = Math.max(perEpoch, MIN_STEPS / epochs);
     double rows =
         Math.min(
             message / (data.valuesPerRow() * work.objective().model().parametersPerFeature()),

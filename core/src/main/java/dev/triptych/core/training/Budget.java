@@ -13,14 +13,26 @@ import org.jspecify.annotations.Nullable;
  * @param maxSeconds stop when the training clock shows more; null for no such bound
  * @param snapshots how many trace points to aim at
  * @param tolerance of the {@link PlateauRule} that ends async and gossip runs; 0 for none
+ * @param validates whether the run pauses for the checks of {@link EarlyStopping}
  */
 public record Budget(
     double epochs,
     @Nullable Double target,
     @Nullable Double maxSeconds,
     int snapshots,
-    double tolerance)
+    double tolerance,
+    boolean validates)
     implements Serializable {
+  /** A budget without validation. */
+  public Budget(
+      double epochs,
+      @Nullable Double target,
+      @Nullable Double maxSeconds,
+      int snapshots,
+      double tolerance) {
+    this(epochs, target, maxSeconds, snapshots, tolerance, false);
+  }
+
   /** A budget without a convergence test. */
   public Budget(
       double epochs, @Nullable Double target, @Nullable Double maxSeconds, int snapshots) {

@@ -10,6 +10,10 @@ public enum Phase implements OptionName {
   MAIN,
   /** Synchronous L-BFGS, after mini-batch training. */
   REFINEMENT,
+  /** Returns to the weights with the lowest validation loss. */
+  BEST_WEIGHTS,
   /** Restores the exact zeros of an L1 penalty. */
-  PRUNING
+  PRUNING,
+  /** Fits the intercept alone, so that predicted and observed totals agree. */
+  INTERCEPT
 }

@@ -137,6 +137,11 @@ public record RunSettings(
    * @param total steps in all epochs
    */
   public long nextStop(long done, long total) {
+    if (budget.validates() && budget.tolerance() == 0) {
+      double perEpoch = total / epochs();
+      long check = Math.round(EarlyStopping.checkAfter(done / perEpoch) * perEpoch);
+      return Math.min(total, Math.max(done + 1, check));
+    }
     if (budget.tolerance() > 0) {
       long perEpoch = (long) Math.ceil(total / epochs());
       return Math.min(total, (done / perEpoch + 1) * perEpoch);
@@ -159,7 +164,7 @@ public record RunSettings(
    * @param total steps in all epochs
    */
   public long snapshotInterval(long done, long total) {
-    if (budget.tolerance() > 0 && snapshots() <= epochs()) {
+    if (budget.validates() || (budget.tolerance() > 0 && snapshots() <= epochs())) {
       return total; // Every stop adds a trace point.
     }
     if (!budget.mayEndSooner()) {

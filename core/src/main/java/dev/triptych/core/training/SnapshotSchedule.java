@@ -2,6 +2,7 @@ package dev.triptych.core.training;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongPredicate;
 
 /**
  * When to keep a snapshot: at update 0, then at every multiple of an interval that doubles,
@@ -59,6 +60,11 @@ public final class SnapshotSchedule<S> {
   public void thin() {
     interval *= 2;
     kept.removeIf(entry -> entry.updates() % interval != 0);
+  }
+
+  /** Forgets the snapshots at some numbers of updates. */
+  public void drop(LongPredicate updates) {
+    kept.removeIf(entry -> updates.test(entry.updates()));
   }
 
   /** What was kept, in the order of updates. */

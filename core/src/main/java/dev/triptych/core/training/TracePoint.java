@@ -1,5 +1,6 @@
 package dev.triptych.core.training;
 
+import dev.triptych.core.metrics.Validation;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param testMetric accuracy (classification) or RMSE (regression) on the test set, if there is one
  * @param nodeObjectives F of every node's own weights, gossip only; empty where it was not
  *     evaluated
+ * @param validation null unless the run was validated at this point
  */
 public record TracePoint(
     Progress progress,
@@ -17,7 +19,8 @@ public record TracePoint(
     @Nullable Double testMetric,
     @Nullable Double consensusDistance,
     @Nullable Integer maxStaleness,
-    List<Double> nodeObjectives) {
+    List<Double> nodeObjectives,
+    @Nullable Validation validation) {
   public TracePoint {
     nodeObjectives = List.copyOf(nodeObjectives);
   }
@@ -25,6 +28,22 @@ public record TracePoint(
   /** A point of weights that are neither stale nor a mean. */
   public TracePoint(Progress progress, double objective, @Nullable Double testMetric) {
     this(progress, objective, testMetric, null, null, List.of());
+  }
+
+  /** Creates a point that was not validated. */
+  public TracePoint(
+      Progress progress,
+      double objective,
+      @Nullable Double testMetric,
+      @Nullable Double consensusDistance,
+      @Nullable Integer maxStaleness,
+      List<Double> nodeObjectives) {
+    this(progress, objective, testMetric, consensusDistance, maxStaleness, nodeObjectives, null);
+  }
+
+  public TracePoint withValidation(@Nullable Validation result) {
+    return new TracePoint(
+        progress, objective, testMetric, consensusDistance, maxStaleness, nodeObjectives, result);
   }
 
   public long updates() {

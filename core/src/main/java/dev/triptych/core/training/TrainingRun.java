@@ -145,6 +145,12 @@ public record TrainingRun(
         participants);
   }
 
+  /** Returns the same run with other points at the same updates. */
+  public TrainingRun withTrace(List<TracePoint> others) {
+    return new TrainingRun(
+        description, stopReason, divergedAtUpdate, weights, others, totals, participants);
+  }
+
   /** The same run with its final weights in other coordinates. */
   public TrainingRun withWeights(double[] others) {
     return new TrainingRun(

@@ -18,6 +18,7 @@ import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.model.Softmax;
+import dev.triptych.core.model.WeightDecay;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -65,7 +66,9 @@ class ConditioningPropertyTest {
             new Softmax(3, FEATURES, true),
             new MultilayerPerceptron(FEATURES, 4, 3),
             new FactorizationMachine(new SquaredLoss(), FEATURES, 2, 0.1),
-            new FactorizationMachine(new SquaredLoss(), FEATURES, 2, false, false, 9e6, 0.1))) {
+            new FactorizationMachine(new SquaredLoss(), FEATURES, 2, false, false, 9e6, 0.1),
+            new FactorizationMachine(
+                new SquaredLoss(), FEATURES, 2, true, false, 9e6, 0.1, new WeightDecay(1e6, 3)))) {
       ExampleBlock sparse = table(random, model.labelKind() == LabelKind.CLASS);
       ExampleBlock rows = isDense ? sparse.toDense() : sparse;
       Objective objective =

@@ -53,7 +53,8 @@ class ModelPropertyTest {
     MATRIX_FACTORIZATION {
       @Override
       Model model() {
-        return FactorizationMachine.ofRatings(2, NUM_FEATURES - 2, 2, true, 0.7, 0.1);
+        return FactorizationMachine.ofRatings(2, NUM_FEATURES - 2, 2, true, 0.7, 0.1)
+            .withWeightDecay(new WeightDecay(0.3, 0.2));
       }
     },
     ONE_HIDDEN_LAYER {

@@ -118,7 +118,10 @@ class OptimizerPropertyTest {
   Arbitrary<Optimizer> optimizers() {
     List<Optimizer> all =
         new ArrayList<>(
-            List.of(AveragedAdaGrad.of(1), new DampedAdaGrad(AveragedAdaGrad.of(1), 0.01, 10, 4)));
+            List.of(
+                AveragedAdaGrad.of(1),
+                new DampedAdaGrad(AveragedAdaGrad.of(1), 0.01, 10, 4),
+                new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.1)));
     Optimizers.names().forEach(name -> all.add(Optimizers.byName(name).orElseThrow()));
     return Arbitraries.of(all);
   }

@@ -47,6 +47,13 @@ class ApprovedPlansTest {
               all.put(
                   "census-" + mode, Scenario.census(family).with(s -> s.standardization = true));
               all.put("clicks-" + mode, Scenario.clicks(family));
+              all.put(
+                  "clicks-fm-" + mode,
+                  Scenario.clicks(family)
+                      .with(
+                          s ->
+                              s.model =
+                                  new FactorizationMachine(new LogisticLoss(), 156_000, 8, 0.01)));
               all.put("table-train-" + mode, Scenario.table(family).by(TRAIN));
               all.put(
                   "dense-cluster-" + mode,
@@ -65,6 +72,13 @@ class ApprovedPlansTest {
                   s.standardization = true;
                   s.penalty = new Regularizer(0.01, 0);
                 }));
+    all.put(
+        "text-validated-gossip",
+        Scenario.text(GRADIENT_TRACKING).with(s -> s.validationFraction = 0.1));
+    all.put(
+        "clicks-validated-sync",
+        Scenario.clicks(LBFGS)
+            .with(s -> s.validationRows = new ValidationPlan.Size(500_000, 19_500_000)));
     all.put("text-sync", Scenario.text(LBFGS).with(s -> s.standardization = true));
     all.put("clicks-train-sync", Scenario.clicks(LBFGS).by(TRAIN));
     all.put(

@@ -99,8 +99,11 @@ class PlannerTest {
                   s.localPasses = 2;
                   s.epochs = 5.0;
                 });
+    // An estimator limits L-BFGS by iterations, and the command line by passes.
+    int numEqual = scenario.plan().decisions().size() - (family == Method.Family.LBFGS ? 1 : 0);
 
-    assertThat(scenario.plan().decisions()).isEqualTo(scenario.by(TRAIN).plan().decisions());
+    assertThat(scenario.plan().decisions().subList(0, numEqual))
+        .isEqualTo(scenario.by(TRAIN).plan().decisions().subList(0, numEqual));
   }
 
   @Test
@@ -160,6 +163,7 @@ class PlannerTest {
                 s -> {
                   s.model = new MultilayerPerceptron(new int[] {126, 2, 2});
                   s.maxIter = Integer.MAX_VALUE;
+                  s.isAlgorithmSet = true;
                 });
 
     assertThat(network.plan().main().epochs().value()).isGreaterThan(1e9);

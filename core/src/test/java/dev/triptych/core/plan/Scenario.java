@@ -6,8 +6,10 @@ import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Method.Family;
@@ -55,6 +57,9 @@ final class Scenario {
   Integer localPasses;
   String aggregation;
   Boolean refinement;
+  Double validationFraction;
+  ValidationPlan.Size validationRows;
+  boolean isAlgorithmSet;
 
   private final long numRows;
   private final int numFeatures;
@@ -105,12 +110,15 @@ final class Scenario {
   }
 
   Plan plan(Request.StepSettings saved) {
-    Request request = request();
+    Safeguards safeguards =
+        Planner.safeguards(request(), numRows, numRows * valuesPerRow, model.numParameters());
+    Request request = safeguards.request();
+    long heldOut = safeguards.heldOut().value();
     long[] rowsPerPartition = new long[numPartitions];
     Arrays.fill(rowsPerPartition, numRows / numPartitions);
     Layout layout =
         Planner.layout(
-            request,
+            request(),
             new Layout.Input(
                 rowsPerPartition,
                 numFeatures,
@@ -129,7 +137,11 @@ final class Scenario {
               .toArray();
     }
     Preparation preparation =
-        Planner.prepare(request, new Objective(model, penalty), factors, summary(layout, rows));
+        Planner.prepare(
+            request,
+            safeguards.objective(new Objective(model, penalty), summary(layout, rows)),
+            factors,
+            summary(layout, rows));
     FeatureTransform transform = preparation.transform().value();
     Workload work =
         new Workload(
@@ -137,7 +149,13 @@ final class Scenario {
             summary(layout, transform.rows().apply(rows)),
             1,
             () -> (double) numRows);
-    return Planner.plan(request, preparation, work, resources, saved);
+    return Planner.plan(
+        safeguards,
+        preparation,
+        work,
+        resources,
+        saved,
+        heldOut > 0 ? new ValidationPlan.Size(heldOut, heldOut * valuesPerRow) : validationRows);
   }
 
   private Request request() {
@@ -156,7 +174,17 @@ final class Scenario {
             target),
         localPasses,
         aggregation,
-        refinement == null ? null : new Choice<>(refinement, Choice.SET));
+        refinement == null ? null : new Choice<>(refinement, Choice.SET),
+        frontEnd.isTimed()
+            ? Generalization.NONE
+            : new Generalization(
+                model instanceof FactorizationMachine || model instanceof MultilayerPerceptron,
+                validationRows != null,
+                validationFraction,
+                null,
+                false,
+                isAlgorithmSet,
+                null));
   }
 
   private DataProfile profile(ExampleBlock rows) {

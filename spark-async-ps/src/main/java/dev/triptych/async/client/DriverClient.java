@@ -128,6 +128,14 @@ public final class DriverClient {
         .toList();
   }
 
+  /** Every shard forgets its snapshots before a version, but for one. */
+  public void dropSnapshots(long before, long except) throws InterruptedException {
+    all(
+        shard -> new Request.DropSnapshots(before, except),
+        Answer.Done.class,
+        "dropping snapshots");
+  }
+
   private static SnapshotSummary joined(List<SnapshotSummary> slices) {
     SnapshotSummary first = slices.get(0);
     return new SnapshotSummary(

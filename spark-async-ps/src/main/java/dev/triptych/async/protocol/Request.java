@@ -114,6 +114,9 @@ public sealed interface Request {
    */
   record ListSnapshots(long version, int numPenalized) implements Event {}
 
+  /** Forget the snapshots before a version, but for one; answered by {@link Answer.Done}. */
+  record DropSnapshots(long before, long except) implements Event {}
+
   /** A question that changes nothing at the shard. */
   sealed interface Question extends Request {}
 

@@ -98,6 +98,11 @@ final class KeptSnapshots {
     }
   }
 
+  void drop(Request.DropSnapshots request) {
+    schedule.drop(version -> version < request.before() && version != request.except());
+    measure();
+  }
+
   private void keep(KeptSnapshot now) {
     schedule.keep(now.version(), now.apart());
     measure();

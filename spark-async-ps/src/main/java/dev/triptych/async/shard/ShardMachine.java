@@ -133,6 +133,8 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
     if (event instanceof Request.ListSnapshots list) {
       reply(from, record.snapshots().keepAndList(list, record.now()));
       return replies;
+    } else if (event instanceof Request.DropSnapshots drop) {
+      record.snapshots().drop(drop);
     } else if (event instanceof Request.RemoveWorker dead) {
       remove(dead.worker(), now);
     } else if (event instanceof Request.ExtendRun extend) {

@@ -18,6 +18,7 @@ import dev.triptych.spark.LiveStatus;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Versions;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.worker.GangLaunch;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -59,6 +60,8 @@ final class AsyncRun {
   private final Set<String> executorsLeft = new TreeSet<>();
   // The training clock when the last job ended.
   private long clockNanos;
+  // The updates of the weights that the run returns if it ends now.
+  private long selected;
 
   AsyncRun(
       TrainingData data,
@@ -100,14 +103,16 @@ final class AsyncRun {
       }
       parameters.extend(budget, run.snapshotInterval(0, numUpdates));
       runWorkers();
+      int numKnown = trace.size();
       boolean reached = evaluate();
+      boolean isOver = validate(numKnown);
       boolean diverged =
           parameters.status().stream().anyMatch(s -> s.progress() == RunPhase.DIVERGED);
       boolean isOutOfTime = clocks < numClocks && run.isOutOfTime(clockNanos / 1e9);
       StopReason reason = TargetRule.stopReason(diverged, reached, () -> isOutOfTime);
       if (reason != null) {
         return outcome(reason);
-      } else if (PlateauRule.hasConverged(trace, run.budget().tolerance())) {
+      } else if (isOver || PlateauRule.hasConverged(trace, run.budget().tolerance())) {
         break;
       }
     }
@@ -228,12 +233,30 @@ final class AsyncRun {
     return true;
   }
 
+  /**
+   * Validates the points from this one on, and returns true if the run should stop. After a resume
+   * they include the best snapshot before the checkpoint.
+   */
+  private boolean validate(int first) throws InterruptedException {
+    Validator validator = progress.validator();
+    selected = last().updates();
+    if (validator == null) {
+      return false;
+    }
+    boolean isOver = false;
+    for (TracePoint point : trace.subList(first, trace.size())) {
+      isOver = point.updates() > 0 && parameters.validate(validator, point);
+    }
+    selected = parameters.select(validator, selected);
+    return isOver;
+  }
+
   private TracePoint last() {
     return trace.get(trace.size() - 1);
   }
 
   private AsyncTrainer.Outcome outcome(StopReason reason) throws InterruptedException {
-    double[] weights = parameters.takeWeights(last().updates());
+    double[] weights = parameters.takeWeights(selected);
     List<ShardStatus> shards = parameters.status();
     ShardStatus first = shards.get(0);
     long bytes = shards.stream().mapToLong(s -> s.bytesReceived() + s.bytesSent()).sum();

@@ -3,9 +3,11 @@ package dev.triptych.async.train;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.training.ShardLoad;
 import dev.triptych.core.training.TracePoint;
+import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.worker.GangLaunch;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -68,6 +70,16 @@ interface Parameters extends AutoCloseable {
    * @param updates of a point of the last {@link #evaluateAfter}
    */
   double @Nullable [] takeWeights(long updates) throws InterruptedException;
+
+  /** Validates a point of the last {@link #evaluateAfter}; returns true if the run should stop. */
+  default boolean validate(Validator validator, TracePoint point) throws InterruptedException {
+    return validator.check(point.progress(), Objects.requireNonNull(takeWeights(point.updates())));
+  }
+
+  /** Returns the updates of the weights that the run ends with, if it ends after these. */
+  default long select(Validator validator, long updates) throws InterruptedException {
+    return updates;
+  }
 
   /** Adds where the weights were, and what became of them, to the settings of a finished run. */
   void describe(Map<String, String> words) throws InterruptedException;

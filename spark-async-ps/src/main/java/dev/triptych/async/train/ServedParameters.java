@@ -22,6 +22,7 @@ import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.checkpoint.Fingerprint;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
+import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.io.IOException;
@@ -279,6 +280,23 @@ final class ServedParameters implements Parameters {
     } catch (IOException e) {
       throw new UncheckedIOException("the model could not be saved: " + e.getMessage(), e);
     }
+  }
+
+  @Override
+  public boolean validate(Validator validator, TracePoint point) throws InterruptedException {
+    return settings.sink() == null
+        ? Parameters.super.validate(validator, point)
+        : validator.check(
+            point.progress(),
+            new ServedWeights(servers.location(), point.updates(), run.maxWait()));
+  }
+
+  /** The servers keep the best snapshot, so their checkpoints and backups have it too. */
+  @Override
+  public long select(Validator validator, long updates) throws InterruptedException {
+    long best = validator.bestUpdates();
+    client.dropSnapshots(updates, best);
+    return settings.sink() == null || best < 0 ? updates : best;
   }
 
   @Override

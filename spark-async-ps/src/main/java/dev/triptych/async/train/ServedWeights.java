@@ -2,8 +2,8 @@ package dev.triptych.async.train;
 
 import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.RunLocation;
+import dev.triptych.spark.evaluate.WeightSource;
 import dev.triptych.spark.transport.Endpoint;
-import java.io.Serializable;
 import java.time.Duration;
 import java.util.Arrays;
 
@@ -15,12 +15,19 @@ import java.util.Arrays;
  * @param maxWait bound of every call to a server
  */
 public record ServedWeights(RunLocation location, long version, Duration maxWait)
-    implements Serializable {
+    implements WeightSource {
   private static final int AT_ONCE = 1 << 18;
 
   /** Length of the weight vector. */
   public int numParameters() {
     return location.numParameters();
+  }
+
+  @Override
+  public double[] read(int[] parameters) throws InterruptedException {
+    try (Endpoint endpoint = Endpoint.open("reader of weights")) {
+      return new DriverClient(endpoint, location, maxWait).weights(version, parameters);
+    }
   }
 
   /**

@@ -53,6 +53,7 @@ public final class Samples {
             new Request.FetchWeights(12, Selection.all()),
             new Request.FetchWeights(Request.FetchWeights.NOW, Selection.all()),
             new Request.ListSnapshots(13, 2),
+            new Request.DropSnapshots(13, 7),
             new Request.FetchWeights(13, Selection.of(new int[] {0, 2})),
             new Request.CallFunction(7, "dev.acme.Größe", new double[] {3}),
             new Request.Queue(),

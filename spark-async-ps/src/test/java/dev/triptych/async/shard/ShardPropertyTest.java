@@ -9,6 +9,7 @@ import dev.triptych.core.optimizer.DampedAdaGrad;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.OptimizerState;
 import dev.triptych.core.optimizer.Optimizers;
+import dev.triptych.core.optimizer.SmoothedAdaGrad;
 import java.nio.DoubleBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,7 +27,10 @@ class ShardPropertyTest {
   Arbitrary<Optimizer> optimizers() {
     List<Optimizer> all =
         new ArrayList<>(
-            List.of(AveragedAdaGrad.of(1), new DampedAdaGrad(AveragedAdaGrad.of(1), 0.01, 10, 4)));
+            List.of(
+                AveragedAdaGrad.of(1),
+                new DampedAdaGrad(AveragedAdaGrad.of(1), 0.01, 10, 4),
+                new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.1)));
     Optimizers.names().forEach(name -> all.add(Optimizers.byName(name).orElseThrow()));
     return Arbitraries.of(all);
   }

@@ -37,6 +37,11 @@ public record Checkpoints(
     return directory + "/refinement";
   }
 
+  /** Returns true for the manifest of a run that was planned without safeguards or validation. */
+  public static boolean lacksSafeguards(Map<String, String> manifest) {
+    return !manifest.isEmpty() && !manifest.containsKey("plan-validation");
+  }
+
   /** Returns the same checkpoints with these lines in their manifests. */
   public Checkpoints withPlan(Map<String, String> lines) {
     return new Checkpoints(directory, every, everyEpochs, lines);

@@ -1,6 +1,7 @@
 package dev.triptych.spark.checkpoint;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
@@ -13,6 +14,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
@@ -60,6 +62,11 @@ public final class Fingerprint {
     if (objective.model() instanceof LinearModel linear) {
       words.put("loss", linear.loss().getClass().getSimpleName());
       words.put("intercept", String.valueOf(linear.hasIntercepts()));
+    }
+    if (objective.model() instanceof FactorizationMachine machine
+        && !machine.weightDecay().isNone()) {
+      words.put(
+          "weight-decay", String.format(Locale.ROOT, "%.6g", machine.weightDecay().ofFactors()));
     }
     words.put("parameters", String.valueOf(objective.model().numParameters()));
     words.put("lambda", String.valueOf(objective.lambda()));

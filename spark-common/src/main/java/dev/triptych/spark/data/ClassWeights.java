@@ -11,7 +11,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 
@@ -91,6 +90,22 @@ public record ClassWeights(Map<Double, Double> given) {
    * @throws InvalidInputException if a class that is named does not occur
    */
   public TrainingData weigh(TrainingData data) {
+    return weigh(data, factors(data));
+  }
+
+  /** Weighs the training rows and the validation rows of an input alike. */
+  public LoadedInput weigh(LoadedInput input) {
+    Map<Double, Double> factors = factors(input.data());
+    JavaRDD<ExampleBlock> validation = input.validation();
+    return new LoadedInput(
+        input.summarized().with(weigh(input.data(), factors)),
+        input.schema(),
+        input.scaling(),
+        input.ratings(),
+        validation == null ? null : validation.map(block -> weigh(block, factors)));
+  }
+
+  private Map<Double, Double> factors(TrainingData data) {
     Map<Double, Double> sums =
         data.blocks().map(ClassWeights::weightByLabel).treeReduce(ClassWeights::merge);
     for (double label : given.keySet()) {
@@ -110,6 +125,10 @@ public record ClassWeights(Map<Double, Double> given) {
     double scale = data.numRows() / total;
     factors.replaceAll((label, factor) -> factor * scale);
 
+    return factors;
+  }
+
+  private static TrainingData weigh(TrainingData data, Map<Double, Double> factors) {
     TrainingData result = data.copy(block -> weigh(block, factors));
     data.blocks().unpersist(false);
     JavaRDD<ExampleBlock> test = data.test();
@@ -118,8 +137,7 @@ public record ClassWeights(Map<Double, Double> given) {
 
   private static ExampleBlock weigh(ExampleBlock block, Map<Double, Double> factors) {
     double[] weights = new double[block.numRows()];
-    Arrays.setAll(
-        weights, r -> block.weight(r) * Objects.requireNonNull(factors.get(block.label(r))));
+    Arrays.setAll(weights, r -> block.weight(r) * factors.getOrDefault(block.label(r), 1.0));
     return block.withWeights(weights);
   }
 

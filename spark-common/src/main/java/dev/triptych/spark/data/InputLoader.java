@@ -79,11 +79,19 @@ public record InputLoader(
 
   /** Loads a training set, and a test set that is encoded and scaled in the same way. */
   public LoadedInput load(DataSource source, @Nullable DataSource test) {
+    return load(source, test, null);
+  }
+
+  /** The same with a validation set. */
+  public LoadedInput load(
+      DataSource source, @Nullable DataSource test, @Nullable DataSource validation) {
     return ReadFailure.unwrapped(
         () -> {
           OpenSource training = OpenSource.of(spark, source, reading);
           // Opened now, so that a missing file is reported before the training set is read.
           OpenSource testing = test == null ? null : OpenSource.of(spark, test, reading);
+          OpenSource validating =
+              validation == null ? null : OpenSource.of(spark, validation, reading);
           DataFiles libsvm = training.libsvm();
           Fitted fitted =
               libsvm == null
@@ -91,7 +99,12 @@ public record InputLoader(
                       plan.limit()
                           .apply(training.table(columns.expectedNames(), notes), notes::sampled))
                   : fit(libsvm);
-          return fitted.withTest(testing == null ? fitted.heldOut : testInput(testing, fitted));
+          return fitted
+              .withTest(testing == null ? fitted.heldOut : testInput(testing, fitted))
+              .withValidation(
+                  validating == null
+                      ? null
+                      : fitted.loaded.withTest(testInput(validating, fitted)).test());
         });
   }
 

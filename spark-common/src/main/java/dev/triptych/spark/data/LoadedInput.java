@@ -1,7 +1,9 @@
 package dev.triptych.spark.data;
 
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.spark.table.InputSchema;
+import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,12 +11,27 @@ import org.jspecify.annotations.Nullable;
  *
  * @param scaling that was applied to the encoded features, or null
  * @param ratings users and items for matrix factorization, or null
+ * @param validation rows that the user named, encoded like the training rows, or null
  */
 public record LoadedInput(
     SummarizedData summarized,
     InputSchema schema,
     @Nullable FeatureScaling scaling,
-    @Nullable Ratings ratings) {
+    @Nullable Ratings ratings,
+    @Nullable JavaRDD<ExampleBlock> validation) {
+  /** Creates an input without validation rows. */
+  public LoadedInput(
+      SummarizedData summarized,
+      InputSchema schema,
+      @Nullable FeatureScaling scaling,
+      @Nullable Ratings ratings) {
+    this(summarized, schema, scaling, ratings, null);
+  }
+
+  public LoadedInput withValidation(@Nullable JavaRDD<ExampleBlock> rows) {
+    return new LoadedInput(summarized, schema, scaling, ratings, rows);
+  }
+
   public TrainingData data() {
     return summarized.data();
   }

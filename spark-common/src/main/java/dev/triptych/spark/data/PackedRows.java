@@ -128,7 +128,7 @@ public final class PackedRows implements AutoCloseable {
   /**
    * Returns the blocks in their partitions. Sums over them do not depend on the order of the rows.
    */
-  JavaRDD<ExampleBlock> blocks() {
+  public JavaRDD<ExampleBlock> blocks() {
     List<RowChecksum> checksums = index.checksums();
     // Otherwise Spark guarantees the same rows, though an aggregate's last bits may differ.
     RowChecksum.Match match =

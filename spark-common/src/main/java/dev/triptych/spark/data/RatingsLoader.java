@@ -12,6 +12,7 @@ import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadFailure;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.DoubleSummaryStatistics;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -42,31 +43,36 @@ public final class RatingsLoader {
    *     no whole numbers in the range of an int
    */
   public static Ratings load(Dataset<Row> table, LoadOptions options) {
+    return load(table, null, options);
+  }
+
+  /** The same with a table of other ratings, which become the test set. */
+  public static Ratings load(
+      Dataset<Row> table, @Nullable Dataset<Row> others, LoadOptions options) {
     return ReadFailure.unwrapped(
         () -> {
-          RawTable raw = RawTable.of("table", table);
-          int rating = raw.indexOf("rating");
-          InvalidInputException.require(
-              rating >= 0, "table: expected a column \"rating\", got %s", raw.shownNames());
-          List<Column> columns = new ArrayList<>();
-          IntStream.concat(
-                  IntStream.of(rating),
-                  IntStream.range(0, raw.width()).filter(c -> c != rating).limit(2))
-              .forEach(
-                  c ->
-                      columns.add(
-                          functions
-                              .col(RawTable.column(c))
-                              .try_cast("double")
-                              .as(raw.shownName(c))));
-          columns.add(1, functions.lit(1.0));
-          return load(
-              TableRows.input(
-                  "table", raw.rows().select(columns.toArray(Column[]::new)), options.labels()),
-              null,
-              options,
-              0);
+          try (PackedRows test =
+              others == null ? null : PackedRows.read(input(others, options), false)) {
+            return load(input(table, options), test == null ? null : test.blocks(), options, 0);
+          }
         });
+  }
+
+  private static Input input(Dataset<Row> table, LoadOptions options) {
+    RawTable raw = RawTable.of("table", table);
+    int rating = raw.indexOf("rating");
+    InvalidInputException.require(
+        rating >= 0, "table: expected a column \"rating\", got %s", raw.shownNames());
+    List<Column> columns = new ArrayList<>();
+    IntStream.concat(
+            IntStream.of(rating), IntStream.range(0, raw.width()).filter(c -> c != rating).limit(2))
+        .forEach(
+            c ->
+                columns.add(
+                    functions.col(RawTable.column(c)).try_cast("double").as(raw.shownName(c))));
+    columns.add(1, functions.lit(1.0));
+    return TableRows.input(
+        "table", raw.rows().select(columns.toArray(Column[]::new)), options.labels());
   }
 
   /**
@@ -119,12 +125,23 @@ public final class RatingsLoader {
       TrainingData data =
           DataLoader.fromRdd(
               training, test, options.withNumFeatures(numFeatures).withScale(Scale.NONE));
-      double sum =
+      DoubleSummaryStatistics labels = new DoubleSummaryStatistics();
+      for (double[] part :
           data.blocks()
-              .map(block -> IntStream.range(0, block.numRows()).mapToDouble(block::label).sum())
-              .reduce(Double::sum);
-      return new Ratings(data, users, items, sum / data.numRows());
+              .filter(block -> block.numRows() > 0)
+              .map(RatingsLoader::summary)
+              .collect()) {
+        labels.combine(new DoubleSummaryStatistics((long) part[0], part[1], part[2], part[3]));
+      }
+      return new Ratings(data, users, items, labels.getAverage(), labels.getMin(), labels.getMax());
     }
+  }
+
+  /** Returns the count, minimum, maximum and sum of the ratings. */
+  private static double[] summary(ExampleBlock block) {
+    DoubleSummaryStatistics labels =
+        IntStream.range(0, block.numRows()).mapToDouble(block::label).summaryStatistics();
+    return new double[] {block.numRows(), labels.getMin(), labels.getMax(), labels.getSum()};
   }
 
   /** The different numbers in a column, ascending. */

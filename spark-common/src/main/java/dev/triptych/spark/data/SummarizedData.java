@@ -97,6 +97,37 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
         0);
   }
 
+  /** The training rows and the validation rows of a split; neither is cached yet. */
+  public record Split(SummarizedData training, JavaRDD<ExampleBlock> validation) {}
+
+  /**
+   * Holds out about this many random rows; runs no job. The statistics remain those of all rows.
+   */
+  public Split holdOut(long count, long seed) {
+    RowSplit split = RowSplit.of(data.grouped().layout, count, seed);
+    WorkerBlocks rest = split.training(data.grouped());
+    long[] rowsPerWorker = rest.layout.rowsPerWorker();
+    long numStored =
+        Math.round(
+            (double) data.numStored()
+                * (double) Arrays.stream(rowsPerWorker).sum()
+                / (double) data.numRows());
+    return new Split(
+        of(
+            TrainingData.of(
+                    rest.toJavaRDD(),
+                    data.numFeatures(),
+                    rowsPerWorker,
+                    numStored,
+                    data.meanSquaredNorm())
+                .with(data.test(), data.known()),
+            summary.layout(),
+            summary.profile(),
+            null,
+            uncachedBytes > 0 ? uncachedBytes : TrainingData.ROW_ORDER_BYTES * data.numStored()),
+        split.validation(data.grouped()));
+  }
+
   /** Adds a sample of the cached rows, unless there is one. */
   public SummarizedData sampled() {
     return summary.sample() != null

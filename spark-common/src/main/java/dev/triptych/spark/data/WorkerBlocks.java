@@ -70,6 +70,14 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
         storage);
   }
 
+  /** Describes a view that has left out some rows. */
+  WorkerBlocks withRowsPerPartition(long[] rows) {
+    return new WorkerBlocks(
+        parts,
+        new BlockLayout(layout.kind(), layout.groups(), rows, layout.aggregationDepth()),
+        storage);
+  }
+
   /** Returns a view after {@link RowSplitting}. */
   WorkerBlocks withHeavyRowsSplit() {
     return new WorkerBlocks(

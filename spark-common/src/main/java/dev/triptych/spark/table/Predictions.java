@@ -2,6 +2,7 @@ package dev.triptych.spark.table;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.InternalRows;
 import dev.triptych.spark.read.RawTable;
@@ -10,19 +11,17 @@ import dev.triptych.spark.table.TableProfile.Shape;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.ml.PipelineModel;
-import org.apache.spark.ml.evaluation.BinaryClassificationEvaluator;
-import org.apache.spark.ml.evaluation.RegressionEvaluator;
 import org.apache.spark.ml.linalg.SQLDataTypes;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.ml.regression.GeneralizedLinearRegressionModel;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -34,14 +33,13 @@ public final class Predictions {
   private static final String LABEL = "triptych_true_label";
   private static final String ORDER = "triptych_order";
 
-  /** The smallest probability in the log loss, as in MLlib's evaluator. */
-  private static final double MIN_PROBABILITY = 1e-15;
-
   private final MatchedTable matched;
   private final InputSchema schema;
   private final Dataset<Row> scored;
+  private final boolean predictsCounts;
 
-  private Predictions(MatchedTable matched, Dataset<Row> scored) {
+  private Predictions(MatchedTable matched, Dataset<Row> scored, boolean predictsCounts) {
+    this.predictsCounts = predictsCounts;
     this.matched = matched;
     this.schema = matched.schema();
     this.scored = scored;
@@ -99,7 +97,14 @@ public final class Predictions {
                     .toArray(Column[]::new));
     // Planning the pipeline takes seconds on a wide table, so the output and the metrics share one
     // plan.
-    return new Predictions(matched, InternalRows.planned(result));
+    return new Predictions(
+        matched,
+        InternalRows.planned(result),
+        Arrays.stream(pipeline.stages())
+            .anyMatch(
+                stage ->
+                    stage instanceof GeneralizedLinearRegressionModel glm
+                        && glm.getFamily().equals("poisson")));
   }
 
   /** Converts a column from this table's notation to the type that the pipeline takes. */
@@ -147,51 +152,22 @@ public final class Predictions {
     return scored.select(columns.toArray(Column[]::new));
   }
 
-  /** Computes metrics over the labeled rows, by their names in {@code runs.json}; empty if none. */
-  public Map<String, Double> metrics() {
-    Map<String, Double> metrics = new LinkedHashMap<>();
+  /** Computes the metrics over the labeled rows; none if there are no labels. */
+  public Scorecard scores() {
     if (!List.of(scored.columns()).contains(LABEL)) {
-      return metrics;
+      return new Scorecard(Map.of(), Map.of());
     }
     Column label = functions.col(LABEL);
     Dataset<Row> labeled = scored.filter(label.isNotNull());
-    if (schema.classes().isEmpty()) {
-      metrics.put(
-          "rmse",
-          new RegressionEvaluator()
-              .setLabelCol(LABEL)
-              .setPredictionCol(schema.outputName("prediction"))
-              .evaluate(labeled));
-      return metrics;
-    }
-    Column index = label.cast("int");
-    Column isRight =
-        output("prediction")
-            .cast("string")
-            .equalTo(functions.get(functions.lit(schema.classes().toArray(String[]::new)), index));
-    Column likelihood =
-        hasProbability()
-            ? functions.get(toArray(output("probability")), index)
-            : functions.lit(1.0);
-    Row means =
-        labeled
-            .select(
-                functions.avg(isRight.cast("double")),
-                functions.avg(
-                    functions.log(functions.greatest(likelihood, functions.lit(MIN_PROBABILITY)))),
-                functions.var_pop(label))
-            .first();
-    metrics.put("accuracy", means.getDouble(0));
-    if (hasProbability()) {
-      metrics.put("logLoss", 0 - means.getDouble(1));
-    }
-    if (schema.classes().size() == 2 && means.getDouble(2) > 0) {
-      metrics.put(
-          "areaUnderROC",
-          new BinaryClassificationEvaluator()
-              .evaluate(labeled.select(label.as("label"), confidence().as("rawPrediction"))));
-    }
-    return metrics;
+    return schema.classes().isEmpty()
+        ? PredictionScores.ofNumbers(labeled, label, output("prediction"), predictsCounts)
+        : PredictionScores.ofClasses(
+            labeled,
+            label,
+            schema.classes(),
+            output("prediction"),
+            hasProbability() ? toArray(output("probability")) : null,
+            confidence());
   }
 
   private Column confidence() {

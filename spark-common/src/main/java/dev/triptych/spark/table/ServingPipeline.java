@@ -133,9 +133,17 @@ public final class ServingPipeline {
             : DECODED);
   }
 
-  /** Wraps a recommendation model. An unknown user or item gets the mean rating. */
+  /**
+   * Wraps a recommendation model. An unknown user or item gets the mean rating, and predictions
+   * stay between the lowest and the highest one.
+   */
   public static PipelineModel ofRatings(
-      SparkSession spark, InputSchema schema, ALSModel model, double meanRating) {
+      SparkSession spark,
+      InputSchema schema,
+      ALSModel model,
+      double meanRating,
+      double minRating,
+      double maxRating) {
     ServingPipeline pipeline = new ServingPipeline(spark, schema);
     pipeline.add(
         model
@@ -143,7 +151,9 @@ public final class ServingPipeline {
             .setItemCol(pipeline.features.get(1))
             .setPredictionCol(PREDICTED),
         PREDICTED);
-    return pipeline.finish("nanvl(double(%s), %sD)".formatted(PREDICTED, meanRating));
+    return pipeline.finish(
+        "least(greatest(nanvl(double(%s), %sD), %sD), %sD)"
+            .formatted(PREDICTED, meanRating, minRating, maxRating));
   }
 
   private void add(Transformer stage, String output) {

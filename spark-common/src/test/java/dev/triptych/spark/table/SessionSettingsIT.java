@@ -149,7 +149,8 @@ class SessionSettingsIT {
               Dataset<Row> factors = spark.sql("SELECT 0 AS id, array(2F) AS features");
               ALSModel model = new ALSModel("als", 1, factors, factors).setColdStartStrategy("nan");
               return predictions(
-                  ServingPipeline.ofRatings(spark, InputSchema.ofRatings(), model, 1), rows);
+                  ServingPipeline.ofRatings(spark, InputSchema.ofRatings(), model, 1, -100, 100),
+                  rows);
             });
 
     assertThat(ratings).containsExactly(4.0);

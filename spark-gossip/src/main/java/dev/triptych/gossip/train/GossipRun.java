@@ -18,6 +18,7 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Versions;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.util.ArrayList;
@@ -52,6 +53,7 @@ final class GossipRun {
   private final ProgressListener progress;
   private final JavaSparkContext spark;
   private final Nodes nodes;
+  private final @Nullable Validator validator;
   private final @Nullable StepBudget budget; // without rounds
   private final double epochsPerUpdate;
   private final long totalUpdates;
@@ -76,6 +78,7 @@ final class GossipRun {
     this.progress = progress;
     this.spark = JavaSparkContext.fromSparkContext(data.blocks().context());
     this.nodes = nodes;
+    this.validator = progress.validator();
     this.isResumed = settings.resumeFrom() != null;
     boolean inRounds = settings.algorithm() instanceof RoundAlgorithm;
     this.budget = inRounds ? null : new StepBudget(run.numWorkers());
@@ -164,13 +167,15 @@ final class GossipRun {
       StopReason reason = TargetRule.stopReason(divergedAt() != null, reached, () -> isOutOfTime);
       if (reason != null) {
         return result(reason, done);
-      } else if (end == stop
-          && PlateauRule.hasConverged(trace.points(), run.budget().tolerance())) {
+      } else if (end == stop && isOver()) {
         break;
       } else if (end < totalUpdates
           && checkpoints != null
           && cuts != null
           && cuts.isDue(done, System.nanoTime())) {
+        if (validator != null) {
+          validator.save();
+        }
         boolean written =
             checkpoints.write(new RunCheckpoints.Progress(done, clockSeconds, trace.points()));
         numCheckpoints += written ? 1 : 0;
@@ -178,6 +183,13 @@ final class GossipRun {
       }
     }
     return result(StopReason.COMPLETED, done);
+  }
+
+  /** Validates the latest mean, and returns true if more training would not help. */
+  private boolean isOver() {
+    return (validator != null
+            && validator.check(trace.latest().progress(), trace.latest().weights()))
+        || PlateauRule.hasConverged(trace.points(), run.budget().tolerance());
   }
 
   /** Counts and evaluates a segment; true if a snapshot reaches the target. */

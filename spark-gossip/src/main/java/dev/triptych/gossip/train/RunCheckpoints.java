@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A run between two rounds as files: one part per node with all that the node remembers and has
@@ -33,7 +34,12 @@ record RunCheckpoints(
     NodeParts parts,
     RunStates states,
     List<NodeTally> tallies) {
-  private static final RecordCodec<Progress> CODEC = RecordCodec.of(Progress.class);
+  private static final RecordCodec<Progress> CODEC =
+      RecordCodec.of(
+          Progress.class,
+          Map.of(
+              TracePoint.class,
+              RecordCodec.of(StoredPoint.class).as(StoredPoint::of, StoredPoint::point)));
   private static final int MAX_PROGRESS_BYTES = 1 << 30;
 
   /**
@@ -44,6 +50,30 @@ record RunCheckpoints(
    * @param trace evaluated so far
    */
   record Progress(long round, double seconds, List<TracePoint> trace) {}
+
+  /** The stored format of a trace point. Validation results have their own checkpoints. */
+  private record StoredPoint(
+      dev.triptych.core.training.Progress progress,
+      double objective,
+      @Nullable Double testMetric,
+      @Nullable Double consensusDistance,
+      @Nullable Integer maxStaleness,
+      List<Double> nodeObjectives) {
+    static StoredPoint of(TracePoint p) {
+      return new StoredPoint(
+          p.progress(),
+          p.objective(),
+          p.testMetric(),
+          p.consensusDistance(),
+          p.maxStaleness(),
+          p.nodeObjectives());
+    }
+
+    TracePoint point() {
+      return new TracePoint(
+          progress, objective, testMetric, consensusDistance, maxStaleness, nodeObjectives);
+    }
+  }
 
   /**
    * The checkpoints of runs by this algorithm; other modes and algorithms have their own.

@@ -11,6 +11,7 @@ import dev.triptych.ml.Fit;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
+import dev.triptych.ml.ValidationColumn;
 import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.ml.classification.FMClassificationTrainingSummaryImpl;
 import org.apache.spark.ml.param.ParamMap;
@@ -21,10 +22,10 @@ import scala.collection.immutable.Seq;
 
 /**
  * Two classes by a factorization machine: MLlib's estimator with all its params, trained by
- * Triptych. The objective is the mean logistic loss plus (regParam/2) Σ w² over linear weights and
- * factors. Factors start uniformly with standard deviation {@code initStd}. Mode sync takes L-BFGS
- * with {@code maxIter} and {@code tol} unless {@code syncAlgorithm} says otherwise; {@code solver}
- * and {@code miniBatchFraction} have no meaning here, and {@code stepSize} only where it is set.
+ * Triptych. The objective is the mean logistic loss. {@code regParam} is a weight decay on the
+ * factors that each row uses, or with {@code solver} gd the penalty (regParam/2) Σ w². Factors
+ * start uniformly with standard deviation {@code initStd}. With enough rows, every mode trains on
+ * mini-batches until the loss on held-out rows stops falling, for at most {@code maxIter} epochs.
  *
  * <p>{@code fit} returns MLlib's own model; {@link dev.triptych.ml.RunSummary} has the run behind
  * its summary.
@@ -58,7 +59,8 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
     return Solver.explain(dataset, DatasetRows.of(this, dataset, 2), rows -> solver(dataset, rows));
   }
 
-  private Solver<FMClassificationModel> solver(Dataset<?> dataset, DatasetRows rows) {
+  private Solver<FMClassificationModel> solver(Dataset<?> given, DatasetRows rows) {
+    Dataset<?> dataset = ValidationColumn.training(this, given);
 
     DatasetStatistics statistics = rows.statistics();
     if (statistics.hasOnlyConstantFeatures()) {

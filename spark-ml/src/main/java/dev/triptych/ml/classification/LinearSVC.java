@@ -13,6 +13,7 @@ import dev.triptych.ml.Fit;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
+import dev.triptych.ml.ValidationColumn;
 import dev.triptych.ml.WarmStart;
 import org.apache.spark.ml.classification.LinearSVCModel;
 import org.apache.spark.ml.classification.LinearSVCTrainingSummaryImpl;
@@ -65,7 +66,8 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
     return Solver.explain(dataset, DatasetRows.of(this, dataset, 2), rows -> solver(dataset, rows));
   }
 
-  private Solver<LinearSVCModel> solver(Dataset<?> dataset, DatasetRows rows) {
+  private Solver<LinearSVCModel> solver(Dataset<?> given, DatasetRows rows) {
+    Dataset<?> dataset = ValidationColumn.training(this, given);
 
     DatasetStatistics statistics = rows.statistics();
     if (statistics.hasOnlyConstantFeatures()) {

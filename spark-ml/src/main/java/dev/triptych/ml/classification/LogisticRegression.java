@@ -14,6 +14,7 @@ import dev.triptych.ml.Fit;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
+import dev.triptych.ml.ValidationColumn;
 import dev.triptych.ml.WarmStart;
 import java.util.Arrays;
 import java.util.Locale;
@@ -76,7 +77,8 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
         dataset, DatasetRows.of(this, dataset, null), rows -> solver(dataset, rows));
   }
 
-  private Solver<LogisticRegressionModel> solver(Dataset<?> dataset, DatasetRows rows) {
+  private Solver<LogisticRegressionModel> solver(Dataset<?> given, DatasetRows rows) {
+    Dataset<?> dataset = ValidationColumn.training(this, given);
     if (usingBoundConstrainedOptimization()) {
       requireModeSync("bounds on coefficients and intercepts");
       return Solver.mllib(this, "the coefficients have bounds", () -> super.train(dataset));

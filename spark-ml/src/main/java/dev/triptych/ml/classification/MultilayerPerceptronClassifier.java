@@ -10,6 +10,7 @@ import dev.triptych.ml.Fit;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
+import dev.triptych.ml.ValidationColumn;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationModel;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationTrainingSummaryImpl;
 import org.apache.spark.ml.linalg.Vector;
@@ -21,10 +22,10 @@ import scala.collection.immutable.Seq;
 
 /**
  * A multilayer perceptron: MLlib's estimator with all its params, trained by Triptych. Sigmoid
- * layers, softmax at the end, the mean cross-entropy as objective, as in MLlib. Mode sync takes
- * L-BFGS with {@code maxIter} and {@code tol} unless {@code syncAlgorithm} says otherwise; {@code
- * solver} and {@code blockSize} have no meaning here, {@code stepSize} only where it is set. With
- * {@code initialWeights}, and without hidden layers, MLlib itself trains, in mode sync only.
+ * layers, softmax at the end, the mean cross-entropy as objective, as in MLlib. With enough rows,
+ * every mode trains on mini-batches until the loss on held-out rows stops falling, for at most
+ * {@code maxIter} epochs. With {@code initialWeights}, and without hidden layers, MLlib itself
+ * trains, in mode sync only.
  *
  * <p>{@code fit} returns MLlib's own model; {@link dev.triptych.ml.RunSummary} has the run behind
  * its summary.
@@ -67,7 +68,8 @@ public class MultilayerPerceptronClassifier
   }
 
   private Solver<MultilayerPerceptronClassificationModel> solver(
-      Dataset<?> dataset, DatasetRows rows) {
+      Dataset<?> given, DatasetRows rows) {
+    Dataset<?> dataset = ValidationColumn.training(this, given);
     int[] layers = getLayers();
     if (isDefined(initialWeights()) || layers.length == 2) {
       requireModeSync("initialWeights and networks without hidden layers");

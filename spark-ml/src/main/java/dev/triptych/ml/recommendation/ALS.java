@@ -5,10 +5,12 @@ import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.WeightDecay;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.Solver;
+import dev.triptych.ml.ValidationColumn;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.RatingsLoader;
@@ -29,17 +31,17 @@ import org.apache.spark.sql.functions;
 /**
  * Matrix factorization of ratings: MLlib's estimator with all its params. Mode sync is MLlib's own
  * alternating least squares. The others train r̂ = μ + b_u + b_i + ⟨p_u, q_i⟩, whose biases MLlib
- * does not have, with stochastic gradients, for {@code maxIter} epochs unless {@code epochs} is
- * set. The objective is MLlib's, over n ratings: (1/(2n)) Σ (r̂ − r)² + (regParam/(2n)) (Σ_u n_u
- * (b_u² + ‖p_u‖²) + Σ_i n_i (b_i² + ‖q_i‖²)), n_u and n_i being the ratings of a user and of an
- * item.
+ * does not have, with stochastic gradients, until the error on held-out ratings stops falling, for
+ * at most {@code maxIter} epochs if that is set. If {@code regParam} is not set, the plan may
+ * choose the penalty. Otherwise the objective is MLlib's, over n ratings: (1/(2n)) Σ (r̂ − r)² +
+ * (regParam/(2n)) (Σ_u n_u (b_u² + ‖p_u‖²) + Σ_i n_i (b_i² + ‖q_i‖²)), n_u and n_i being the
+ * ratings of a user and of an item.
  *
  * <p>{@code fit} returns MLlib's own model, of rank {@code rank} + 2 where there are biases. {@code
  * implicitPrefs} and {@code nonnegative} need mode sync.
  */
 public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeParams<ALS> {
   private static final long serialVersionUID = 1L;
-  private static final double INITIAL_SCALE = 0.05;
 
   public ALS() {
     this(Identifiable.randomUID("als"));
@@ -75,14 +77,16 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeP
     }
     if (getMode().equals("sync")) {
       return Solver.mllib(
-          this, "alternating least squares is the synchronous algorithm", () -> super.fit(dataset));
+          this,
+          "alternating least squares is the synchronous algorithm",
+          () -> super.fit(ValidationColumn.training(this, dataset)));
     }
     transformSchema(dataset.schema());
-    Dataset<Row> table =
-        dataset.select(
-            functions.col(getUserCol()).as("user"),
-            functions.col(getItemCol()).as("item"),
-            functions.col(getRatingCol()).as("rating"));
+    Dataset<Row> table = ratings(ValidationColumn.training(this, dataset));
+    Dataset<?> validation = ValidationColumn.validation(this, dataset);
+    if (validation != null) {
+      ValidationColumn.requireRows(this, validation.limit(1).count());
+    }
     if (!isDefined(numWorkers())
         && dataset
             .sparkSession()
@@ -97,26 +101,17 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeP
             : dataset.sparkSession().sparkContext().defaultParallelism();
     Ratings ratings;
     try {
-      ratings = RatingsLoader.load(table, LoadOptions.of(numWorkers, getSeed(), LabelKind.REAL));
+      ratings =
+          RatingsLoader.load(
+              table,
+              validation == null ? null : ratings(validation),
+              LoadOptions.of(numWorkers, getSeed(), LabelKind.REAL));
     } catch (InvalidInputException e) {
       InvalidRatings.report(this, dataset);
       throw e;
     }
     TrainingData data = ratings.data();
     caches.all.add(data);
-    int numFeatures = data.numFeatures();
-    // Of features 1/√n_j the weights are √n_j times as large, and so is what the penalty sees.
-    double[] factors = new double[numFeatures];
-    FeatureFrequency frequency = data.collectedFrequency();
-    Arrays.setAll(factors, j -> 1 / Math.sqrt(frequency.count(j)));
-    TrainingData scaled =
-        TrainingData.of(
-            data.scaled(factors).blocks(),
-            numFeatures,
-            data.rowsPerWorker(),
-            data.numStored(),
-            (double) numFeatures / data.numRows());
-    caches.all.add(scaled);
     FactorizationMachine model =
         FactorizationMachine.ofRatings(
             ratings.users().length,
@@ -124,9 +119,14 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeP
             getRank(),
             true,
             ratings.mean(),
-            INITIAL_SCALE);
+            FactorizationMachine.INITIAL_SCALE_FOR_RATINGS);
     Objective objective = new Objective(model, getRegParam() / data.numRows());
-    return Fit.of(this, scaled, objective, factors)
+    return Fit.ofRatings(
+            this,
+            data,
+            objective,
+            new WeightDecay(getRegParam(), getRegParam()),
+            isDefined(resumeFrom()) ? earlierScale(data) : null)
         .map(
             fit ->
                 MllibModels.als(
@@ -137,6 +137,21 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeP
                     ratings.items(),
                     dataset.sparkSession()))
         .map(als -> copyValues(als.setParent(this), ParamMap.empty()));
+  }
+
+  private Dataset<Row> ratings(Dataset<?> dataset) {
+    return dataset.select(
+        functions.col(getUserCol()).as("user"),
+        functions.col(getItemCol()).as("item"),
+        functions.col(getRatingCol()).as("rating"));
+  }
+
+  /** Checkpoints without weight decay weighted an L2 penalty through features of value 1/√n_j. */
+  private static double[] earlierScale(TrainingData data) {
+    double[] factors = new double[data.numFeatures()];
+    FeatureFrequency frequency = data.collectedFrequency();
+    Arrays.setAll(factors, j -> 1 / Math.sqrt(Math.max(1, frequency.count(j))));
+    return factors;
   }
 
   @Override

@@ -10,6 +10,7 @@ import dev.triptych.ml.Fit;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
+import dev.triptych.ml.ValidationColumn;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.regression.FMRegressionModel;
 import org.apache.spark.ml.util.Identifiable;
@@ -19,11 +20,11 @@ import scala.collection.immutable.Seq;
 
 /**
  * Regression by a factorization machine: MLlib's estimator with all its params, trained by
- * Triptych. The objective is half of MLlib's: the mean of (s_i − y_i)²/2, plus (regParam/4) Σ w²
- * over linear weights and factors. Factors start uniformly with standard deviation {@code initStd},
- * the intercept at the mean of the labels. Mode sync takes L-BFGS with {@code maxIter} and {@code
- * tol} unless {@code syncAlgorithm} says otherwise; {@code solver} and {@code miniBatchFraction}
- * have no meaning here, and {@code stepSize} only where it is set.
+ * Triptych. The objective is half of MLlib's: the mean of (s_i − y_i)²/2. {@code regParam} is a
+ * weight decay on the factors that each row uses, or with {@code solver} gd the penalty
+ * (regParam/4) Σ w². Factors start uniformly with standard deviation {@code initStd}, the intercept
+ * at the mean of the labels. With enough rows, every mode trains on mini-batches until the loss on
+ * held-out rows stops falling, for at most {@code maxIter} epochs.
  *
  * <p>{@code fit} returns MLlib's own model, which has no training summary.
  */
@@ -57,7 +58,8 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
         dataset, DatasetRows.of(this, dataset, null), rows -> solver(dataset, rows));
   }
 
-  private Solver<FMRegressionModel> solver(Dataset<?> dataset, DatasetRows rows) {
+  private Solver<FMRegressionModel> solver(Dataset<?> given, DatasetRows rows) {
+    Dataset<?> dataset = ValidationColumn.training(this, given);
 
     DatasetStatistics statistics = rows.statistics();
     if (statistics.hasOnlyConstantFeatures()) {

@@ -14,6 +14,7 @@ import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
+import dev.triptych.ml.ValidationColumn;
 import dev.triptych.ml.WarmStart;
 import java.util.Arrays;
 import java.util.function.Supplier;
@@ -93,7 +94,8 @@ public class GeneralizedLinearRegression
                   hasOffsetCol() ? " and offsets" : "",
                   getRegParam() == 0 ? "" : " and a penalty"));
     }
-    Dataset<?> dataset = DatasetStatistics.withNumFeatures(given, getFeaturesCol());
+    Dataset<?> dataset =
+        DatasetStatistics.withNumFeatures(ValidationColumn.training(this, given), getFeaturesCol());
     int numFeatures = DatasetStatistics.numFeatures(dataset, getFeaturesCol());
     boolean isSmall = numFeatures <= WeightedLeastSquares.MAX_NUM_FEATURES();
     boolean isSync = getMode().equals("sync") && !isSet(syncAlgorithm()) && !isModelParallel();

@@ -13,6 +13,7 @@ import dev.triptych.ml.LaterSummary;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
+import dev.triptych.ml.ValidationColumn;
 import dev.triptych.ml.WarmStart;
 import dev.triptych.ml.training.Residuals;
 import java.util.Objects;
@@ -72,7 +73,8 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
         dataset, DatasetRows.of(this, dataset, null), rows -> solver(dataset, rows));
   }
 
-  private Solver<LinearRegressionModel> solver(Dataset<?> dataset, DatasetRows rows) {
+  private Solver<LinearRegressionModel> solver(Dataset<?> given, DatasetRows rows) {
+    Dataset<?> dataset = ValidationColumn.training(this, given);
     boolean isHuber = getLoss().equals("huber");
     if (isHuber) {
       requireModeSync("loss huber");

@@ -23,4 +23,7 @@ public record ConvergencePolicy(
 
   /** For larger models L-BFGS costs more than sparse training, so only the trace is examined. */
   public static final int MAX_PROBED_PARAMETERS = 1 << 19;
+
+  /** The key of a run's settings that has its final result on the validation rows. */
+  public static final String VALIDATION = "validation";
 }

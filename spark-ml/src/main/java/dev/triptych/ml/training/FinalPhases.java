@@ -13,40 +13,40 @@ import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Finish;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.ValidationPlan;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.PlateauRule;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
-import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.Checkpoints;
-import dev.triptych.spark.data.TrainingData;
-import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Executes the {@link Finish} of a plan: refinement, pruning and the convergence check. */
+/**
+ * Executes the {@link Finish} of a plan: refinement, the choice of the best weights, pruning, the
+ * intercept and the convergence check.
+ *
+ * @param validated null without validation
+ */
 record FinalPhases(
     Plan plan,
-    TrainingData data,
+    Phases phases,
     RunSettings settings,
     ModeRunner mode,
+    @Nullable ValidatedFit validated,
     ProgressListener progress,
     Consumer<SettingMessage> warnings) {
 
@@ -69,13 +69,35 @@ record FinalPhases(
           case ALWAYS -> true;
         };
     if (isLbfgs && hasConverged(run, settings.epochs())) {
-      return run;
+      return finish(select(run));
     } else if (refines && run.weights() != null) {
-      return refine(run);
+      return refine(select(run));
     }
-    TrainingRun result = prune(run);
+    TrainingRun result = prune(select(run));
+    if (validated != null) {
+      validated.warnIfUnfinished(run, warnings);
+    }
     check(result, isLbfgs);
-    return result;
+    return finish(result);
+  }
+
+  /** Finishes a run that has reached its target, run out of time or diverged. */
+  TrainingRun afterStop(TrainingRun run) {
+    return run.stopReason() == StopReason.DIVERGED ? run : finish(select(run));
+  }
+
+  private TrainingRun select(TrainingRun run) {
+    return validated == null ? run : validated.select(run);
+  }
+
+  private TrainingRun finish(TrainingRun run) {
+    TrainingRun result =
+        plan.finish().fitsIntercept() && run.weights() != null
+            ? InterceptFit.apply(phases, run)
+            : run;
+    return validated == null
+        ? result
+        : validated.withFinalResult(validated.atLeastConstant(result, warnings));
   }
 
   /** Continues a refinement from its checkpoint, which has no trace of the main run. */
@@ -84,7 +106,8 @@ record FinalPhases(
     progress.began(Phase.REFINEMENT);
     TrainingRun more = lbfgs(objective(), Finish.MAX_PASSES, plan.finish().stop(), from, true);
     if (isHinge()) {
-      more = append(more, Phase.REFINEMENT, more.collectedWeights(), new Progress(1, 0, 0, 0));
+      more =
+          phases.append(more, Phase.REFINEMENT, more.collectedWeights(), new Progress(1, 0, 0, 0));
     }
     TrainingRun.Description sync = more.description();
     String name = plan.request().method().name();
@@ -107,6 +130,9 @@ record FinalPhases(
   }
 
   private TrainingRun refine(TrainingRun run) {
+    if (validated != null) {
+      validated.validator().begin(Phase.REFINEMENT, ValidationPlan.LBFGS_PATIENCE);
+    }
     progress.began(Phase.REFINEMENT);
     TrainingRun more =
         lbfgs(
@@ -115,11 +141,11 @@ record FinalPhases(
             plan.finish().stop(),
             null,
             true);
-    Progress cost = last(more).progress();
+    Progress cost = Phases.last(more).progress();
     boolean hasStepped = more.stopReason() == StopReason.COMPLETED && more.updates() > 0;
     if (hasStepped && !isHinge()) {
       return refined(
-          append(
+          Phases.append(
               run,
               Phase.REFINEMENT,
               more.collectedWeights(),
@@ -127,30 +153,37 @@ record FinalPhases(
           more);
     } else if (hasStepped) {
       // L-BFGS saw the rounded hinge, so its objectives do not belong in the trace.
-      TrainingRun result = append(run, Phase.REFINEMENT, more.collectedWeights(), cost);
+      TrainingRun result = phases.append(run, Phase.REFINEMENT, more.collectedWeights(), cost);
       if (result.finalObjective() < run.finalObjective()) {
         return refined(result, more);
       }
     }
     Progress wasted = new Progress(1, cost.seconds(), cost.epochs(), cost.bytes());
-    return refined(prune(append(run, Phase.REFINEMENT, run.collectedWeights(), wasted)), more);
+    return refined(
+        prune(phases.append(run, Phase.REFINEMENT, run.collectedWeights(), wasted)), more);
   }
 
-  private TrainingRun refined(TrainingRun result, TrainingRun lbfgs) {
+  private TrainingRun refined(TrainingRun run, TrainingRun lbfgs) {
+    TrainingRun result = select(run);
+    if (result.updates() > run.updates()) {
+      result = prune(result); // The best weights may be those of the main run.
+    }
     if (!hasConverged(lbfgs, Finish.MAX_PASSES)) {
       check(result, false);
     }
-    return result.withSetting(
-        ConvergencePolicy.REFINEMENT,
-        Math.round(last(lbfgs).epochs()) + " passes of synchronous L-BFGS");
+    return finish(result)
+        .withSetting(
+            ConvergencePolicy.REFINEMENT,
+            Math.round(Phases.last(lbfgs).epochs()) + " passes of synchronous L-BFGS");
   }
 
   private TrainingRun prune(TrainingRun run) {
     long begin = System.nanoTime();
-    double[] pruned = plan.finish().prunes() ? L1Pruning.apply(objective(), data, run) : null;
+    double[] pruned =
+        plan.finish().prunes() ? L1Pruning.apply(objective(), phases.data(), run) : null;
     return pruned == null
         ? run
-        : append(
+        : phases.append(
             run,
             Phase.PRUNING,
             pruned,
@@ -165,6 +198,8 @@ record FinalPhases(
           new SettingMessage(
               "training has probably not converged: some features have large values, and models with more than %d weights are not standardized automatically; center and scale the numeric columns",
               CostModel.MAX_COLLECTED_WEIGHTS));
+    } else if (validated != null) {
+      return; // The validation loss decides, not the objective.
     } else if (run.weights() == null || !plan.finish().checksByLbfgs()) {
       warn(
           run,
@@ -217,7 +252,7 @@ record FinalPhases(
 
   private boolean hasConverged(TrainingRun lbfgs, double maxPasses) {
     return lbfgs.updates() < plan.main().lbfgs().maxIterations()
-        && last(lbfgs).epochs() < Math.floor(maxPasses);
+        && Phases.last(lbfgs).epochs() < Math.floor(maxPasses);
   }
 
   /** Runs L-BFGS; only a phase has checkpoints and reports its progress. */
@@ -240,69 +275,23 @@ record FinalPhases(
                 Checkpoints.refinementDirectory(given.directory()),
                 given.every(),
                 given.everyEpochs(),
-                SavedPlan.words(plan, data));
-    return new SyncTrainer()
-        .train(
-            smooth,
-            data,
-            new SyncSettings(
-                    settings.with(Budget.of(maxPasses, 4)).with(Stragglers.none()),
-                    SyncSettings.Algorithm.LBFGS,
-                    stop)
-                .with(OptionName.parse(Aggregation.class, plan.finish().aggregation().value()))
-                .withDurability(saving, resumeFrom),
-            isPhase ? progress : ProgressListener.SILENT);
-  }
-
-  /** Adds a phase that ends at these weights; evaluates them in a Spark job. */
-  private TrainingRun append(TrainingRun run, Phase phase, double[] weights, Progress cost) {
-    return append(
-        run,
-        phase,
-        weights,
-        SnapshotEvaluator.trace(objective(), data, List.of(new Snapshot(cost, weights))));
-  }
-
-  /** Adds a phase whose points count their progress from its beginning. */
-  private static TrainingRun append(
-      TrainingRun run, Phase phase, double[] weights, List<TracePoint> points) {
-    TracePoint last = last(run);
-    TrainingRun.Totals totals = run.totals();
-    List<TracePoint> trace = new ArrayList<>(run.trace());
-    for (TracePoint point : points) {
-      Progress at =
-          new Progress(
-              totals.updates() + point.updates(),
-              totals.seconds() + point.seconds(),
-              last.epochs() + point.epochs(),
-              totals.bytesSent() + point.bytes());
-      trace.add(
-          new TracePoint(
-              at,
-              point.objective(),
-              point.testMetric(),
-              last.consensusDistance(),
-              last.maxStaleness(),
-              List.of()));
-    }
-    Progress end = trace.get(trace.size() - 1).progress();
-    NavigableMap<Long, Phase> phases = new TreeMap<>(run.plan().phases());
-    phases.put(totals.updates() + 1, phase);
-    return new TrainingRun(
-            run.description(),
-            run.stopReason(),
-            run.divergedAtUpdate(),
-            weights,
-            trace,
-            new TrainingRun.Totals(
-                end.seconds(),
-                end.updates(),
-                end.bytes(),
-                totals.bytesReceived() + end.bytes() - totals.bytesSent(),
-                totals.staleness(),
-                totals.counters()),
-            run.participants())
-        .withPlan(new ExecutedPlan(run.plan().decisions(), phases));
+                SavedPlan.words(plan, phases.data()));
+    boolean validates = isPhase && validated != null;
+    TrainingRun run =
+        new SyncTrainer()
+            .train(
+                smooth,
+                phases.data(),
+                new SyncSettings(
+                        settings
+                            .with(new Budget(maxPasses, null, null, 4, 0, validates))
+                            .with(Stragglers.none()),
+                        SyncSettings.Algorithm.LBFGS,
+                        stop)
+                    .with(OptionName.parse(Aggregation.class, plan.finish().aggregation().value()))
+                    .withDurability(saving, resumeFrom),
+                isPhase ? progress : ProgressListener.SILENT);
+    return isPhase && validated != null ? validated.annotate(run) : run;
   }
 
   private Objective objective() {
@@ -311,9 +300,5 @@ record FinalPhases(
 
   private boolean isHinge() {
     return objective().model() instanceof LinearModel linear && linear.loss() instanceof HingeLoss;
-  }
-
-  private static TracePoint last(TrainingRun run) {
-    return run.trace().get(run.trace().size() - 1);
   }
 }

@@ -106,6 +106,9 @@ record ModeRunner(
               .with(plan.main().lbfgs())
               .withLocalPasses(plan.request().maxLocalPasses())
               .withDurability(saving, resumeFrom);
+      if (sync.isLbfgs() && !plan.request().method().isLbfgs()) {
+        settings = settings.with(SyncSettings.Algorithm.SGD);
+      }
       return sync.trainer().train(objective, data, settings, progress);
     } else if (method instanceof TrainingMethod.Async async) {
       AsyncSettings settings = async.settings().apply(run);

@@ -1,6 +1,7 @@
 package dev.triptych.ml.training;
 
 import dev.triptych.core.SettingMessage;
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.plan.Finish;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.training.Budget;
@@ -9,24 +10,26 @@ import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
-import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.evaluate.ValidationRows;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 
 /** A plan with its prepared data, ready to run its phases. Valid while its session is open. */
 public final class PlannedRun {
   private final Plan plan;
   private final TrainingData data;
+  private final @Nullable ValidationRows validationRows;
   private final ModeRunner mode;
   private final RunSettings settings;
   private final boolean resumesRefinement;
@@ -35,11 +38,13 @@ public final class PlannedRun {
   PlannedRun(
       Plan plan,
       TrainingData data,
+      @Nullable ValidationRows validationRows,
       ModeRunner mode,
       RunSettings settings,
       boolean resumesRefinement) {
     this.plan = plan;
     this.data = data;
+    this.validationRows = validationRows;
     this.mode = mode;
     this.settings = settings.with(plan.steps().steps());
     this.resumesRefinement = resumesRefinement;
@@ -74,15 +79,27 @@ public final class PlannedRun {
                     given.target(),
                     given.maxSeconds(),
                     given.snapshots(),
-                    plan.main().plateauTolerance())));
-    FinalPhases rest = new FinalPhases(plan, data, run, mode, units.convert(progress), warnings);
+                    plan.main().plateauTolerance(),
+                    validationRows != null)));
+    boolean resumes =
+        resumesRefinement && plan.finish().refinement().value() != Finish.Refinement.NEVER;
+    Phases phases = new Phases(plan.transform().objective(), data);
+    ValidatedFit validated =
+        validationRows == null
+            ? null
+            : ValidatedFit.begin(plan, phases, validationRows, mode, resumes);
+    ProgressListener listener =
+        units.convert(validated == null ? progress : validated.offeredBy(progress));
+    FinalPhases rest = new FinalPhases(plan, phases, run, mode, validated, listener, warnings);
     TrainingRun result;
-    if (resumesRefinement && plan.finish().refinement().value() != Finish.Refinement.NEVER) {
+    if (resumes) {
       result = rest.resume();
     } else {
       SavedPlan.removeStaleRefinement(mode, HadoopConf.of(data.blocks().context()));
-      result = main(run, units.convert(progress));
-      result = result.stopReason() == StopReason.COMPLETED ? rest.after(result) : result;
+      result = main(run, listener);
+      result = validated == null ? result : validated.annotate(result);
+      result =
+          result.stopReason() == StopReason.COMPLETED ? rest.after(result) : rest.afterStop(result);
     }
     fitted = result;
     return units.restore(result, given.target());
@@ -97,10 +114,16 @@ public final class PlannedRun {
     }
   }
 
-  /** Evaluates the linear regression that {@link #fit} found on the cached rows; a Spark job. */
+  /**
+   * Evaluates the linear regression that {@link #fit} found, also on held-out rows; a Spark job.
+   */
   public Residuals residuals() {
     double[] weights = Objects.requireNonNull(fitted).collectedWeights();
-    return Residuals.of(data, weights, plan.transform().labelUnit());
+    JavaRDD<ExampleBlock> rows =
+        validationRows == null || plan.safeguards().heldOut().value() == 0
+            ? data.blocks()
+            : data.blocks().union(validationRows.blocks());
+    return Residuals.of(rows, data.numFeatures(), weights, plan.transform().labelUnit());
   }
 
   private TrainingRun main(RunSettings run, ProgressListener progress) {
@@ -117,13 +140,12 @@ public final class PlannedRun {
   }
 
   /** Reports the beginning of the warm start, and of L-BFGS after it. */
-  private static final class WarmStartListener implements ProgressListener {
-    private final ProgressListener next;
+  private static final class WarmStartListener extends ForwardingListener {
     private final long numPasses;
     private boolean isOver;
 
     WarmStartListener(ProgressListener next, long numPasses) {
-      this.next = next;
+      super(next);
       this.numPasses = numPasses;
       next.began(Phase.WARM_START);
     }
@@ -132,14 +154,9 @@ public final class PlannedRun {
     public synchronized void progressed(double epochsDone, double epochs) {
       if (!isOver && epochsDone > (double) numPasses) {
         isOver = true;
-        next.began(Phase.MAIN);
+        began(Phase.MAIN);
       }
-      next.progressed(epochsDone, epochs);
-    }
-
-    @Override
-    public void evaluated(TracePoint latest) {
-      next.evaluated(latest);
+      super.progressed(epochsDone, epochs);
     }
   }
 }

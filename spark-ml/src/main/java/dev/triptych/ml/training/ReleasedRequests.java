@@ -3,6 +3,7 @@ package dev.triptych.ml.training;
 import dev.triptych.core.Setting;
 import dev.triptych.core.SettingMessage;
 import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.RunSettings;
@@ -25,7 +26,8 @@ final class ReleasedRequests {
         new Request.Limits(null, 1, new StopRule(0, 0), false, null),
         null,
         null,
-        null);
+        null,
+        Generalization.NONE);
   }
 
   /** Without a policy, the run is timed. */
@@ -72,7 +74,8 @@ final class ReleasedRequests {
             run.target()),
         localPasses,
         aggregation,
-        null);
+        null,
+        Generalization.NONE);
   }
 
   static String spelled(SettingMessage warning, ConvergencePolicy policy) {

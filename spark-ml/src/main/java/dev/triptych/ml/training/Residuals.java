@@ -2,10 +2,12 @@ package dev.triptych.ml.training;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
-import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Shared;
+import dev.triptych.spark.rdd.TreeReduction;
 import java.util.Arrays;
 import java.util.Iterator;
+import java.util.List;
+import org.apache.spark.api.java.JavaRDD;
 
 /**
  * The errors of a linear regression on its training rows, as weighted means in the label's unit.
@@ -26,16 +28,19 @@ public record Residuals(
    * @param weights one for each feature, and then the intercept if there is one
    * @param labelUnit the size of the cached labels' unit
    */
-  static Residuals of(TrainingData data, double[] weights, double labelUnit) {
-    double intercept = weights.length > data.numFeatures() ? weights[data.numFeatures()] : 0;
-    Shared<double[]> shared = new Shared<>(data.blocks().context(), weights, weights.length);
+  static Residuals of(
+      JavaRDD<ExampleBlock> rows, int numFeatures, double[] weights, double labelUnit) {
+    double intercept = weights.length > numFeatures ? weights[numFeatures] : 0;
+    Shared<double[]> shared = new Shared<>(rows.context(), weights, weights.length);
     FeatureStatistics columns;
     try {
       columns =
-          data.summarize(
-              blocks -> summarize(blocks, shared.get(), intercept),
+          TreeReduction.reduce(
+              rows.mapPartitions(
+                  blocks -> List.of(summarize(blocks, shared.get(), intercept)).iterator()),
               FeatureStatistics::merge,
-              STATISTICS_BYTES);
+              STATISTICS_BYTES,
+              TreeReduction.DEFAULT_DEPTH);
     } finally {
       shared.destroy();
     }

@@ -1,5 +1,6 @@
 package dev.triptych.ml.training;
 
+
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.OptionName;
@@ -9,6 +10,7 @@ import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.DampedAdaGrad;
 import dev.triptych.core.optimizer.Optimizer;
+import dev.triptych.core.optimizer.SmoothedAdaGrad;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
@@ -127,6 +129,8 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
             .toArray();
     if (text.startsWith("DampedAdaGrad[") && c.length == 4) {
       return new DampedAdaGrad(new AveragedAdaGrad(c[0]), c[1], c[2], (int) c[3]);
+    } else if (text.startsWith("SmoothedAdaGrad[") && c.length == 2) {
+      return new SmoothedAdaGrad(new AveragedAdaGrad(c[0]), c[1]);
     } else if (text.startsWith("AveragedAdaGrad[") && c.length == 1) {
       return new AveragedAdaGrad(c[0]);
     }

@@ -1,6 +1,10 @@
 package dev.triptych.ml.training;
 
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.Setting;
 import dev.triptych.core.conditioning.FeatureTransform;
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
@@ -10,20 +14,25 @@ import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Planner;
 import dev.triptych.core.plan.Preparation;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Safeguards;
 import dev.triptych.core.plan.Workload;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.ColumnPartitions;
 import dev.triptych.spark.data.RequestedSteps;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.Tuning;
+import dev.triptych.spark.evaluate.ValidationRows;
+import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.sync.ModelParallelTrainer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -32,6 +41,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +62,9 @@ public final class TrainingSession implements AutoCloseable {
   private final long seed;
   private final Map<List<?>, Prepared> prepared = new HashMap<>();
   private final Map<ColumnPartitions.Request, ColumnPartitions> columns = new HashMap<>();
+  private final List<ValidationRows> validationRows = new ArrayList<>();
   private SummarizedData input;
+  private @Nullable JavaRDD<ExampleBlock> givenValidation;
 
   private record Prepared(TrainingData data, Workload work) {}
 
@@ -85,46 +97,100 @@ public final class TrainingSession implements AutoCloseable {
     this.seed = seed;
   }
 
+  /** Supplies the validation rows of requests that have some, encoded like the training rows. */
+  public TrainingSession withValidation(@Nullable JavaRDD<ExampleBlock> rows) {
+    givenValidation = rows;
+    return this;
+  }
+
   /**
    * Prepares the data and plans a run. Unless the run is timed, a new cache replaces the given one.
    *
    * @param settings their steps are ignored, and so are their epochs unless the run is timed
    */
-  public PlannedRun plan(Request request, TrainingMethod method, RunSettings settings) {
-    input = input.profiled(request.statistics(objective.model().numParameters()));
+  public PlannedRun plan(Request given, TrainingMethod method, RunSettings settings) {
+    int numWeights = objective.model().numParameters();
+    input = input.profiled(given.statistics(numWeights));
     SparkContext spark = input.data().blocks().context();
     Configuration hadoop = HadoopConf.of(spark);
-    ModeRunner mode = ModeRunner.of(method, settings, request.steps()).resumingIfSaved(hadoop);
+    ModeRunner mode = ModeRunner.of(method, settings, given.steps()).resumingIfSaved(hadoop);
     SavedPlan saved = SavedPlan.read(mode, hadoop);
-    LegacyCheckpoints.Variables resumed = resumedVariables(saved);
-    Preparation preparation =
-        resumed == null
-            ? Planner.prepare(request, objective, factors, input.summary())
-            : Preparation.with(
-                new Choice<>(resumed.transform(), Planner.RESUMED), request, input.summary());
-    Prepared problem = prepare(request, resumed == null ? input : resumed.rows(), preparation);
+    Safeguards safeguards =
+        Planner.safeguards(
+            Checkpoints.lacksSafeguards(saved.manifest())
+                ? given.with(given.method(), given.generalization().withoutSafeguards())
+                : given,
+            input.data().numRows(),
+            input.data().numStored(),
+            numWeights);
+    Request request = safeguards.request();
+
+    long numHeldOut = safeguards.heldOut().value();
+    SummarizedData.Split split = numHeldOut == 0 ? null : input.holdOut(numHeldOut, seed);
+    Variables variables = variables(safeguards, saved, split == null ? input : split.training());
+    // Before the preparation releases the cache that held-out rows come from.
+    ValidationRows validation =
+        validationRows(
+            split != null
+                ? split.validation()
+                : request.generalization().hasValidationRows() ? givenValidation : null,
+            variables.preparation);
+    Prepared problem = prepare(request, variables.rows, variables.preparation);
     Plan plan =
         Planner.plan(
-            request,
-            preparation,
+            safeguards,
+            variables.preparation,
             problem.work,
             TaskSlots.resources(spark, TaskSlots.now(spark)),
-            saved.steps());
-    return new PlannedRun(plan, problem.data, mode, settings, saved.isRefinement());
+            saved.steps(),
+            validation == null ? null : validation.size());
+    return new PlannedRun(plan, problem.data, validation, mode, settings, saved.isRefinement());
   }
 
-  private LegacyCheckpoints.@Nullable Variables resumedVariables(SavedPlan saved) {
+  private record Variables(SummarizedData rows, Preparation preparation) {}
+
+  private Variables variables(Safeguards safeguards, SavedPlan saved, SummarizedData rows) {
+    Request request = safeguards.request();
+    Objective minimized = safeguards.objective(objective, rows.summary());
+    // The factors serve the objective's own penalty.
+    double[] used = request.generalization().weightDecay() == null ? factors : null;
     FeatureTransform.Recipe recipe = saved.recipe();
-    if (recipe == null) {
-      return saved.manifest().isEmpty()
-          ? null
-          : new LegacyCheckpoints(saved.manifest(), objective, input, factors, seed).find();
+    LegacyCheckpoints.Variables resumed = null;
+    if (recipe != null) {
+      FeatureTransform transform =
+          FeatureTransform.of(
+              recipe, minimized, used, Objects.requireNonNull(rows.summary().profile()));
+      saved.check(transform);
+      resumed = new LegacyCheckpoints.Variables(rows, transform);
+    } else if (!saved.manifest().isEmpty()) {
+      resumed = new LegacyCheckpoints(saved.manifest(), minimized, rows, used, seed).find();
     }
-    FeatureTransform transform =
-        FeatureTransform.of(
-            recipe, objective, factors, Objects.requireNonNull(input.summary().profile()));
-    saved.check(transform);
-    return new LegacyCheckpoints.Variables(input, transform);
+    return resumed == null
+        ? new Variables(rows, Planner.prepare(request, minimized, used, rows.summary()))
+        : new Variables(
+            resumed.rows(),
+            Preparation.with(
+                new Choice<>(resumed.transform(), Planner.RESUMED), request, rows.summary()));
+  }
+
+  private @Nullable ValidationRows validationRows(
+      @Nullable JavaRDD<ExampleBlock> blocks, Preparation preparation) {
+    if (blocks == null) {
+      return null;
+    }
+    Shared<FeatureTransform.Rows> change =
+        new Shared<>(
+            blocks.context(), preparation.transform().value().rows(), input.data().numFeatures());
+    ValidationRows rows =
+        ReadFailure.unwrapped(
+            () -> ValidationRows.load(blocks.map(block -> change.get().apply(block))));
+    validationRows.add(rows);
+    require(
+        rows.size().numRows() > 0,
+        "%s: no row is left for validation; hold out more rows, or use fewer %s",
+        Setting.VALIDATION,
+        Setting.WORKERS);
+    return rows;
   }
 
   private Prepared prepare(Request request, SummarizedData rows, Preparation preparation) {
@@ -229,6 +295,7 @@ public final class TrainingSession implements AutoCloseable {
         each.data.compact().unpersist(false);
       }
     }
+    validationRows.forEach(ValidationRows::close);
     columns.values().forEach(ColumnPartitions::close);
   }
 }

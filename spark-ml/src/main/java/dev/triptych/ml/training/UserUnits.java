@@ -1,11 +1,10 @@
 package dev.triptych.ml.training;
 
 import dev.triptych.core.conditioning.FeatureTransform;
+import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.training.Budget;
-import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.spark.LiveStatus;
 import dev.triptych.spark.ProgressListener;
 import org.jspecify.annotations.Nullable;
 
@@ -21,27 +20,13 @@ record UserUnits(FeatureTransform transform) {
             target / (unit * unit),
             budget.maxSeconds(),
             budget.snapshots(),
-            budget.tolerance());
+            budget.tolerance(),
+            budget.validates());
   }
 
   /** Wraps a listener so that it receives objectives in the user's unit. */
   ProgressListener convert(ProgressListener listener) {
-    return new ProgressListener() {
-      @Override
-      public void progressed(double epochsDone, double epochs) {
-        listener.progressed(epochsDone, epochs);
-      }
-
-      @Override
-      public void began(Phase phase) {
-        listener.began(phase);
-      }
-
-      @Override
-      public void observed(LiveStatus status) {
-        listener.observed(status);
-      }
-
+    return new ForwardingListener(listener) {
       @Override
       public void evaluated(TracePoint latest) {
         listener.evaluated(restore(latest));
@@ -70,12 +55,16 @@ record UserUnits(FeatureTransform transform) {
   private TracePoint restore(TracePoint point) {
     double unit = transform.labelUnit();
     Double metric = point.testMetric();
+    Validation validation = point.validation();
     return new TracePoint(
         point.progress(),
         unit * unit * point.objective(),
         metric == null ? null : (Double) (unit * metric),
         point.consensusDistance(),
         point.maxStaleness(),
-        point.nodeObjectives().stream().map(value -> unit * unit * value).toList());
+        point.nodeObjectives().stream().map(value -> unit * unit * value).toList(),
+        validation == null
+            ? null
+            : new Validation(unit * unit * validation.loss(), unit * validation.metric()));
   }
 }

@@ -38,6 +38,7 @@ class AlsIT {
             .setRatingCol("stars")
             .setRegParam(1)
             .setMaxIter(15)
+            .setValidationFraction(0)
             .setConsistency("bsp")
             .setNumWorkers(2);
     for (String mode : new String[] {"async", "gossip"}) {

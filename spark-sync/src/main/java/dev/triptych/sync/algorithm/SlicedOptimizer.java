@@ -17,6 +17,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * threads at a time.
  */
 final class SlicedOptimizer {
+  /** The size of {@link #state}. */
+  static final int NUM_VECTORS = 3;
+
   private final Objective objective;
   private final Optimizer optimizer;
   private final Map<Integer, Slice> slices = new ConcurrentHashMap<>();

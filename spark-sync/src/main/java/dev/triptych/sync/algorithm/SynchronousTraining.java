@@ -56,18 +56,27 @@ class SynchronousTraining implements Algorithm {
       double[] next = step(weights);
       steps++;
       if (workers.hasDiverged(next)) {
-        return new Outcome(StopReason.DIVERGED, steps, weights);
+        return new Outcome(StopReason.DIVERGED, steps, result(weights));
       }
       weights = next;
+      accept(next);
       boolean isLast = epochs() + epochsOfNextStep() / 2 > batches.run().epochs() + ROUNDING;
-      reason = observer.see(steps, epochs(), () -> next, null, isLast);
+      reason = observer.see(steps, epochs(), () -> result(next), null, isLast);
       if (reason == null && isLast) {
         reason = StopReason.COMPLETED;
       } else if (reason == null) {
         observer.offer(steps, epochs(), () -> state(next));
       }
     }
-    return new Outcome(reason, steps, weights);
+    return new Outcome(reason, steps, result(weights));
+  }
+
+  /** Is told the finite weights after each step. */
+  void accept(double[] weights) {}
+
+  /** Returns the weights that training returns, given the latest ones. */
+  double[] result(double[] weights) {
+    return weights;
   }
 
   /** Takes one step from w; returns the new weights. */

@@ -148,13 +148,20 @@ public record TrainingPlan(
   public long recoveryBytes() {
     int stateVectors =
         settings.algorithm().searchesLines() ? 0 : settings.run().optimizer().numStateVectors();
-    return (1L + stateVectors) * Double.BYTES * numParameters();
+    return (1L + stateVectors + (averages() ? 1 : 0)) * Double.BYTES * numParameters();
+  }
+
+  private boolean averages() {
+    return settings.algorithm().isStepwise() && settings.run().optimizer().averages();
   }
 
   /** The algorithm, for a run on these workers. */
   public Algorithm on(Workers workers) {
     return switch (settings.algorithm()) {
-      case GD, SGD -> new SynchronousTraining(workers, batches);
+      case GD, SGD ->
+          averages()
+              ? new AveragedSgd(workers, batches)
+              : new SynchronousTraining(workers, batches);
       case LOCAL_SGD -> new LocalSgd(workers, batches, settings.localSteps());
       case SVRG -> new Svrg(workers, batches, all);
       case GD_LINE_SEARCH, LBFGS -> new QuasiNewton(workers, this);

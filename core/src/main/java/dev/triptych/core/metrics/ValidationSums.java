@@ -1,0 +1,78 @@
+package dev.triptych.core.metrics;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.loss.Loss;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.loss.PoissonLoss;
+import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Model;
+import java.io.Serializable;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sums the loss and the {@linkplain Metric#usualFor usual metric} over weighted rows. Not
+ * thread-safe, and not a record, because Kryo cannot read those.
+ */
+public final class ValidationSums implements Serializable {
+  private static final long serialVersionUID = 1L;
+  private static final Loss HALF_DEVIANCE = new PoissonLoss();
+
+  private final Metric metric;
+  private final @Nullable ScoreHistogram histogram;
+  private double weight;
+  private double loss;
+  private double metricSum;
+
+  public ValidationSums(LabelKind labels) {
+    metric = Metric.usualFor(labels);
+    histogram = metric == Metric.AUC ? new ScoreHistogram() : null;
+  }
+
+  /** Adds the rows of a block. Penalties do not count. */
+  public void add(Model model, ExampleBlock block, double[] weights) {
+    Loss ofScore =
+        model instanceof LinearModel linear
+            ? linear.loss()
+            : model instanceof FactorizationMachine machine ? machine.loss() : null;
+    if (ofScore == null) {
+      loss += model.lossSum(block, weights);
+    }
+    for (int r = 0; r < block.numRows(); r++) {
+      double score = model.score(block, r, weights);
+      double label = block.label(r);
+      weight += block.weight(r);
+      loss += ofScore == null ? 0 : block.weight(r) * ofScore.value(score, label);
+      if (histogram != null) {
+        histogram.add(score, label > 0, block.weight(r));
+      } else {
+        metricSum += block.weight(r) * term(score, label);
+      }
+    }
+  }
+
+  private double term(double score, double label) {
+    return switch (metric) {
+      case ACCURACY -> score == label ? 1 : 0;
+      case DEVIANCE -> 2 * HALF_DEVIANCE.value(score, label);
+      default -> (score - label) * (score - label);
+    };
+  }
+
+  /** Adds other sums, and returns these. */
+  public ValidationSums merge(ValidationSums other) {
+    weight += other.weight;
+    loss += other.loss;
+    metricSum += other.metricSum;
+    if (histogram != null) {
+      histogram.merge(Objects.requireNonNull(other.histogram));
+    }
+    return this;
+  }
+
+  public Validation result() {
+    double mean = histogram != null ? histogram.areaUnderRoc() : metricSum / weight;
+    return new Validation(loss / weight, metric == Metric.RMSE ? Math.sqrt(mean) : mean);
+  }
+}

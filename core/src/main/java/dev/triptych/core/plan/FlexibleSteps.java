@@ -1,0 +1,61 @@
+package dev.triptych.core.plan;
+
+import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.optimizer.AveragedAdaGrad;
+import dev.triptych.core.optimizer.Optimizer;
+import dev.triptych.core.optimizer.SmoothedAdaGrad;
+
+/**
+ * The steps of a model with {@link Safeguards}. Trials on a small sample would reward the step size
+ * with which a factorization machine memorizes it, so that one follows from the scale of the data.
+ */
+final class FlexibleSteps {
+  /** Factors grow from small random values, which takes many updates whatever the batch size. */
+  static final double STEPS_PER_EPOCH = 256;
+
+  /**
+   * The change of a row's score when each of its weights takes a full step in a random direction.
+   */
+  private static final double SCORE_PER_STEP = 0.3;
+
+  private FlexibleSteps() {}
+
+  static Choice<Double> stepSize(Workload work) {
+    return work.objective().model() instanceof FactorizationMachine
+        ? new Choice<>(
+            SCORE_PER_STEP * Math.sqrt(labelScale(work) / work.data().meanSquaredNorm()),
+            "from the scale of the data")
+        : Choice.of(work.tunedStepSize(), "best in trials on %,d rows", work.sample().numRows());
+  }
+
+  /**
+   * Smooths by about one row's gradient, so that a few rows cannot fit their own weights. The term
+   * follows an explicit step size, which keeps the first steps as long as they are by default.
+   *
+   * @param rowsPerUpdate over which a gradient is averaged
+   */
+  static Choice<Optimizer> optimizer(
+      Workload work, double stepSize, double rowsPerUpdate, int numInFlight) {
+    double gradient = 1;
+    if (work.objective().model() instanceof FactorizationMachine) {
+      DataSummary data = work.data();
+      gradient =
+          Math.pow(labelScale(work), 1.5)
+              * Math.sqrt(data.meanSquaredNorm() / data.valuesPerRow())
+              * stepSize
+              / stepSize(work).value();
+    }
+    return new Choice<>(
+        new SmoothedAdaGrad(AveragedAdaGrad.of(numInFlight), gradient / rowsPerUpdate),
+        "weights with little evidence take short steps");
+  }
+
+  private static double labelScale(Workload work) {
+    FeatureStatistics labels = new FeatureStatistics(1);
+    labels.addLabels(work.sample());
+    double deviation = Math.sqrt(labels.variance(0));
+    return work.objective().model().labelKind() == LabelKind.REAL && deviation > 0 ? deviation : 1;
+  }
+}

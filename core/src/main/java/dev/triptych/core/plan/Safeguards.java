@@ -1,0 +1,151 @@
+package dev.triptych.core.plan;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.Setting;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Regularizer;
+import dev.triptych.core.model.WeightDecay;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.Objects;
+
+/**
+ * What keeps a model from overfitting. A model with many weights predicts badly at the minimum of
+ * its training loss, so it is trained on mini-batches, with {@link FlexibleSteps}, until its loss
+ * on held-out rows stops falling.
+ *
+ * @param request with the algorithm that runs
+ * @param heldOut the training rows that become validation rows; no reason if nobody expects any
+ * @param isActive whether the model is flexible and has enough rows for all this
+ */
+public record Safeguards(Request request, Choice<Long> heldOut, boolean isActive) {
+  /** Fewer rows are too few mini-batches, and too precious unless the model can memorize them. */
+  private static final int MIN_ROWS = 1000;
+
+  private static final int MIN_VALIDATION_ROWS = 100;
+
+  /** Up to this share of non-zero values, the factors are embeddings of mostly rare features. */
+  private static final double MAX_EMBEDDING_DENSITY = 0.05;
+
+  private static final double DECAY_FOR_CLASSES = 0.01;
+
+  /** In standard deviations of the label, the unit of a product of two factors. */
+  private static final double DECAY_FOR_NUMBERS = 0.05;
+
+  static Safeguards of(Request given, long numRows, long numStored, long numWeights) {
+    Generalization asked =
+        given.limits().target() == null
+            ? given.generalization()
+            : given.generalization().withoutSafeguards(); // A target refers to the given objective.
+    boolean isActive =
+        asked.isFlexible()
+            && !Integer.valueOf(0).equals(asked.maxPasses())
+            && (numRows >= MIN_ROWS || (numRows >= MIN_VALIDATION_ROWS && numWeights > numRows));
+    Method method =
+        isActive && given.method().isLbfgs() && !asked.isAlgorithmSet()
+            ? new Method(Method.Family.SGD, "sync, sgd", false, 1)
+            : given.method();
+    Request request = given.with(method, asked);
+    if (given.frontEnd() == Request.FrontEnd.ESTIMATOR && given.method().isLbfgs()) {
+      request = withoutUnusedParams(request);
+    }
+    return new Safeguards(request, heldOut(request, isActive, numRows, numStored), isActive);
+  }
+
+  /**
+   * An estimator's L-BFGS uses {@code maxIter} and {@code tol} instead of epochs and steps. Where
+   * it is replaced, a step size without an optimizer was meant for MLlib's solver.
+   */
+  private static Request withoutUnusedParams(Request request) {
+    Request.StepSettings set = request.steps();
+    Request.Limits limits = request.limits();
+    if (request.method().isLbfgs()) {
+      return request.with(
+          Request.StepSettings.NONE,
+          new Request.Limits(
+              null,
+              limits.defaultEpochs(),
+              limits.lbfgs(),
+              limits.isToleranceSet(),
+              limits.target()));
+    }
+    return set.optimizer() != null
+        ? request
+        : request.with(
+            new Request.StepSettings(null, null, set.schedule(), set.batchSize()), limits);
+  }
+
+  private static Choice<Long> heldOut(
+      Request request, boolean isActive, long numRows, long numStored) {
+    Generalization asked = request.generalization();
+    Double fraction = asked.validationFraction();
+    if (asked.hasValidationRows()) {
+      return new Choice<>(0L, Choice.SET);
+    } else if (fraction != null) {
+      long count = Math.round(fraction * (double) numRows);
+      require(
+          fraction == 0 || (count > 0 && count < numRows),
+          "%s %s: expected rows on both sides of the split, but %d of %d would be held out",
+          Setting.VALIDATION,
+          fraction,
+          count,
+          numRows);
+      return new Choice<>(count, Choice.SET);
+    } else if (!asked.isFlexible()) {
+      return new Choice<>(0L, "");
+    } else if (!isActive || request.limits().epochs() != null) {
+      return new Choice<>(0L, isActive ? "epochs are set" : "too few rows");
+    }
+    long useful = Math.min(numRows / 10, 2000 + numRows / 50);
+    long onDriver =
+        (long) (ValidationPlan.MAX_DEFAULT_VALUES * (double) numRows / (double) numStored);
+    return new Choice<>(
+        Math.min(numRows / 5, Math.max(MIN_VALIDATION_ROWS, Math.min(useful, onDriver))),
+        "this model can overfit");
+  }
+
+  /** Returns true if the planner chose the algorithm of sync mode. */
+  boolean replacesLbfgs() {
+    return isActive
+        && request.method().family() == Method.Family.SGD
+        && !request.generalization().isAlgorithmSet();
+  }
+
+  /** Returns true if the planner chooses {@link FlexibleSteps}. */
+  boolean smoothsSteps() {
+    Method.Family family = request.method().family();
+    return isActive
+        && request.steps().optimizer() == null
+        && (family.usesServers() || family.isAdaptiveGossip() || family == Method.Family.SGD);
+  }
+
+  /**
+   * Returns the objective to minimize. An L2 penalty on the mean loss that suits common features
+   * erases the factors of all others, so each row penalizes the factors that it uses instead, as in
+   * ALS with weighted regularization (Zhou et al. 2008).
+   *
+   * @param data with a profile
+   */
+  public Objective objective(Objective given, DataSummary data) {
+    Generalization asked = request.generalization();
+    if (!(given.model() instanceof FactorizationMachine machine)) {
+      return given;
+    }
+    WeightDecay decay = asked.weightDecay();
+    if (isActive && !asked.isPenaltySet() && data.density() <= MAX_EMBEDDING_DENSITY) {
+      double deviation = Math.sqrt(Objects.requireNonNull(data.profile()).labels().variance(0));
+      double strength =
+          machine.labelKind() == LabelKind.BINARY
+              ? DECAY_FOR_CLASSES
+              // Rounded, because a checkpoint must find the same penalty on any cluster.
+              : new BigDecimal(DECAY_FOR_NUMBERS * deviation, new MathContext(2)).doubleValue();
+      decay = new WeightDecay(strength, 0);
+    }
+    return decay == null
+        ? given
+        : given.withModel(machine.withWeightDecay(decay)).withRegularizer(new Regularizer(0, 0));
+  }
+}

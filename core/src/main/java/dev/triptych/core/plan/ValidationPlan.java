@@ -1,0 +1,37 @@
+package dev.triptych.core.plan;
+
+/**
+ * How a run is validated; see {@link dev.triptych.core.training.EarlyStopping}.
+ *
+ * @param isOnDriver whether the driver holds the rows. Otherwise each check is a Spark job, for
+ *     which long-running synchronous tasks leave no slot
+ * @param patience of the main run, in epochs
+ */
+public record ValidationPlan(long numRows, boolean isOnDriver, double patience) {
+  /** An iteration of L-BFGS gains less than an epoch of mini-batches. */
+  public static final double LBFGS_PATIENCE = 10;
+
+  /** Twice the default's limit, since the held-out rows can be longer than the others. */
+  private static final long MAX_DRIVER_VALUES = 1 << 23;
+
+  static final long MAX_DEFAULT_VALUES = MAX_DRIVER_VALUES / 2;
+
+  /** The size of the validation rows. */
+  public record Size(long numRows, long numStored) {
+    /**
+     * Returns true if the driver has room for them, and evaluates them in about a Spark job's time.
+     */
+    public boolean fitsDriver() {
+      return numStored <= MAX_DRIVER_VALUES;
+    }
+  }
+
+  static ValidationPlan of(Request request, Workload work, Size size) {
+    // Factors can rest near their start for a few epochs, and small data has few steps in each.
+    long pass = work.data().numStored() * work.objective().model().parametersPerFeature();
+    boolean isImpatient =
+        request.method().family().drawsMiniBatches()
+            && (work.isConvex() || CostModel.isLongPass(pass));
+    return new ValidationPlan(size.numRows, size.fitsDriver(), isImpatient ? 3 : LBFGS_PATIENCE);
+  }
+}

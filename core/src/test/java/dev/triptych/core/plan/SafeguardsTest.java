@@ -1,0 +1,92 @@
+package dev.triptych.core.plan;
+
+import static dev.triptych.core.plan.Method.Family.LBFGS;
+import static dev.triptych.core.plan.Method.Family.SERVER;
+import static dev.triptych.core.plan.Method.Family.SGD;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.WeightDecay;
+import dev.triptych.core.optimizer.SmoothedAdaGrad;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SafeguardsTest {
+  private static Scenario machine(Method.Family family, long numRows, int numFeatures) {
+    return new Scenario(family, numRows, numFeatures, 4, Scenario.Values.ONE_HOT)
+        .with(s -> s.model = new FactorizationMachine(new LogisticLoss(), numFeatures, 4, 0.01));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "96, 400, 0",
+    "200, 400, 40",
+    "800, 400, 100",
+    "800, 8, 0",
+    "20000, 8, 2000",
+    "500000, 400, 12000",
+    "800000000, 400, 1048576"
+  })
+  void theDefaultHoldsOutAFewRowsWhereThereAreEnough(long numRows, int numFeatures, long heldOut) {
+    Plan plan = machine(LBFGS, numRows, numFeatures).plan();
+
+    assertThat(plan.safeguards().heldOut().value()).isEqualTo(heldOut);
+    assertThat(plan.request().method().family()).isEqualTo(heldOut > 0 ? SGD : LBFGS);
+    assertThat(heldOut == 0 || plan.validation().isOnDriver()).isTrue();
+  }
+
+  @Test
+  void eachSettingTurnsOffOnlyItsOwnSafeguard() {
+    Plan withEpochs = machine(LBFGS, 20_000, 400).with(s -> s.epochs = 3.0).plan();
+    Plan withLbfgs = machine(LBFGS, 20_000, 400).with(s -> s.isAlgorithmSet = true).plan();
+    Plan withoutRows = machine(SERVER, 20_000, 400).with(s -> s.validationFraction = 0.0).plan();
+
+    assertThat(withEpochs.validation()).isNull();
+    assertThat(withEpochs.main().epochs().value()).isEqualTo(3);
+    assertThat(withLbfgs.lbfgs()).isNotNull();
+    assertThat(withLbfgs.validation()).isNotNull();
+    assertThat(withoutRows.validation()).isNull();
+    for (Plan plan : List.of(withEpochs, withoutRows)) {
+      assertThat(plan.steps().optimizer().value()).isInstanceOf(SmoothedAdaGrad.class);
+      assertThat(((FactorizationMachine) plan.transform().objective().model()).weightDecay())
+          .isEqualTo(new WeightDecay(0.01, 0));
+    }
+  }
+
+  @Test
+  void aTargetAndAComparisonKeepTheGivenObjective() {
+    for (Scenario scenario :
+        List.of(
+            machine(LBFGS, 20_000, 400).by(Request.FrontEnd.TRAIN).with(s -> s.target = 0.5),
+            machine(LBFGS, 20_000, 400).by(Request.FrontEnd.COMPARE))) {
+      Plan plan = scenario.plan();
+
+      assertThat(plan.validation()).isNull();
+      assertThat(plan.lbfgs()).isNotNull();
+      assertThat(plan.transform().original().model()).isEqualTo(scenario.model);
+      assertThat(plan.transform().original().regularizer()).isEqualTo(scenario.penalty);
+    }
+  }
+
+  @Test
+  void impossibleValidationIsRefusedWithTheWayOut() {
+    assertThatThrownBy(Scenario.table(LBFGS).with(s -> s.validationFraction = 1e-5)::plan)
+        .hasMessage(
+            "--validation 1.0E-5: expected rows on both sides of the split, but 0 of 5000 would be held out");
+    assertThatThrownBy(
+            Scenario.clicks(LBFGS)
+                    .with(
+                        s -> {
+                          s.validationFraction = 0.2;
+                          s.aggregation = "all-reduce";
+                        })
+                ::plan)
+        .isInstanceOf(InvalidInputException.class)
+        .hasMessageEndingWith("use fewer rows, or --parallelism data with --aggregation tree");
+  }
+}

@@ -1,0 +1,144 @@
+package dev.triptych.spark.evaluate;
+
+import dev.triptych.core.data.CompactBlock;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.metrics.LabelSums;
+import dev.triptych.core.metrics.Validation;
+import dev.triptych.core.metrics.ValidationSums;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.plan.ValidationPlan;
+import dev.triptych.spark.rdd.Broadcasts;
+import dev.triptych.spark.rdd.TreeReduction;
+import dev.triptych.spark.worker.WatchedJob;
+import java.io.Serializable;
+import java.util.Iterator;
+import java.util.List;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.broadcast.Broadcast;
+import org.apache.spark.storage.StorageLevel;
+import org.jspecify.annotations.Nullable;
+
+/** Validation rows in the variables of a run: on the driver, or cached by Spark. */
+public final class ValidationRows implements AutoCloseable {
+  private static final long SUMS_BYTES = 1 << 17;
+
+  private final JavaRDD<ExampleBlock> cached;
+  private final ValidationPlan.Size size;
+  private final @Nullable List<ExampleBlock> local;
+
+  private ValidationRows(
+      JavaRDD<ExampleBlock> cached, ValidationPlan.Size size, @Nullable List<ExampleBlock> local) {
+    this.cached = cached;
+    this.size = size;
+    this.local = local;
+  }
+
+  /** Reads the rows, and collects them if they fit the driver; up to two Spark jobs. */
+  public static ValidationRows load(JavaRDD<ExampleBlock> blocks) {
+    JavaRDD<ExampleBlock> cached =
+        blocks
+            .filter(block -> block.numRows() > 0)
+            .setName("validation set")
+            .persist(StorageLevel.MEMORY_AND_DISK());
+    try {
+      long[] counts =
+          cached
+              .map(block -> new long[] {block.numRows(), block.numStored()})
+              .fold(new long[2], (a, b) -> new long[] {a[0] + b[0], a[1] + b[1]});
+      ValidationPlan.Size size = new ValidationPlan.Size(counts[0], counts[1]);
+      return new ValidationRows(cached, size, size.fitsDriver() ? cached.collect() : null);
+    } catch (Exception e) {
+      cached.unpersist(false);
+      throw e;
+    }
+  }
+
+  public ValidationPlan.Size size() {
+    return size;
+  }
+
+  public JavaRDD<ExampleBlock> blocks() {
+    return cached;
+  }
+
+  /** Evaluates weights; a Spark job unless the rows are on the driver. */
+  public Validation evaluate(Model model, double[] weights) {
+    if (local != null) {
+      return sum(model, (sums, block) -> sums.add(model, block, weights));
+    }
+    Broadcast<double[]> shared =
+        JavaSparkContext.fromSparkContext(cached.context()).broadcast(weights);
+    return Broadcasts.destroyAfter(
+        shared, () -> sum(model, (sums, block) -> sums.add(model, block, shared.value())));
+  }
+
+  /** Reads only the weights of the features that each block stores. */
+  Validation evaluate(Model model, WeightSource weights) {
+    return sum(
+        model,
+        (sums, block) -> {
+          CompactBlock rows = CompactBlock.of(block.withLayout(block.numFeatures(), false));
+          sums.add(
+              model.withNumFeatures(rows.features().length),
+              rows.rows(),
+              weights.read(SparseWeights.parameters(model, rows.features())));
+        });
+  }
+
+  /** Sums the labels; a Spark job unless the rows are on the driver. */
+  public LabelSums labels(LabelKind kind) {
+    if (local == null) {
+      return labels(cached, kind);
+    }
+    LabelSums sums = new LabelSums(kind);
+    local.forEach(sums::add);
+    return sums;
+  }
+
+  /** Sums the labels of any rows; a Spark job. */
+  public static LabelSums labels(JavaRDD<ExampleBlock> blocks, LabelKind kind) {
+    return blocks.aggregate(new LabelSums(kind), LabelSums::add, LabelSums::merge);
+  }
+
+  private Validation sum(Model model, Term term) {
+    LabelKind kind = model.labelKind();
+    if (local != null) {
+      return sum(kind, term, local.iterator()).result();
+    }
+    JavaRDD<ValidationSums> parts =
+        cached.mapPartitions(blocks -> List.of(sum(kind, term, blocks)).iterator());
+    return WatchedJob.run(
+            JavaSparkContext.fromSparkContext(cached.context()),
+            "validation",
+            () ->
+                TreeReduction.reduce(
+                    parts, ValidationSums::merge, SUMS_BYTES, TreeReduction.DEFAULT_DEPTH))
+        .result();
+  }
+
+  private static ValidationSums sum(LabelKind kind, Term term, Iterator<ExampleBlock> blocks) {
+    ValidationSums sums = new ValidationSums(kind);
+    try {
+      while (blocks.hasNext()) {
+        term.addTo(sums, blocks.next());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted while reading weights for validation", e);
+    }
+    return sums;
+  }
+
+  @Override
+  public void close() {
+    cached.unpersist(false);
+  }
+
+  @FunctionalInterface
+  private interface Term extends Serializable {
+    void addTo(ValidationSums sums, ExampleBlock block) throws InterruptedException;
+  }
+}

@@ -1,0 +1,142 @@
+package dev.triptych.spark.evaluate;
+
+import dev.triptych.core.metrics.Validation;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.training.EarlyStopping;
+import dev.triptych.core.training.EarlyStopping.Check;
+import dev.triptych.core.training.Phase;
+import dev.triptych.core.training.Progress;
+import dev.triptych.spark.checkpoint.ValidationCheckpoints;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates a fit on the driver, across its phases: keeps the best weights, and tells the trainer
+ * when to stop. A trainer gets it from {@link dev.triptych.spark.ProgressListener#validator}.
+ * Thread-safe.
+ */
+public final class Validator {
+  private static final long EARLIER_PHASE = -1;
+
+  private final Model model;
+  private final ValidationRows rows;
+  private final @Nullable ValidationCheckpoints checkpoints;
+  private final List<Check> checks = new ArrayList<>();
+  private Phase phase = Phase.MAIN;
+  private double patience;
+  private double bestLoss = Double.POSITIVE_INFINITY;
+  private long bestUpdates = EARLIER_PHASE;
+  private double @Nullable [] bestWeights;
+  private boolean isSaved = true;
+
+  /**
+   * Creates the validator of a main run.
+   *
+   * @param checkpoints where {@link #save} writes, or null
+   */
+  public Validator(
+      Model model,
+      ValidationRows rows,
+      double patience,
+      @Nullable ValidationCheckpoints checkpoints) {
+    this.model = model;
+    this.rows = rows;
+    this.patience = patience;
+    this.checkpoints = checkpoints;
+  }
+
+  /** Begins a phase whose updates count from zero. The best weights so far stay in the race. */
+  public synchronized void begin(Phase next, double nextPatience) {
+    phase = next;
+    patience = nextPatience;
+    checks.clear();
+    bestUpdates = EARLIER_PHASE;
+  }
+
+  /** Validates weights, and returns true if the run should stop. */
+  public synchronized boolean check(Progress at, double[] weights) {
+    if (record(at, evaluate(weights))) {
+      bestWeights = weights.clone();
+    }
+    return isOver();
+  }
+
+  /** The same for weights whose owner keeps those of {@link #bestUpdates}. */
+  public synchronized boolean check(Progress at, WeightSource weights) {
+    boolean unused = record(at, rows.evaluate(model, weights));
+    return isOver();
+  }
+
+  /** Returns true for the best result so far. A restarted run repeats updates. */
+  private boolean record(Progress at, Validation result) {
+    checks.removeIf(check -> check.at().updates() >= at.updates());
+    checks.add(new Check(at, result));
+    isSaved = false;
+    if (!(result.loss() <= bestLoss)) {
+      return false;
+    }
+    bestLoss = result.loss();
+    bestUpdates = at.updates();
+    return true;
+  }
+
+  /** Returns true if the loss of this phase has stopped improving. */
+  public synchronized boolean isOver() {
+    return EarlyStopping.isOver(checks, patience);
+  }
+
+  /** Evaluates weights without recording them. */
+  public Validation evaluate(double[] weights) {
+    return rows.evaluate(model, weights);
+  }
+
+  /** Returns the result after this many updates of the current phase, or null. */
+  public synchronized @Nullable Validation resultAt(long updates) {
+    return checks.stream()
+        .filter(check -> check.at().updates() == updates)
+        .map(Check::result)
+        .findFirst()
+        .orElse(null);
+  }
+
+  public synchronized double bestLoss() {
+    return bestLoss;
+  }
+
+  /** Takes over the best weights from a trainer that has kept them itself. */
+  public synchronized void adopt(double @Nullable [] weights) {
+    bestWeights = weights;
+  }
+
+  /** Returns a negative number unless the current phase found the best weights. */
+  public synchronized long bestUpdates() {
+    return bestUpdates;
+  }
+
+  /** Returns null before the first check, and for a {@link WeightSource}. */
+  public synchronized double @Nullable [] bestWeights() {
+    return bestWeights;
+  }
+
+  /** Writes what a resumed run needs; a trainer calls it before it writes its own checkpoint. */
+  public synchronized void save() {
+    if (checkpoints != null && bestWeights != null && !isSaved) {
+      isSaved =
+          checkpoints.write(
+              new ValidationCheckpoints.State(phase, checks, bestLoss, bestUpdates, bestWeights));
+    }
+  }
+
+  /** Continues from saved checks. Those of other validation rows leave only their best weights. */
+  public synchronized void restore(ValidationCheckpoints.State saved) {
+    bestWeights = saved.bestWeights();
+    bestLoss = evaluate(saved.bestWeights()).loss();
+    isSaved = false;
+    if (saved.phase() == phase
+        && Math.abs(bestLoss - saved.bestLoss()) <= 1e-9 * Math.abs(bestLoss)) {
+      checks.addAll(saved.checks());
+      bestUpdates = saved.bestUpdates();
+    }
+  }
+}

@@ -1,0 +1,199 @@
+package dev.triptych.ml.training;
+
+import dev.triptych.core.Setting;
+import dev.triptych.core.SettingMessage;
+import dev.triptych.core.conditioning.Standardization;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.metrics.LabelSums;
+import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.metrics.Scorecard;
+import dev.triptych.core.metrics.Validation;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.Plan;
+import dev.triptych.core.plan.ValidationPlan;
+import dev.triptych.core.training.Phase;
+import dev.triptych.core.training.Progress;
+import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TracePoint;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.spark.HadoopConf;
+import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.checkpoint.Checkpoints;
+import dev.triptych.spark.checkpoint.ValidationCheckpoints;
+import dev.triptych.spark.evaluate.ValidationRows;
+import dev.triptych.spark.evaluate.Validator;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.apache.hadoop.conf.Configuration;
+
+/** Puts the validation results of a fit into its trace, and makes its best weights the result. */
+record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, double labelUnit) {
+  /** Choosing among weights takes no training time. */
+  private static final Progress FREE = new Progress(1, 0, 0, 0);
+
+  /** A relative decrease of the validation loss between the last two checks. */
+  private static final double WARN_ABOVE = 0.02;
+
+  /** Creates the validator of a plan, with the state of the checkpoint that it resumes. */
+  static ValidatedFit begin(
+      Plan plan, Phases phases, ValidationRows rows, ModeRunner mode, boolean resumesRefinement) {
+    Configuration conf = HadoopConf.of(phases.data().blocks().context());
+    Model model = phases.objective().model();
+    Checkpoints saving = mode.checkpoints();
+    ValidationCheckpoints checkpoints =
+        saving == null
+            ? null
+            : new ValidationCheckpoints(Setting.CHECKPOINT_DIR, saving.directory(), conf);
+    Validator validator =
+        new Validator(
+            model, rows, Objects.requireNonNull(plan.validation()).patience(), checkpoints);
+    if (resumesRefinement) {
+      validator.begin(Phase.REFINEMENT, ValidationPlan.LBFGS_PATIENCE);
+    }
+    String from = mode.resumeFrom();
+    ValidationCheckpoints.State saved =
+        from == null
+            ? null
+            : new ValidationCheckpoints(Setting.RESUME, from, conf).read(model.numParameters());
+    if (saved != null) {
+      validator.restore(saved);
+    } else if (checkpoints != null) {
+      checkpoints.clear();
+    }
+    return new ValidatedFit(phases, rows, validator, plan.transform().labelUnit());
+  }
+
+  /** Returns a listener that hands the validator to a trainer. */
+  ProgressListener offeredBy(ProgressListener listener) {
+    return new ForwardingListener(listener) {
+      @Override
+      public Validator validator() {
+        return validator;
+      }
+    };
+  }
+
+  /** Adds the checks of the current phase to its run, whose end is checked too. */
+  TrainingRun annotate(TrainingRun run) {
+    if (run.stopReason() == StopReason.DIVERGED) {
+      return run;
+    }
+    TracePoint last = Phases.last(run);
+    if (validator.resultAt(last.updates()) == null && run.weights() != null) {
+      boolean unused = validator.check(last.progress(), run.collectedWeights());
+    }
+    return run.withTrace(
+        run.trace().stream()
+            .map(point -> point.withValidation(validator.resultAt(point.updates())))
+            .toList());
+  }
+
+  /** Returns the same run if it ends with the best weights, and otherwise adds them as a phase. */
+  TrainingRun select(TrainingRun run) {
+    double[] weights = validator.bestWeights();
+    if (weights != null && Arrays.equals(weights, run.weights())) {
+      return run;
+    }
+    // The trace may lack a best point from before a resume.
+    TracePoint best =
+        run.trace().stream()
+            .filter(
+                point ->
+                    point.validation() != null && point.validation().loss() == validator.bestLoss())
+            .reduce((earlier, later) -> later)
+            .orElse(null);
+    if (weights != null
+        && (best == null || best.testMetric() == null && phases.data().test() != null)) {
+      return phases.append(run, Phase.BEST_WEIGHTS, weights, FREE);
+    } else if (best == null) {
+      return run;
+    } else if (weights == null) { // The trainer has kept the best weights, and returned them.
+      weights = run.weights();
+      validator.adopt(weights);
+      if (best.equals(Phases.last(run))) {
+        return run;
+      }
+    }
+    Double testMetric =
+        best.testMetric() != null ? best.testMetric() : Phases.last(run).testMetric();
+    return Phases.append(
+        run,
+        Phase.BEST_WEIGHTS,
+        weights,
+        List.of(
+            new TracePoint(FREE, best.objective(), testMetric).withValidation(best.validation())));
+  }
+
+  /**
+   * Warns about a model that is no better than a constant. A factorization machine or a network is
+   * replaced by it, whereas a convex model is what its params define.
+   */
+  TrainingRun atLeastConstant(TrainingRun run, Consumer<SettingMessage> warnings) {
+    Model model = phases.objective().model();
+    double[] constant =
+        run.weights() == null ? null : rows.labels(model.labelKind()).constantWeights(model);
+    if (constant == null || validator.bestLoss() < validator.evaluate(constant).loss()) {
+      return run;
+    } else if (Standardization.isAffine(model)) {
+      warnings.accept(
+          new SettingMessage(
+              "the validation loss is no lower than that of a constant; try a stronger penalty or more informative features"));
+      return run;
+    }
+    warnings.accept(
+        new SettingMessage(
+            "the model is a constant, because no epoch predicted the %d validation rows better; add rows or more informative features, or set %s to 0 to keep the trained weights",
+            rows.size().numRows(), Setting.VALIDATION));
+    LabelSums labels = ValidationRows.labels(phases.data().blocks(), model.labelKind());
+    return phases.append(
+        run, Phase.BEST_WEIGHTS, Objects.requireNonNull(labels.constantWeights(model)), FREE);
+  }
+
+  /** Warns if a run has used up its epochs while its validation loss was falling fast. */
+  void warnIfUnfinished(TrainingRun run, Consumer<SettingMessage> warnings) {
+    double[] losses =
+        run.trace().stream()
+            .map(TracePoint::validation)
+            .filter(Objects::nonNull)
+            .mapToDouble(Validation::loss)
+            .toArray();
+    int last = losses.length - 1;
+    if (last > 0
+        && !validator.isOver()
+        && losses[last - 1] - losses[last] > WARN_ABOVE * Math.abs(losses[0])) {
+      warnings.accept(
+          new SettingMessage(
+              "training stopped while the validation loss was still falling; increase %s",
+              Setting.EPOCHS));
+    }
+  }
+
+  /** Validates the final weights if a later phase has changed them, and states the outcome. */
+  TrainingRun withFinalResult(TrainingRun run) {
+    TracePoint last = Phases.last(run);
+    Validation result =
+        last.validation() == null && run.weights() != null
+            ? validator.evaluate(run.collectedWeights())
+            : last.validation();
+    if (result == null) {
+      return run;
+    }
+    List<TracePoint> trace = new ArrayList<>(run.trace());
+    trace.set(trace.size() - 1, last.withValidation(result));
+    LabelKind labels = phases.objective().model().labelKind();
+    Metric metric = Metric.usualFor(labels);
+    double constant = Objects.requireNonNull(rows.labels(labels).constantMetrics().get(metric));
+    Scorecard scores =
+        new Scorecard(
+            Map.of(metric, labelUnit * result.metric()), Map.of(metric, labelUnit * constant));
+    return run.withTrace(trace)
+        .withSetting(
+            ConvergencePolicy.VALIDATION,
+            String.format(Locale.ROOT, "%s on %,d rows", scores.text(), rows.size().numRows()));
+  }
+}

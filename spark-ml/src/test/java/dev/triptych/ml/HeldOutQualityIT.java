@@ -1,0 +1,120 @@
+package dev.triptych.ml;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import dev.triptych.ml.classification.FMClassifier;
+import dev.triptych.ml.classification.LogisticRegression;
+import dev.triptych.ml.regression.GeneralizedLinearRegression;
+import dev.triptych.testing.LoggedWarnings;
+import dev.triptych.testing.SparkSessions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.apache.spark.ml.classification.FMClassificationModel;
+import org.apache.spark.ml.linalg.SQLDataTypes;
+import org.apache.spark.ml.linalg.Vector;
+import org.apache.spark.ml.linalg.Vectors;
+import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.ml.regression.GeneralizedLinearRegressionModel;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.RowFactory;
+import org.apache.spark.sql.types.StructType;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Default fits, judged on rows that they have not seen. */
+class HeldOutQualityIT {
+  /** Users click on the items of their own parity. The true model has log loss 0.27. */
+  private static final Clicks.Taste PARITY = (user, item) -> (user + item) % 2 == 0 ? 2.5 : -2.5;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sync", "async", "gossip"})
+  void regParamKeepsTheInteractionsOfAFactorizationMachine(String mode) {
+    FMClassificationModel model =
+        new FMClassifier()
+            .setMode(mode)
+            .setRegParam(0.01)
+            .setFactorSize(2)
+            .setMaxIter(8)
+            .fit(Clicks.of(2000, 40, 1, PARITY));
+
+    assertThat(Clicks.logLoss(model, Clicks.of(2000, 40, 2, PARITY))).isLessThan(0.33);
+  }
+
+  @Test
+  void aDefaultFactorizationMachineDoesNotMemorizeRareFeatures() {
+    Clicks.Taste taste = (user, item) -> 1.5 * (Math.sin(user) + Math.cos(item));
+    Dataset<Row> rows = Clicks.of(3000, 300, 1, taste);
+    Dataset<Row> test = Clicks.of(3000, 300, 2, taste);
+
+    assertThat(Clicks.logLoss(new FMClassifier().fit(rows), test))
+        .isLessThan(
+            Clicks.logLoss(new LogisticRegression().setRegParam(0.1).fit(rows), test) + 0.02);
+  }
+
+  @Test
+  void aModelOfNoiseIsAConstantAndSaysSo() {
+    Dataset<Row> rows = Clicks.of(2000, 300, 1, (user, item) -> -1);
+    double share = rows.where("label = 1").count() / 2000.0;
+
+    try (LoggedWarnings log = new LoggedWarnings(ModeTraining.class)) {
+      FMClassificationModel model = new FMClassifier().setSeed(2).fit(rows);
+
+      assertThat(log.lines())
+          .singleElement()
+          .asString()
+          .contains("the model is a constant", "validationFraction");
+      assertThat(model.linear().numNonzeros() + model.factors().numNonzeros()).isZero();
+      assertThat(1 / (1 + Math.exp(-model.intercept()))).isCloseTo(share, within(0.01));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"async", "gossip"})
+  void predictedAndObservedTotalsAgree(String mode) {
+    Random random = new Random(7);
+    List<Row> rows = new ArrayList<>();
+    for (int i = 0; i < 12_000; i++) {
+      int region = (int) Math.pow(40, Math.pow(random.nextDouble(), 2)) - 1;
+      double claims = random.nextDouble() < 0.1 * Math.exp(0.5 * Math.sin(region)) ? 1 : 0;
+      rows.add(RowFactory.create(claims, Vectors.sparse(40, new int[] {region}, new double[] {1})));
+    }
+    StructType schema =
+        new StructType().add("label", "double").add("features", SQLDataTypes.VectorType());
+
+    GeneralizedLinearRegressionModel model =
+        new GeneralizedLinearRegression()
+            .setFamily("poisson")
+            .setMode(mode)
+            .setMaxIter(0)
+            .fit(SparkSessions.local2().createDataFrame(rows, schema));
+
+    assertThat(rows.stream().mapToDouble(row -> model.predict(row.<Vector>getAs(1))).sum())
+        .isCloseTo(
+            rows.stream().mapToDouble(row -> row.getDouble(0)).sum(), withinPercentage(0.01));
+  }
+
+  @Test
+  void anIgnoredParamCausesOneWarning() {
+    Dataset<Row> rows = Frames.halves(100, 1);
+    FMClassifier estimator =
+        new FMClassifier("uid")
+            .setMiniBatchFraction(0.5)
+            .setStepSize(0.1)
+            .setTopology("ring")
+            .setMaxIter(2);
+
+    try (LoggedWarnings log = new LoggedWarnings(IgnoredParams.class)) {
+      estimator.fit(rows);
+      estimator.copy(ParamMap.empty()).fit(rows);
+
+      assertThat(log.lines())
+          .containsExactly(
+              "uid: miniBatchFraction, stepSize, topology have no effect in this plan (sync, lbfgs)");
+    }
+  }
+}
