@@ -9,10 +9,12 @@ from itertools import islice
 from pathlib import Path
 from statistics import median
 
+import held_out
 import solvers
 import workloads
 
 HOME = Path(__file__).resolve().parents[2]
+JAR = HOME / "compare" / "target" / "triptych.jar"
 WORK = HOME / "target" / "scale"
 MODES = ["sync", "async", "gossip"]
 SOLVERS = [*MODES, *(f"train-{mode}" for mode in MODES), "mllib", "snapml", "vw", "straggler", "bandwidth"]
@@ -30,7 +32,10 @@ def suite(real_data: str) -> list[list[str]]:
 
 
 def parse(arguments: list[str]) -> argparse.Namespace:
-    epilog = "benchmark-scale all LIBSVM_FILE runs every comparison on wide, dense and that real data."
+    epilog = (
+        "benchmark-scale all LIBSVM_FILE runs every comparison on wide, dense and that real data;"
+        " benchmark-scale held-out --help lists the problems of the other models."
+    )
     parser = argparse.ArgumentParser("benchmark-scale", description=__doc__, epilog=epilog)
     parser.add_argument("data", help="clicks:ROWS, dense:ROWS or a LIBSVM file with two classes")
     parser.add_argument("solvers", nargs="+", help=f"{', '.join(SOLVERS)}; NAME@JAR runs another build")
@@ -54,7 +59,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
 
 def measure(solver: str, folder: Path, options: argparse.Namespace) -> str:
     name, _, jar = solver.partition("@")
-    jar = jar or str(HOME / "compare" / "target" / "triptych.jar")
+    jar = jar or str(JAR)
     if name == "snapml":
         fits = solvers.snap_ml(folder, options)
     elif name == "vw":
@@ -76,6 +81,8 @@ def measure(solver: str, folder: Path, options: argparse.Namespace) -> str:
 
 
 def main(arguments: list[str]) -> int:
+    if arguments[:1] == ["held-out"]:
+        return held_out.main(arguments[1:], JAR)
     if len(arguments) == 2 and arguments[0] == "all":
         runs = suite(arguments[1])
         parse(runs[-1])  # Rejects a missing file before the long runs.

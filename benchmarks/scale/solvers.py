@@ -66,10 +66,15 @@ def _watching_memory(spark: Any, result: Measurements, enabled: bool) -> Iterato
         watcher.result(60)
 
 
-def estimator(mode: str, jar: str, folder: Path, options: Namespace) -> Iterator[Measurements]:
-    """Times LogisticRegression.fit, including the Parquet scan."""
+def session(jar: str, options: Namespace) -> Any:
     spark = SparkSession.builder.config(map={"spark.jars": jar, **_spark_settings(options)}).getOrCreate()
     atexit.register(spark.stop)
+    return spark
+
+
+def estimator(mode: str, jar: str, folder: Path, options: Namespace) -> Iterator[Measurements]:
+    """Times LogisticRegression.fit, including the Parquet scan."""
+    spark = session(jar, options)
     rows = spark.read.parquet(str(folder))
     rows.count()
     rows = rows.repartition(options.partitions) if options.partitions else rows

@@ -55,12 +55,12 @@ def prepare(spec: str, cache: Path) -> Path:
         shutil.rmtree(unfinished, ignore_errors=True)
         unfinished.mkdir(parents=True)
         for number, (x, y) in enumerate(parts):
-            _write(x, y > 0, unfinished / f"part-{number:05}.parquet")
+            write(x, y > 0, unfinished / f"part-{number:05}.parquet")
         unfinished.rename(folder)
     return folder
 
 
-def _write(x: Any, y: Any, file: Path) -> None:
+def write(x: Any, y: Any, file: Path) -> None:
     rows, width = x.shape
     if sp.issparse(x):
         fields = [np.zeros(rows, np.int8), np.full(rows, width, np.int32)]

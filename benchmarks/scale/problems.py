@@ -1,0 +1,194 @@
+"""Problems with a test set, for the estimators' default params. Each has a metric for which lower is better."""
+
+from __future__ import annotations
+
+import subprocess
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import baselines
+import numpy as np
+import pandas as pd
+import scipy.sparse as sp
+import workloads
+from sklearn.datasets import load_svmlight_file
+
+NUM_FILES = 4
+
+
+@dataclass
+class Problem:
+    """The training rows are in the folder that the problem's function gets."""
+
+    estimator: str
+    params: dict[str, Any]
+    metric_name: str
+    metric: Callable[[Any], float]  # Of the test rows' scores.
+    predict: Callable[[Any], Any]  # From an MLlib model to those scores.
+    peers: dict[str, Callable[[], Any]] = field(default_factory=dict)
+
+
+def _write_vectors(x: Any, y: Any, folder: Path) -> None:
+    for number, rows in enumerate(np.array_split(np.arange(len(y)), NUM_FILES)):
+        workloads.write(x[rows], y[rows], folder / f"{number}.parquet")
+
+
+def _fetch(name: str) -> list[str]:
+    command = [str(Path(__file__).resolve().parents[2] / "bin" / "triptych"), "datasets", "fetch", name]
+    output = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True, timeout=1800).stdout
+    return [line.removesuffix(" (cached)") for line in output.splitlines()]
+
+
+def _machine_scores(x: Any, linear: Any, factors: Any) -> Any:
+    return x @ linear + ((x @ factors) ** 2 - x.power(2) @ factors**2).sum(1) / 2
+
+
+def _clicks(folder: Path, seed: int, sizes: Any, num_rows: int, scale: float) -> Problem:
+    """One Zipf-distributed category of each field; clicks follow a factorization machine of rank 4."""
+    random, stride, total = np.random.default_rng(seed), round(max(sizes)), num_rows + 100_000
+    columns = (sizes ** random.random((total, len(sizes)))).astype(np.int32) - 1 + stride * np.arange(len(sizes))
+    x = baselines.one_hot(columns, stride * len(sizes))
+    scores = _machine_scores(x, random.normal(0, scale, x.shape[1]), random.normal(0, scale, (x.shape[1], 4)))
+    y = 1.0 * (random.random(total) < 1 / (1 + np.exp(1 + scores.mean() - scores)))
+    _write_vectors(x[:num_rows], y[:num_rows], folder)
+    share = y[:num_rows].mean()
+    baselines.hogwild_library(8, True)
+    return Problem(
+        "classification.FMClassifier",
+        {},
+        "log loss",
+        lambda predicted: baselines.log_loss(predicted, y[num_rows:]),
+        lambda model: model.intercept + _machine_scores(x[num_rows:], model.linear.toArray(), model.factors.toArray()),
+        {
+            "native": lambda: baselines.hogwild(columns[:num_rows], y[:num_rows], columns[num_rows:], 8, True, seed),
+            "constant": lambda: np.log(share / (1 - share)),
+        },
+    )
+
+
+def pairs(folder: Path, seed: int) -> Problem:
+    """500,000 clicks with pairwise effects of 16 fields."""
+    return _clicks(folder, seed, np.geomspace(4, 1 << 14, 16), 500_000, 0.25)
+
+
+def few_pairs(folder: Path, seed: int) -> Problem:
+    """10,000 clicks with strong effects of 4 fields, which MLlib fits in seconds."""
+    return _clicks(folder, seed, np.array([120, 60, 20, 7]), 10_000, 0.5)
+
+
+def _recommender(folder: Path, seed: int, table: Any, num_rows: int, params: dict[str, Any]) -> Problem:
+    table = table.astype({"user": np.int32, "item": np.int32, "rating": np.float32})
+    for number, rows in enumerate(np.array_split(np.arange(num_rows), NUM_FILES)):
+        table.iloc[rows].to_parquet(folder / f"{number}.parquet", index=False)
+    columns = np.column_stack([table.user, table.user.max() + 1 + table.item])
+    stars, test = table.rating.to_numpy(), table.iloc[num_rows:]
+    rank = params.get("rank", 10)
+    baselines.hogwild_library(rank, False)
+
+    def predict(model: Any) -> Any:
+        sides = []
+        for frame, ids in ((model.userFactors, test.user), (model.itemFactors, test.item)):
+            known = frame.toPandas()
+            sides.append(pd.DataFrame(np.stack(known.features), known.id).reindex(ids).to_numpy())
+        return np.nan_to_num((sides[0] * sides[1]).sum(1), nan=stars[:num_rows].mean())
+
+    arguments = columns[:num_rows], stars[:num_rows], columns[num_rows:]
+    return Problem(
+        "recommendation.ALS",
+        params,
+        "RMSE",
+        lambda predicted: baselines.rmse(predicted, stars[num_rows:]),
+        predict,
+        {
+            "native": lambda: baselines.hogwild(*arguments, rank, False, seed),
+            "biases": lambda: baselines.biases(*arguments, stars[num_rows:]),
+        },
+    )
+
+
+def ratings(folder: Path, seed: int) -> Problem:
+    """5 million ratings of 100,000 users and 20,000 items, with biases, 8 factors and noise of 0.6."""
+    random, users, items, draws = np.random.default_rng(seed), 100_000, 20_000, 6_000_000
+    cells = (users * random.random(draws) ** 2).astype(int) * items + (items * random.random(draws) ** 3).astype(int)
+    user, item = np.divmod(random.permutation(np.unique(cells)), items)
+    stars = random.normal(3.5, 0.6, len(user)) + random.normal(0, 0.4, users)[user] + random.normal(0, 0.4, items)[item]
+    for _ in range(8):
+        stars += random.normal(0, 0.5, users)[user] * random.normal(0, 0.5, items)[item]
+    table = pd.DataFrame({"user": user, "item": item, "rating": stars})
+    return _recommender(folder, seed, table, len(table) * 9 // 10, {"rank": 16, "regParam": 0.05})
+
+
+def movielens(folder: Path, seed: int) -> Problem:
+    """MovieLens latest-small; a random fifth is the test set, without the items that only it has."""
+    table = pd.read_csv(_fetch("ml_latest_small")[0]).iloc[:, :3].set_axis(["user", "item", "rating"], axis=1)
+    table, num_rows = table.sample(frac=1, random_state=seed), len(table) * 4 // 5
+    return _recommender(folder, seed, table[table.item.isin(table.item.iloc[:num_rows])], num_rows, {})
+
+
+def text(folder: Path, seed: int) -> Problem:
+    """10,000 documents of 25 words as TF-IDF, of which 15% are about one of two topics."""
+    random, total, length, width = np.random.default_rng(seed), 14_000, 25, 1 << 17
+
+    def zipf(size: int, exponent: float) -> Any:
+        weights = np.arange(1, size + 1) ** -exponent
+        return random.choice(size, (total, length), p=weights / weights.sum())
+
+    y = random.integers(2, size=total)
+    topics = np.stack([random.choice(np.arange(30, 3000), 600, replace=False) for _ in range(2)])
+    words = np.where(random.random((total, length)) < 0.15, topics[y[:, None], zipf(600, 0.7)], zipf(20_000, 1.0))
+    counts = baselines.one_hot(random.integers(width, size=20_000)[words], width)
+    counts.sum_duplicates()
+    x = sp.csr_matrix(counts @ sp.diags(np.log((total + 1) / (counts.getnnz(axis=0) + 1))))
+    x.sort_indices()
+    _write_vectors(x[:10_000], y[:10_000], folder)
+    return Problem(
+        "classification.LogisticRegression",
+        {"regParam": 0.01},
+        "error",
+        lambda scores: float(np.mean((scores > 0) != y[10_000:])),
+        lambda model: x[10_000:] @ model.coefficients.toArray() + model.intercept,
+    )
+
+
+def digits(folder: Path, seed: int) -> Problem:
+    """MNIST with a 784-128-10 network."""
+    files = sorted((load_svmlight_file(file, n_features=784) for file in _fetch("mnist")), key=lambda f: len(f[1]))
+    (test, test_digits), (pixels, labels) = ((x.toarray() / 255, y) for x, y in files)
+    _write_vectors(pixels, labels, folder)
+
+    def predict(model: Any) -> Any:
+        first, second = np.split(model.weights.toArray(), [785 * 128])
+        hidden, output = first.reshape(785, 128), second.reshape(129, 10)
+        return (1 / (1 + np.exp(-test @ hidden[:-1] - hidden[-1])) @ output[:-1] + output[-1]).argmax(1)
+
+    return Problem(
+        "classification.MultilayerPerceptronClassifier",
+        {"layers": [784, 128, 10]},
+        "error",
+        lambda predicted: float(np.mean(predicted != test_digits)),
+        predict,
+        {"sklearn": lambda: baselines.network(pixels, labels, test, seed)},
+    )
+
+
+def claims(folder: Path, seed: int) -> Problem:
+    """A million Poisson counts with 100 correlated features."""
+    random, rows = np.random.default_rng(seed), 1_000_000
+    x = random.normal(size=(rows + 100_000, 100))
+    x[:, 1:] += 0.7 * x[:, :1]
+    y = random.poisson(np.exp(x @ random.normal(0, 0.05, 100) - 1))
+    _write_vectors(x[:rows], y[:rows], folder)
+    counts = y[rows:]
+    return Problem(
+        "regression.GeneralizedLinearRegression",
+        {"family": "poisson"},
+        "deviance",
+        lambda scores: 2 * float(np.mean(counts * (np.log(np.maximum(counts, 1)) - scores - 1) + np.exp(scores))),
+        lambda model: x[rows:] @ model.coefficients.toArray() + model.intercept,
+        {"constant": lambda: np.log(y[:rows].mean())},
+    )
+
+
+ALL = {make.__name__.replace("_", "-"): make for make in (pairs, few_pairs, ratings, movielens, text, digits, claims)}
