@@ -16,7 +16,6 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.spark.ml.classification.LogisticRegressionModel;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -30,11 +29,6 @@ class HeldOutOutputIT {
   @TempDir Path folder;
 
   private final SplittableRandom random = new SplittableRandom(1);
-
-  @BeforeAll
-  static void startSpark() {
-    SparkSessions.local2();
-  }
 
   private String write(String name, String header, int numRows, IntFunction<String> row)
       throws IOException {
@@ -95,7 +89,10 @@ class HeldOutOutputIT {
     JsonNode trace = CommandLineRun.run(folder.resolve("model"), mode).get("trace");
     double[] losses =
         trace.findValues("validationLoss").stream().mapToDouble(JsonNode::asDouble).toArray();
-    LogisticRegressionModel model = LogisticRegressionModel.load(path("model/weights/" + mode));
+    LogisticRegressionModel model =
+        LogisticRegressionModel.read()
+            .session(SparkSessions.local2())
+            .load(path("model/weights/" + mode));
     double loss =
         Files.readAllLines(Path.of(validation)).stream()
             .map(line -> line.split("[ :]"))

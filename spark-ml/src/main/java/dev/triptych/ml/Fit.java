@@ -28,6 +28,11 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ArrayRecordComponent")
 public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Residuals residuals) {
   /**
+   * MLlib erases its weights at a {@code regParam} of 1, and a weight decay most factors at 0.1.
+   */
+  private static final double DECAY_PER_REG_PARAM = 0.1;
+
+  /**
    * Trains in the mode that the params name. Features are standardized first where the estimator
    * has MLlib's param for that.
    *
@@ -96,7 +101,7 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
       return null;
     }
     double unit = params instanceof FMRegressor ? rows.statistics().labelDeviation() : 1;
-    return new WeightDecay(machine.getRegParam() * unit, 0);
+    return new WeightDecay(DECAY_PER_REG_PARAM * machine.getRegParam() * unit, 0);
   }
 
   /**

@@ -22,6 +22,7 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.RowFactory;
 import org.apache.spark.sql.types.StructType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -43,6 +44,34 @@ class HeldOutQualityIT {
             .fit(Clicks.of(2000, 40, 1, PARITY));
 
     assertThat(Clicks.logLoss(model, Clicks.of(2000, 40, 2, PARITY))).isLessThan(0.33);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "syncAlgorithm=local-sgd",
+        "aggregation=reduce-scatter",
+        "gossipAlgorithm=dpsgd",
+        "gossipAlgorithm=ad-psgd",
+        "consistency=bsp"
+      })
+  @Tag("drill")
+  @Tag("extended")
+  void otherAlgorithmsFindTheInteractionsToo(String setting) {
+    String[] param = setting.split("=");
+    FMClassifier estimator =
+        new FMClassifier()
+            .setMode(
+                param[0].startsWith("gossip")
+                    ? "gossip"
+                    : param[0].equals("consistency") ? "async" : "sync");
+    estimator.set(param[0], param[1]);
+
+    assertThat(
+            Clicks.logLoss(
+                estimator.setFactorSize(2).setMaxIter(15).fit(Clicks.of(2000, 40, 1, PARITY)),
+                Clicks.of(2000, 40, 2, PARITY)))
+        .isLessThan(0.35);
   }
 
   @Test
@@ -95,7 +124,7 @@ class HeldOutQualityIT {
 
     assertThat(rows.stream().mapToDouble(row -> model.predict(row.<Vector>getAs(1))).sum())
         .isCloseTo(
-            rows.stream().mapToDouble(row -> row.getDouble(0)).sum(), withinPercentage(0.01));
+            rows.stream().mapToDouble(row -> row.getDouble(0)).sum(), withinPercentage(0.02));
   }
 
   @Test

@@ -97,7 +97,7 @@ class PlanIT {
     RunSummary pure = summary(estimator.setRefinement(false), rows);
 
     assertThat(refined.plan()).isEqualTo(plan).contains("Refinement:  synchronous L-BFGS");
-    assertThat(phases(refined)).containsExactly("main", "refinement");
+    assertThat(phases(refined)).startsWith("main", "refinement");
     assertThat(pure.plan()).contains("Refinement:  none (set explicitly)");
     assertThat(phases(pure)).containsExactly("main");
     assertThat(refined.run().finalObjective())

@@ -1,6 +1,5 @@
 package dev.triptych.core.plan;
 
-
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Steps;
 import org.jspecify.annotations.Nullable;

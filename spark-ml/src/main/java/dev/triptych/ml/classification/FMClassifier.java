@@ -22,10 +22,11 @@ import scala.collection.immutable.Seq;
 
 /**
  * Two classes by a factorization machine: MLlib's estimator with all its params, trained by
- * Triptych. The objective is the mean logistic loss. {@code regParam} is a weight decay on the
- * factors that each row uses, or with {@code solver} gd the penalty (regParam/2) Σ w². Factors
- * start uniformly with standard deviation {@code initStd}. With enough rows, every mode trains on
- * mini-batches until the loss on held-out rows stops falling, for at most {@code maxIter} epochs.
+ * Triptych. The objective is the mean logistic loss. A tenth of {@code regParam} is a weight decay
+ * on the factors that each row uses, or with {@code solver} gd there is the penalty (regParam/2) Σ
+ * w². Factors start uniformly with standard deviation {@code initStd}. With enough rows, every mode
+ * trains on mini-batches until the loss on held-out rows stops falling, for at most {@code maxIter}
+ * epochs.
  *
  * <p>{@code fit} returns MLlib's own model; {@link dev.triptych.ml.RunSummary} has the run behind
  * its summary.

@@ -20,11 +20,11 @@ import scala.collection.immutable.Seq;
 
 /**
  * Regression by a factorization machine: MLlib's estimator with all its params, trained by
- * Triptych. The objective is half of MLlib's: the mean of (s_i − y_i)²/2. {@code regParam} is a
- * weight decay on the factors that each row uses, or with {@code solver} gd the penalty
- * (regParam/4) Σ w². Factors start uniformly with standard deviation {@code initStd}, the intercept
- * at the mean of the labels. With enough rows, every mode trains on mini-batches until the loss on
- * held-out rows stops falling, for at most {@code maxIter} epochs.
+ * Triptych. The objective is half of MLlib's: the mean of (s_i − y_i)²/2. A tenth of {@code
+ * regParam} is a weight decay on the factors that each row uses, or with {@code solver} gd there is
+ * the penalty (regParam/4) Σ w². Factors start uniformly with standard deviation {@code initStd},
+ * the intercept at the mean of the labels. With enough rows, every mode trains on mini-batches
+ * until the loss on held-out rows stops falling, for at most {@code maxIter} epochs.
  *
  * <p>{@code fit} returns MLlib's own model, which has no training summary.
  */

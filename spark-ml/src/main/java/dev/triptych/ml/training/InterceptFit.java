@@ -17,7 +17,7 @@ import java.util.List;
  */
 final class InterceptFit {
   private static final int MAX_PASSES = 5;
-  private static final double NEGLIGIBLE_STEP = 1e-6;
+  private static final double NEGLIGIBLE_STEP = 1e-4;
 
   /** Newton's method leaves an error of about the square of its last step. */
   private static final double LAST_STEP = 1e-2;
