@@ -101,7 +101,7 @@ class CatalogOnClustersIT {
             new InputNotes(),
             LoadPlan.COMPLETE);
     return NamedData.of(name, spark.sparkContext().hadoopConfiguration(), new Downloaded(file))
-        .load(loader, "a9a:test")
+        .load(loader, "a9a:test", null)
         .data();
   }
 

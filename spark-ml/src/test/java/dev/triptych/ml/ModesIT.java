@@ -46,7 +46,9 @@ class ModesIT {
               "bytes",
               "consensusDistance",
               "maxStaleness",
-              "phase");
+              "phase",
+              "validationLoss",
+              "validationMetric");
       assertThat(trace.count()).isEqualTo(summary.run().trace().size()).isGreaterThan(4);
       assertThat(trace.filter("consensusDistance is null").count() == 0)
           .isEqualTo(mode.equals("gossip"));

@@ -34,6 +34,6 @@ public enum Metric {
 
   /** Returns true if {@code value} is strictly better than {@code other}. */
   public boolean isBetter(double value, double other) {
-    return this == ACCURACY || this == AUC || this == R2 ? value > other : value < other;
+    return (this == ACCURACY || this == AUC || this == R2) ? value > other : value < other;
   }
 }

@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.apache.hadoop.conf.Configuration;
+import org.jspecify.annotations.Nullable;
 
 /** Puts the validation results of a fit into its trace, and makes its best weights the result. */
 record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, double labelUnit) {
@@ -96,37 +97,38 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
   /** Returns the same run if it ends with the best weights, and otherwise adds them as a phase. */
   TrainingRun select(TrainingRun run) {
     double[] weights = validator.bestWeights();
-    if (weights != null && Arrays.equals(weights, run.weights())) {
+    TracePoint best = bestPoint(run);
+    if (weights == null) { // The trainer has kept the best weights, and returned them.
+      validator.adopt(run.weights());
+      return (best == null || best.equals(Phases.last(run)))
+          ? run
+          : repeat(run, best, run.weights());
+    } else if (Arrays.equals(weights, run.weights())) {
       return run;
     }
-    // The trace may lack a best point from before a resume.
-    TracePoint best =
-        run.trace().stream()
-            .filter(
-                point ->
-                    point.validation() != null && point.validation().loss() == validator.bestLoss())
-            .reduce((earlier, later) -> later)
-            .orElse(null);
-    if (weights != null
-        && (best == null || best.testMetric() == null && phases.data().test() != null)) {
-      return phases.append(run, Phase.BEST_WEIGHTS, weights, FREE);
-    } else if (best == null) {
-      return run;
-    } else if (weights == null) { // The trainer has kept the best weights, and returned them.
-      weights = run.weights();
-      validator.adopt(weights);
-      if (best.equals(Phases.last(run))) {
-        return run;
-      }
-    }
+    return (best != null && (best.testMetric() != null || phases.data().test() == null))
+        ? repeat(run, best, weights)
+        : phases.append(run, Phase.BEST_WEIGHTS, weights, FREE);
+  }
+
+  /** Returns null if the best weights are from before a resume, and the trace lacks them. */
+  private @Nullable TracePoint bestPoint(TrainingRun run) {
+    return run.trace().stream()
+        .filter(
+            point ->
+                point.validation() != null && point.validation().loss() == validator.bestLoss())
+        .reduce((earlier, later) -> later)
+        .orElse(null);
+  }
+
+  /** Ends with an earlier point. A model-parallel run has tested its result at its last one. */
+  private static TrainingRun repeat(
+      TrainingRun run, TracePoint point, double @Nullable [] weights) {
     Double testMetric =
-        best.testMetric() != null ? best.testMetric() : Phases.last(run).testMetric();
-    return Phases.append(
-        run,
-        Phase.BEST_WEIGHTS,
-        weights,
-        List.of(
-            new TracePoint(FREE, best.objective(), testMetric).withValidation(best.validation())));
+        point.testMetric() != null ? point.testMetric() : Phases.last(run).testMetric();
+    TracePoint again =
+        new TracePoint(FREE, point.objective(), testMetric).withValidation(point.validation());
+    return Phases.append(run, Phase.BEST_WEIGHTS, weights, List.of(again));
   }
 
   /**
