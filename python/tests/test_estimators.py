@@ -121,3 +121,14 @@ def test_explain_gives_the_plan_that_fit_executes(data):
     assert "Refinement:  none (set explicitly)" in plan
     assert triptych.plan(model) == plan
     assert {row.phase for row in triptych.trace(model).collect()} == {"main"}
+
+
+@classic_only
+def test_validation_rows_are_named_by_a_column_or_a_fraction(data):
+    marked = data.selectExpr("*", "abs(hash(features)) % 3 = 0 AS held")
+    given = LogisticRegression(validationIndicatorCol="held").fit(marked)
+    drawn = LogisticRegression().setValidationFraction(0.25).fit(data)
+
+    assert given.summary.predictions.count() == marked.where("NOT held").count()
+    assert "100 held-out rows" in triptych.plan(drawn)
+    assert triptych.trace(given).tail(1)[0].validationMetric > 0.5
