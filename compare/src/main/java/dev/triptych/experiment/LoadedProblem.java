@@ -2,6 +2,7 @@ package dev.triptych.experiment;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Objective;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
@@ -80,15 +81,15 @@ public record LoadedProblem(
         facts);
   }
 
-  /** One line for the terminal. */
+  /** One line for the terminal. The plan of a factorization may replace its λ. */
   public String inWords() {
     return String.format(
         Locale.ROOT,
-        "%s: %,d examples, %,d features; %s, lambda %s",
+        "%s: %,d examples, %,d features; %s%s",
         facts.name(),
         facts.rows(),
         facts.features(),
         problem.name(),
-        problem.lambda());
+        objective.model() instanceof FactorizationMachine ? "" : ", lambda " + problem.lambda());
   }
 }

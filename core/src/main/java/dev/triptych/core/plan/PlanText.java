@@ -100,7 +100,7 @@ record PlanText(Plan plan) {
               "Penalty",
               "weight decay "
                   + number(machine.weightDecay().ofFactors())
-                  + " on the factors that each row uses",
+                  + " on the factors that each row uses, instead of L2",
               machine.weightDecay().equals(plan.request().generalization().weightDecay())
                   ? "MLlib's params"
                   : "most features are rare"));
