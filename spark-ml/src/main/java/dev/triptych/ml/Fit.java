@@ -9,6 +9,7 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.regression.FMRegressor;
 import dev.triptych.ml.training.Residuals;
+import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.model.MllibModels;
@@ -66,6 +67,12 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
       double[] factors) {
     Model model = objective.model();
     boolean isCompact = model.numFeatures() == factors.length;
+    if (!isCompact) { // The result has every feature, and MLlib's model copies it.
+      HeapLimit.check(
+          "mode " + params.getMode(),
+          model.numFeatures(),
+          2.0 * Double.BYTES * model.numParameters());
+    }
     TrainedColumns columns = new TrainedColumns(isCompact ? null : rows.columns(), factors);
     Objective trained = new Objective(columns.of(model), objective.regularizer());
     if (start != null) {
