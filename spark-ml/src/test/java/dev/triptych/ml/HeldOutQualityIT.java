@@ -65,7 +65,7 @@ class HeldOutQualityIT {
                 param[0].startsWith("gossip")
                     ? "gossip"
                     : param[0].equals("consistency") ? "async" : "sync");
-    estimator.set(param[0], param[1]);
+    estimator.setSyncAlgorithm("sgd").set(param[0], param[1]);
 
     assertThat(
             Clicks.logLoss(

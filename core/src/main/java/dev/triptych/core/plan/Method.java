@@ -14,8 +14,8 @@ public record Method(Family family, String name, boolean isModelParallel, int pu
     LBFGS,
     LINE_SEARCH,
     GRADIENT_DESCENT,
-    /** Synchronous and local SGD. */
     SGD,
+    LOCAL_SGD,
     SVRG,
     /** A parameter server that applies each gradient on arrival. */
     SERVER,

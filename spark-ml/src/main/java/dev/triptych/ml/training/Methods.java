@@ -17,7 +17,8 @@ public final class Methods {
           case LBFGS -> Method.Family.LBFGS;
           case GD_LINE_SEARCH -> Method.Family.LINE_SEARCH;
           case GD -> Method.Family.GRADIENT_DESCENT;
-          case SGD, LOCAL_SGD -> Method.Family.SGD;
+          case SGD -> Method.Family.SGD;
+          case LOCAL_SGD -> Method.Family.LOCAL_SGD;
           case SVRG -> Method.Family.SVRG;
         };
     return new Method(
