@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.triptych.ml.classification.FMClassifier;
 import dev.triptych.ml.classification.LogisticRegression;
+import dev.triptych.ml.classification.MultilayerPerceptronClassifier;
 import dev.triptych.ml.regression.GeneralizedLinearRegression;
 import dev.triptych.testing.LoggedWarnings;
 import dev.triptych.testing.SparkSessions;
@@ -125,6 +126,19 @@ class HeldOutQualityIT {
     assertThat(rows.stream().mapToDouble(row -> model.predict(row.<Vector>getAs(1))).sum())
         .isCloseTo(
             rows.stream().mapToDouble(row -> row.getDouble(0)).sum(), withinPercentage(0.02));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {8, 100})
+  void theLayoutOfASmallTableSuitsTheAlgorithm(int firstHidden) {
+    String plan =
+        new MultilayerPerceptronClassifier()
+            .setLayers(new int[] {4, firstHidden, 50, 2})
+            .explain(Frames.halves(300, 1));
+
+    assertThat(plan.contains("Layout:      shuffled"))
+        .as(plan)
+        .isEqualTo(plan.contains("sync, sgd"));
   }
 
   @Test

@@ -122,7 +122,8 @@ public final class TrainingSession implements AutoCloseable {
                 : given,
             input.data().numRows(),
             input.data().numStored(),
-            numWeights);
+            // As the layout counted them, which must suit the algorithm.
+            objective.model().numFeatureParameters());
     Request request = safeguards.request();
 
     long numHeldOut = safeguards.heldOut().value();
