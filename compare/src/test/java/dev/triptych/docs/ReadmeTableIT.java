@@ -27,7 +27,8 @@ class ReadmeTableIT {
             .toList();
     assertThat(shown).hasSize(5);
     assertThat(training.out().lines()).containsAll(shown);
-    assertThat(training.out()).containsPattern("log loss 0\\.[345]\\d+, AUC 0\\.[89]");
+    assertThat(training.out())
+        .containsPattern("log loss 0\\.[345]\\d+ \\(constant 0\\.6\\d+\\), AUC 0\\.[89]");
 
     assertThat(run("predict").out()).containsPattern("Metrics: accuracy 0\\.[78]");
     List<String> input = Files.readAllLines(Markdown.ROOT.resolve("docs/examples/churn.csv"));
