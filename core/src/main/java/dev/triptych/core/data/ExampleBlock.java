@@ -361,6 +361,11 @@ public final class ExampleBlock implements Serializable {
     return rows.values.get(rows.start(row) + k);
   }
 
+  /** Copies the stored entries of a row to the start of two arrays. */
+  public void copyRow(int row, int[] columns, double[] values) {
+    rows().copyRow(row, columns, values, 0);
+  }
+
   /** ‖x‖² of a row. */
   public double squaredNorm(int row) {
     double sum = 0;

@@ -1,101 +1,112 @@
 package dev.triptych.core.data;
 
+import dev.triptych.core.kernel.Kernels;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some rows, transposed: for each feature the rows that store it, so that what a feature receives
- * from all of them is summed near the processor and written once. Not thread-safe: keeps its
- * scratch.
+ * A decoded copy of some rows X, for the products X W and Xᵀ D of a network's first layer. Not
+ * thread-safe: it reuses its arrays.
  */
 public final class RowTile {
   private static final RowCombination ROWS = RowCombination.fastest();
 
-  private int[] starts = new int[0];
-  private int[] rowOf = new int[0];
-  private double[] values = new double[0];
+  private final Sparse byRow = new Sparse();
+  private final Sparse byFeature = new Sparse();
+  private int numRows;
   private int numFeatures;
-  // Whether every row stores every feature, so that nobody asks which ones do.
-  private boolean hasAll;
 
-  /**
-   * Whether a tile of so many rows is likely to pay: where all rows store all features, or share
-   * many and a feature has many numbers.
-   */
-  public static boolean pays(ExampleBlock block, int numRows, int width) {
-    return block.isDense()
-        || width >= 16
-            && block.numStored() * (double) numRows > block.numRows() * 2.0 * block.numFeatures();
+  private static final class Sparse {
+    int[] starts = {};
+    int[] indices = {};
+    double[] values = {};
+
+    void reserve(int numStarts, int numEntries) {
+      starts = starts.length < numStarts ? new int[numStarts] : starts;
+      if (indices.length < numEntries) {
+        indices = new int[numEntries];
+        values = new double[numEntries];
+      }
+    }
+
+    /** Multiplies the first {@code count} rows by a matrix, one panel of it after the other. */
+    void addProduct(int count, double[] matrix, int width, double[] into) {
+      for (int p = 0; p < width; p += RowCombination.PANEL) {
+        int panel = Math.min(RowCombination.PANEL, width - p);
+        for (int i = 0; i < count; i++) {
+          if (starts[i] < starts[i + 1]) {
+            ROWS.add(
+                indices,
+                values,
+                starts[i],
+                starts[i + 1],
+                matrix,
+                p,
+                width,
+                into,
+                i * width + p,
+                panel);
+          }
+        }
+      }
+    }
   }
 
-  /** Takes the rows {@code rows[from..to)}, or from to to themselves. */
+  /** Takes the rows {@code rows[from..to)}, or the rows from..to themselves. */
   public void take(ExampleBlock block, int @Nullable [] rows, int from, int to) {
-    numFeatures = block.numFeatures();
-    if (starts.length < numFeatures + 2) {
-      starts = new int[numFeatures + 2];
-    }
-    if (block.isDense()) {
-      takeDense(block, rows, from, to);
-      return;
-    }
-    hasAll = false;
-    Arrays.fill(starts, 0, numFeatures + 2, 0);
+    RowStorage storage = block.rows();
+    numRows = to - from;
+    numFeatures = storage.numFeatures;
     int count = 0;
     for (int i = from; i < to; i++) {
-      int row = rows == null ? i : rows[i];
-      int length = block.rowLength(row);
-      count += length;
-      for (int k = 0; k < length; k++) {
-        starts[block.columnAt(row, k) + 2]++;
+      count += storage.length(rows == null ? i : rows[i]);
+    }
+    byRow.reserve(numRows + 1, count);
+    for (int i = 0; i < numRows; i++) {
+      int row = rows == null ? from + i : rows[from + i];
+      storage.copyRow(row, byRow.indices, byRow.values, byRow.starts[i]);
+      byRow.starts[i + 1] = byRow.starts[i] + storage.length(row);
+    }
+  }
+
+  /** into[i·width + p] += Σ_j x_ij matrix[j·width + p], for each row i. */
+  public void addProducts(double[] matrix, int width, double[] into) {
+    byRow.addProduct(numRows, matrix, width, into);
+  }
+
+  /** target[j·width + p] += Σ_i x_ij factors[i·width + p], over the rows i. */
+  public void addOuter(double[] factors, int width, double[] target) {
+    int[] features = byRow.indices;
+    if (byRow.starts[numRows] > 2L * numFeatures) {
+      // Rows share features, whose sums then stay in registers and are written once.
+      transpose();
+      byFeature.addProduct(numFeatures, factors, width, target);
+      return;
+    }
+    for (int i = 0; i < numRows; i++) {
+      for (int e = byRow.starts[i]; e < byRow.starts[i + 1]; e++) {
+        Kernels.axpy(byRow.values[e], factors, i * width, target, features[e] * width, width);
       }
+    }
+  }
+
+  private void transpose() {
+    int count = byRow.starts[numRows];
+    byFeature.reserve(numFeatures + 2, count);
+    int[] features = byRow.indices;
+    int[] starts = byFeature.starts;
+    Arrays.fill(starts, 0);
+    for (int e = 0; e < count; e++) {
+      starts[features[e] + 2]++;
     }
     for (int j = 2; j < numFeatures + 2; j++) {
       starts[j] += starts[j - 1];
     }
-    if (rowOf.length < count) {
-      rowOf = new int[count];
-      values = new double[count];
-    }
-    for (int i = from; i < to; i++) {
-      int row = rows == null ? i : rows[i];
-      int length = block.rowLength(row);
-      for (int k = 0; k < length; k++) {
-        int at = starts[block.columnAt(row, k) + 1]++;
-        rowOf[at] = i - from;
-        values[at] = block.valueAt(row, k);
-      }
-    }
-  }
-
-  private void takeDense(ExampleBlock block, int @Nullable [] rows, int from, int to) {
-    int numRows = to - from;
-    if (values.length < numRows * numFeatures) {
-      values = new double[numRows * numFeatures];
-    }
-    for (int j = 0; j < numFeatures; j++) {
-      for (int i = 0; i < numRows; i++) {
-        values[j * numRows + i] = block.valueAt(rows == null ? from + i : rows[from + i], j);
-      }
-    }
-    Arrays.setAll(starts, j -> j * numRows);
-    hasAll = true;
-  }
-
-  /** target[j·width + p] += Σ_i x_ij factors[i·width + p], over the tile's rows i. */
-  public void addOuter(double[] factors, int width, double[] target) {
-    for (int j = 0; j < numFeatures; j++) {
-      if (starts[j] < starts[j + 1]) {
-        ROWS.add(
-            hasAll ? null : rowOf,
-            values,
-            starts[j],
-            starts[j + 1],
-            factors,
-            0,
-            width,
-            target,
-            j * width,
-            width);
+    for (int i = 0; i < numRows; i++) {
+      for (int e = byRow.starts[i]; e < byRow.starts[i + 1]; e++) {
+        int at = starts[features[e] + 1]++;
+        byFeature.indices[at] = i;
+        byFeature.values[at] = byRow.values[e];
       }
     }
   }

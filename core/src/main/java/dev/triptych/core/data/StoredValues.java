@@ -143,12 +143,14 @@ final class StoredValues implements Serializable {
   }
 
   void copyTo(int from, double[] target, int at, int length) {
-    if (table != null && codes == null) {
+    if (table == null) {
+      Arrays.fill(target, at, at + length, 1);
+    } else if (codes == null) {
       System.arraycopy(table, from, target, at, length);
-      return;
-    }
-    for (int k = 0; k < length; k++) {
-      target[at + k] = get(from + k);
+    } else {
+      for (int k = 0; k < length; k++) {
+        target[at + k] = table[codes[from + k] & 0xFF];
+      }
     }
   }
 

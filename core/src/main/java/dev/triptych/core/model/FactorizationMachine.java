@@ -3,6 +3,7 @@ package dev.triptych.core.model;
 import static dev.triptych.core.Arguments.check;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.kernel.FactorKernel;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.SquaredLoss;
@@ -120,86 +121,22 @@ public record FactorizationMachine(
 
   @Override
   public double score(ExampleBlock block, int row, double[] weights) {
-    return score(block, row, weights, new double[numFactors + 1]);
+    return new Pass(block, weights).score(row);
   }
 
-  /** Leaves Σ_j v_jf x_j in {@code sums}, followed by the row's weight decay. */
-  private double score(ExampleBlock block, int row, double[] weights, double[] sums) {
-    int perFeature = parametersPerFeature();
-    int first = hasLinear ? 1 : 0;
-    Arrays.fill(sums, 0);
-    double score = offset + (hasIntercept ? weights[numFeatures * perFeature] : 0);
-    double squares = 0;
-    double linearSquares = 0;
-    int length = block.rowLength(row);
-    for (int e = 0; e < length; e++) {
-      double x = block.valueAt(row, e);
-      int at = block.columnAt(row, e) * perFeature;
-      if (hasLinear) {
-        score += weights[at] * x;
-        linearSquares += weights[at] * x * weights[at] * x;
-      }
-      at += first;
-      for (int f = 0; f < numFactors; f++) {
-        double term = weights[at + f] * x;
-        sums[f] += term;
-        squares += term * term;
-      }
-    }
-    sums[numFactors] =
-        (weightDecay.ofFactors() * squares + weightDecay.ofLinear() * linearSquares) / 2;
-    double pairs = -squares;
-    for (int f = 0; f < numFactors; f++) {
-      pairs += sums[f] * sums[f];
-    }
-    return score + pairs / 2;
-  }
-
-  /** Adds scale · c ∂ℓ/∂w of a row; returns its score. */
-  private double addRow(
-      ExampleBlock block,
-      int row,
-      double[] weights,
-      double scale,
-      double[] sums,
-      double[] gradient) {
-    double score = score(block, row, weights, sums);
-    double derivative = scale * block.weight(row) * loss.derivative(score, block.label(row));
-    double decay = scale * block.weight(row) * weightDecay.ofFactors();
-    double linearDecay = scale * block.weight(row) * weightDecay.ofLinear();
-    int perFeature = parametersPerFeature();
-    int first = hasLinear ? 1 : 0;
-    int length = block.rowLength(row);
-    for (int e = 0; e < length; e++) {
-      double x = block.valueAt(row, e);
-      int at = block.columnAt(row, e) * perFeature;
-      double slope = derivative * x;
-      double shrinkage = decay * x * x;
-      if (hasLinear) {
-        gradient[at] += slope + linearDecay * x * x * weights[at];
-      }
-      at += first;
-      for (int f = 0; f < numFactors; f++) {
-        gradient[at + f] += slope * (sums[f] - weights[at + f] * x) + shrinkage * weights[at + f];
-      }
-    }
-    if (hasIntercept) {
-      gradient[numFeatures * perFeature] += derivative;
-    }
-    return score;
-  }
-
-  private double rowLoss(ExampleBlock block, int row, double score, double[] sums) {
-    return block.weight(row) * (loss.value(score, block.label(row)) + sums[numFactors]);
+  @Override
+  public double[] scores(ExampleBlock block, double[] weights) {
+    double[] scores = new double[block.numRows()];
+    Arrays.setAll(scores, new Pass(block, weights)::score);
+    return scores;
   }
 
   @Override
   public double lossSum(ExampleBlock block, double[] weights) {
-    double[] sums = new double[numFactors + 1];
+    Pass pass = new Pass(block, weights);
     double sum = 0;
-    int numRows = block.numRows();
-    for (int row = 0; row < numRows; row++) {
-      sum += rowLoss(block, row, score(block, row, weights, sums), sums);
+    for (int row = 0; row < block.numRows(); row++) {
+      sum += pass.loss(row, pass.score(row));
     }
     return sum;
   }
@@ -213,23 +150,80 @@ public record FactorizationMachine(
       double[] weights,
       double scale,
       double[] gradient) {
-    double[] sums = new double[numFactors + 1];
+    Pass pass = new Pass(block, weights);
     for (int i = from; i < to; i++) {
-      addRow(block, rows[i], weights, scale, sums, gradient);
+      pass.addGradient(rows[i], pass.score(rows[i]), scale, gradient);
     }
   }
 
   @Override
   public double addLossGradient(
       ExampleBlock block, double[] weights, double scale, double[] gradient) {
-    double[] sums = new double[numFactors + 1];
-    double lossSum = 0;
-    int numRows = block.numRows();
-    for (int row = 0; row < numRows; row++) {
-      double score = addRow(block, row, weights, scale, sums, gradient);
-      lossSum += rowLoss(block, row, score, sums);
+    Pass pass = new Pass(block, weights);
+    double sum = 0;
+    for (int row = 0; row < block.numRows(); row++) {
+      double score = pass.score(row);
+      pass.addGradient(row, score, scale, gradient);
+      sum += pass.loss(row, score);
     }
-    return lossSum;
+    return sum;
+  }
+
+  /** Scores one row at a time; loss and gradient refer to the latest. Not thread-safe. */
+  private final class Pass {
+    private final ExampleBlock block;
+    private final double[] weights;
+    private final FactorKernel factors = new FactorKernel(numFactors);
+    private int length;
+    private double penalty;
+
+    Pass(ExampleBlock block, double[] weights) {
+      this.block = block;
+      this.weights = weights;
+    }
+
+    double score(int row) {
+      length = block.rowLength(row);
+      factors.begin(length);
+      int[] offsets = factors.offsets();
+      double[] values = factors.values();
+      block.copyRow(row, offsets, values);
+      int width = parametersPerFeature();
+      double score = offset + (hasIntercept ? weights[numFeatures * width] : 0);
+      double linearSquares = 0;
+      for (int e = 0; e < length; e++) {
+        int at = offsets[e] * width;
+        if (hasLinear) {
+          double term = weights[at++] * values[e];
+          score += term;
+          linearSquares += term * term;
+        }
+        offsets[e] = at;
+      }
+      double squares = factors.sum(weights);
+      penalty = (weightDecay.ofFactors() * squares + weightDecay.ofLinear() * linearSquares) / 2;
+      return score + (factors.squaredSum() - squares) / 2;
+    }
+
+    double loss(int row, double score) {
+      return block.weight(row) * (loss.value(score, block.label(row)) + penalty);
+    }
+
+    void addGradient(int row, double score, double scale, double[] gradient) {
+      double weight = scale * block.weight(row);
+      double slope = weight * loss.derivative(score, block.label(row));
+      factors.addGradient(weights, slope, weight * weightDecay.ofFactors() - slope, gradient);
+      int[] offsets = factors.offsets();
+      double[] values = factors.values();
+      double decay = weight * weightDecay.ofLinear();
+      for (int e = 0; hasLinear && e < length; e++) {
+        int at = offsets[e] - 1;
+        gradient[at] += (slope + decay * values[e] * weights[at]) * values[e];
+      }
+      if (hasIntercept) {
+        gradient[numPenalized()] += slope;
+      }
+    }
   }
 
   /** That of the linear part; the factors' grows with their size. */

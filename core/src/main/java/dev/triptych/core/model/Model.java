@@ -3,6 +3,7 @@ package dev.triptych.core.model;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
 import java.io.Serializable;
+import java.util.Arrays;
 
 /**
  * Parameter layout, loss and gradient of one kind of model over {@link #numFeatures()} features.
@@ -73,6 +74,13 @@ public interface Model extends Serializable {
    * (counts: of its logarithm).
    */
   double score(ExampleBlock block, int row, double[] weights);
+
+  /** Returns the {@link #score} of every row. */
+  default double[] scores(ExampleBlock block, double[] weights) {
+    double[] scores = new double[block.numRows()];
+    Arrays.setAll(scores, row -> score(block, row, weights));
+    return scores;
+  }
 
   /** Which labels it is made for. */
   LabelKind labelKind();

@@ -4,8 +4,8 @@ import static dev.triptych.core.Arguments.check;
 
 import dev.ludovic.netlib.blas.BLAS;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.data.RowCombination;
 import dev.triptych.core.data.RowTile;
+import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.loss.Loss.LabelKind;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -117,6 +117,21 @@ public record MultilayerPerceptron(int... layers) implements Model {
   }
 
   @Override
+  public double[] scores(ExampleBlock block, double[] weights) {
+    double[] scores = new double[block.numRows()];
+    Pass pass = new Pass(block, null, scores.length, weights);
+    for (int row = 0; row < scores.length; row++) {
+      if (row % CHUNK == 0) {
+        pass.forward(row, Math.min(scores.length, row + CHUNK));
+      }
+      scores[row] =
+          LogSumExp.largest(
+              pass.activations[layers.length - 1], row % CHUNK * numClasses(), numClasses());
+    }
+    return scores;
+  }
+
+  @Override
   public double lossSum(ExampleBlock block, double[] weights) {
     return pass(block, null, 0, block.numRows(), weights, 0, null);
   }
@@ -194,12 +209,8 @@ public record MultilayerPerceptron(int... layers) implements Model {
           System.arraycopy(weights, bias, out, i * size, size);
         }
         if (l == 1) {
-          for (int from = 0; from < size; from += RowCombination.PANEL) {
-            int to = Math.min(size, from + RowCombination.PANEL);
-            for (int i = 0; i < count; i++) {
-              block.addProducts(row(start + i), weights, size, from, to, out, i * size);
-            }
-          }
+          tile.take(block, rows, start, end);
+          tile.addProducts(weights, size, out);
         } else {
           double[] in = activations[l - 1];
           int before = layers[l - 1];
@@ -208,9 +219,7 @@ public record MultilayerPerceptron(int... layers) implements Model {
           addProduct("NN", size, count, before, weights, at, in, out, 0);
         }
         if (l < layers.length - 1) {
-          for (int k = 0; k < count * size; k++) {
-            out[k] = 1 / (1 + Math.exp(-out[k]));
-          }
+          Kernels.sigmoid(out, count * size);
         }
       }
     }
@@ -238,19 +247,10 @@ public record MultilayerPerceptron(int... layers) implements Model {
         int before = layers[l - 1];
         int bias = biasAt(l);
         for (int i = 0; i < count; i++) {
-          for (int k = 0; k < size; k++) {
-            gradient[bias + k] += derivatives[i * size + k];
-          }
-        }
-        if (l == 1 && RowTile.pays(block, count, size)) {
-          tile.take(block, rows, start, end);
-          tile.addOuter(derivatives, size, gradient);
-          return;
+          Kernels.axpy(1, derivatives, i * size, gradient, bias, size);
         }
         if (l == 1) {
-          for (int i = 0; i < count; i++) {
-            block.addOuter(row(start + i), derivatives, i * size, size, gradient);
-          }
+          tile.addOuter(derivatives, size, gradient);
           return;
         }
         double[] in = activations[l - 1];

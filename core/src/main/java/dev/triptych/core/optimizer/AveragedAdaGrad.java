@@ -1,5 +1,6 @@
 package dev.triptych.core.optimizer;
 
+import dev.triptych.core.kernel.AdaGradKernel;
 import java.util.List;
 
 /**
@@ -56,19 +57,20 @@ public record AveragedAdaGrad(double warmUp) implements Optimizer {
 
   /** The same with {@code damping} added to ε. */
   void apply(Slice slice, Derivatives gradient, double stepSize, long update, double damping) {
-    double epsilon = EPSILON + damping;
-    double alpha = stepSize * Math.min(1, update / warmUp);
-    double before = totalWeight(update - 1);
-    double[] weights = slice.weights();
-    double[] sums = slice.first();
-    double[] steps = slice.second();
-    for (int k = gradient.from(); k < gradient.to(); k++) {
-      int j = gradient.coordinate(k);
-      double g = gradient.values()[k];
-      sums[j] += g * g;
-      double step = -alpha * g / (Math.sqrt(sums[j]) + epsilon);
-      weights[j] += step;
-      steps[j] += before * step;
+    AdaGradKernel kernel =
+        new AdaGradKernel(
+            slice.weights(),
+            slice.first(),
+            slice.second(),
+            stepSize * Math.min(1, update / warmUp),
+            EPSILON + damping,
+            totalWeight(update - 1));
+    int[] keys = gradient.keys();
+    if (keys == null) {
+      kernel.apply(
+          gradient.values(), gradient.from(), gradient.to(), gradient.from() + gradient.shift());
+    } else {
+      kernel.apply(keys, gradient.values(), gradient.from(), gradient.to(), gradient.shift());
     }
   }
 

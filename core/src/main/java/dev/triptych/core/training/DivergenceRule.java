@@ -1,5 +1,6 @@
 package dev.triptych.core.training;
 
+import dev.triptych.core.kernel.Kernels;
 import java.util.List;
 
 /**
@@ -17,12 +18,7 @@ public final class DivergenceRule {
 
   /** Whether every value is a finite number. */
   public static boolean isFinite(double[] vector) {
-    for (double v : vector) {
-      if (!Double.isFinite(v)) {
-        return false;
-      }
-    }
-    return true;
+    return Kernels.isBounded(vector, Double.MAX_VALUE);
   }
 
   /**

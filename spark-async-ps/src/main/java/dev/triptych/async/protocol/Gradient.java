@@ -1,5 +1,6 @@
 package dev.triptych.async.protocol;
 
+import dev.triptych.core.kernel.Kernels;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record Gradient(Selection selection, double[] values, int numComputed) {
+  private static final double MAX_VALUE = Math.sqrt(Double.MAX_VALUE);
+
   public Gradient {
     if (selection.count(values.length) != values.length) {
       throw new IllegalArgumentException(
@@ -131,27 +134,12 @@ public record Gradient(Selection selection, double[] values, int numComputed) {
    * optimizer's state.
    */
   public boolean isFinite() {
-    // Sums stay 0 unless some square is infinite or NaN; four of them do not wait for each other.
-    double a = 0;
-    double b = 0;
-    double c = 0;
-    double d = 0;
-    int k = 0;
-    for (; k + 3 < values.length; k += 4) {
-      a += values[k] * values[k] * 0;
-      b += values[k + 1] * values[k + 1] * 0;
-      c += values[k + 2] * values[k + 2] * 0;
-      d += values[k + 3] * values[k + 3] * 0;
-    }
-    for (; k < values.length; k++) {
-      a += values[k] * values[k] * 0;
-    }
-    return a + b + c + d == 0;
+    return Kernels.isBounded(values, MAX_VALUE);
   }
 
   /** What {@link #isFinite()} asks of every value. */
   public static boolean isFinite(double value) {
-    return value * value * 0 == 0;
+    return Math.abs(value) <= MAX_VALUE;
   }
 
   @Override

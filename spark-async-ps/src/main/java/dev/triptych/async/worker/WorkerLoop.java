@@ -70,8 +70,9 @@ public final class WorkerLoop {
     gradient = batch.gradient();
     if (balancedAmong > 0) {
       double factor = factor();
-      for (int k = 0; k < gradient.length; k++) {
-        gradient[k] *= factor;
+      double[] values = gradient;
+      for (int k = 0; k < values.length; k++) {
+        values[k] *= factor;
       }
     }
   }

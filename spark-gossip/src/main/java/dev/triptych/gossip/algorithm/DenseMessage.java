@@ -1,5 +1,6 @@
 package dev.triptych.gossip.algorithm;
 
+import dev.triptych.core.kernel.Kernels;
 import dev.triptych.spark.transport.Values;
 
 /** All components of a vector, 8 bytes each, or 4 where it was rounded to single precision. */
@@ -41,10 +42,7 @@ public record DenseMessage(Values vector) implements Message {
   /** Adds weight · this[offset + p] to sum[p] for p in [begin, end). */
   void addTo(double weight, int offset, double[] sum, int begin, int end) {
     if (vector instanceof Values.Doubles doubles) {
-      double[] values = doubles.values();
-      for (int p = begin; p < end; p++) {
-        sum[p] += weight * values[offset + p];
-      }
+      Kernels.axpy(weight, doubles.values(), offset + begin, sum, begin, end - begin);
     } else {
       float[] values = ((Values.Floats) vector).values();
       for (int p = begin; p < end; p++) {

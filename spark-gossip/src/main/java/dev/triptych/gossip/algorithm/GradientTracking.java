@@ -29,8 +29,12 @@ record GradientTracking(String name) implements RoundAlgorithm {
     boolean firstRound = node.kept(MIXED_TRACKER) == null || node.kept(GRADIENT) == null;
     double[] tracker = node.keptOrZeros(MIXED_TRACKER);
     double[] before = node.keptOrZeros(GRADIENT);
+    if (firstRound) {
+      Arrays.fill(tracker, 0);
+      Arrays.fill(before, 0);
+    }
     for (int p = 0; p < x.length; p++) {
-      tracker[p] = firstRound ? gradient[p] : tracker[p] + gradient[p] - before[p];
+      tracker[p] = tracker[p] + gradient[p] - before[p];
     }
     // The previous gradient is no longer needed, so its array is scratch space for the step.
     System.arraycopy(x, 0, before, 0, x.length);

@@ -1,0 +1,80 @@
+package dev.triptych.core.kernel;
+
+/**
+ * Dense inner loops. Each leaves whole vectors to {@link VectorKernels} and does the rest itself,
+ * which is everything in a JVM without the Vector API. Element-wise results are the same either
+ * way, whereas sums can differ in their last digits.
+ */
+public final class Kernels {
+  /** A multiple of the doubles in a vector register. Padding to it avoids scalar remainders. */
+  public static final int BLOCK = 8;
+
+  static final boolean HAS_VECTORS =
+      ModuleLayer.boot().findModule("jdk.incubator.vector").isPresent()
+          && BLOCK % VectorKernels.LANES == 0;
+
+  /** Beyond this, the logistic function is within 5e-18 of 0 or 1. */
+  private static final double SATURATED = 40;
+
+  private Kernels() {}
+
+  /** y[yAt + i] += a · x[xAt + i] for i below the length. */
+  public static void axpy(double a, double[] x, int xAt, double[] y, int yAt, int length) {
+    for (int i = HAS_VECTORS ? VectorKernels.axpy(a, x, xAt, y, yAt, length) : 0; i < length; i++) {
+      y[yAt + i] += a * x[xAt + i];
+    }
+  }
+
+  /** Returns Σ x[xAt + i] · y[yAt + i] over i below the length. */
+  public static double dot(double[] x, int xAt, double[] y, int yAt, int length) {
+    int i = vectorized(length);
+    double sum = i == 0 ? 0 : VectorKernels.dot(x, xAt, y, yAt, i);
+    for (; i < length; i++) {
+      sum += x[xAt + i] * y[yAt + i];
+    }
+    return sum;
+  }
+
+  /** Returns the part of a length that fills whole vectors. */
+  static int vectorized(int length) {
+    return HAS_VECTORS ? length & -VectorKernels.LANES : 0;
+  }
+
+  /**
+   * Applies the logistic function in place, to about 13 digits. It takes e^x as the 256th power of
+   * a Taylor polynomial, in loops that are short enough for the JIT compiler to vectorize.
+   */
+  public static void sigmoid(double[] values, int length) {
+    for (int i = 0; i < length; i++) {
+      values[i] = Math.min(Math.max(values[i], -SATURATED), SATURATED) * (-1.0 / 256);
+    }
+    for (int i = 0; i < length; i++) {
+      double x = values[i];
+      double high = 1.0 / 720 + x * (1.0 / 5040 + x * (1.0 / 40320 + x * (1.0 / 362880)));
+      values[i] =
+          1 + x * (1 + x * (0.5 + x * (1.0 / 6 + x * (1.0 / 24 + x * (1.0 / 120 + x * high)))));
+    }
+    for (int i = 0; i < length; i++) {
+      double x = values[i] * values[i];
+      x *= x;
+      x *= x;
+      x *= x;
+      x *= x;
+      x *= x;
+      x *= x;
+      values[i] = 1 / (1 + x * x);
+    }
+  }
+
+  /** Returns false if a value is NaN or larger in magnitude than the bound. */
+  public static boolean isBounded(double[] values, double bound) {
+    for (int i = HAS_VECTORS ? VectorKernels.numBounded(values, bound) : 0;
+        i < values.length;
+        i++) {
+      if (!(Math.abs(values[i]) <= bound)) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

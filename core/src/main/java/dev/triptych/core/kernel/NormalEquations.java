@@ -1,0 +1,128 @@
+package dev.triptych.core.kernel;
+
+import java.util.Arrays;
+
+/** Accumulates and solves A x = b for a small positive semidefinite A. Not thread-safe. */
+public final class NormalEquations {
+  private static final int TILE_ROWS = 64;
+
+  /** A pivot below this share of its diagonal entry is rounding error. */
+  private static final double SINGULAR = 1e-12;
+
+  final int size;
+  final int stride;
+  // Only the upper triangle counts.
+  final double[] matrix;
+  final double[] right;
+  final double[] tile;
+  private final double[] diagonal;
+
+  public NormalEquations(int size) {
+    this.size = size;
+    stride = (size + Kernels.BLOCK - 1) & -Kernels.BLOCK;
+    matrix = new double[Math.multiplyExact(stride, stride)];
+    right = new double[size];
+    diagonal = new double[size];
+    tile = new double[TILE_ROWS * stride];
+  }
+
+  /** Starts again with b = 0 and the matrix of other equations. */
+  public void reset(NormalEquations base) {
+    System.arraycopy(base.matrix, 0, matrix, 0, matrix.length);
+    Arrays.fill(right, 0);
+  }
+
+  /**
+   * For each row y of the source, adds first² · y yᵀ to A and second · y to b.
+   *
+   * @param length the values of y in the source; if there is one more, it is 1
+   */
+  public void add(double[] source, MatrixRows rows, int length) {
+    int vectorized = Kernels.vectorized(length);
+    for (int from = 0; from < rows.count; from += TILE_ROWS) {
+      int to = Math.min(rows.count, from + TILE_ROWS);
+      for (int f = 0; f < vectorized; f += VectorKernels.LANES) {
+        VectorKernels.gather(source, rows, from, to, f, this);
+      }
+      for (int f = vectorized; f < size; f++) {
+        double sum = 0;
+        for (int e = from; e < to; e++) {
+          double y = f < length ? source[rows.offsets[e] + f] : 1;
+          tile[(e - from) * stride + f] = y * rows.first[e];
+          sum += y * rows.second[e];
+        }
+        right[f] += sum;
+      }
+      addGram(to - from);
+    }
+  }
+
+  /** Adds y yᵀ to A for the first rows y of a matrix with {@code size} columns. */
+  public void addAll(double[] source, int numRows) {
+    for (int from = 0; from < numRows; from += TILE_ROWS) {
+      int count = Math.min(TILE_ROWS, numRows - from);
+      for (int e = 0; e < count; e++) {
+        System.arraycopy(source, (from + e) * size, tile, e * stride, size);
+      }
+      addGram(count);
+    }
+  }
+
+  private void addGram(int numRows) {
+    if (Kernels.HAS_VECTORS) {
+      VectorKernels.addGram(tile, numRows, stride, matrix);
+      return;
+    }
+    for (int at = 0; at < numRows * stride; at += stride) {
+      for (int i = 0; i < size; i++) {
+        Kernels.axpy(tile[at + i], tile, at + i, matrix, i * stride + i, size - i);
+      }
+    }
+  }
+
+  public void addToDiagonal(int from, int to, double value) {
+    for (int i = from; i < to; i++) {
+      matrix[i * stride + i] += value;
+    }
+  }
+
+  /** Returns an entry of A. */
+  public double entry(int i, int j) {
+    return matrix[Math.min(i, j) * stride + Math.max(i, j)];
+  }
+
+  /** Solves by symmetric elimination, which destroys A. Undetermined unknowns become 0. */
+  public void solve(double[] x) {
+    for (int i = 0; i < size; i++) {
+      diagonal[i] = matrix[i * stride + i];
+    }
+    for (int i = 0; i < size; i++) {
+      double pivot = matrix[i * stride + i];
+      diagonal[i] = pivot <= SINGULAR * diagonal[i] ? 0 : 1 / pivot;
+      eliminate(i, -diagonal[i]);
+    }
+    for (int i = size - 1; i >= 0; i--) {
+      double sum = right[i];
+      for (int j = size - 1; j > i; j--) {
+        sum -= matrix[i * stride + j] * x[j];
+      }
+      x[i] = sum * diagonal[i];
+    }
+  }
+
+  /** Adds scale · A_ij times row i to each later row j. */
+  private void eliminate(int i, double scale) {
+    int row = i * stride;
+    for (int j = i + 1; j < size; j++) {
+      right[j] += scale * matrix[row + j] * right[i];
+      if (!Kernels.HAS_VECTORS) {
+        Kernels.axpy(scale * matrix[row + j], matrix, row + j, matrix, j * stride + j, size - j);
+      }
+    }
+    if (Kernels.HAS_VECTORS) {
+      for (int f = (i + 1) & -VectorKernels.LANES; f < size; f += VectorKernels.LANES) {
+        VectorKernels.eliminate(this, i, f, scale);
+      }
+    }
+  }
+}

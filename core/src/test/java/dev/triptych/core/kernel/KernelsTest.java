@@ -1,0 +1,106 @@
+package dev.triptych.core.kernel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The sizes cover scalar remainders, whole vectors, and both. */
+class KernelsTest {
+  private final Random random = new Random(5);
+
+  private double[] numbers(int length) {
+    return random.doubles(length, -1, 1).toArray();
+  }
+
+  @Test
+  void theSigmoidHasTwelveDigitsAndKeepsNaN() {
+    double[] values = IntStream.rangeClosed(-400, 400).mapToDouble(i -> i / 10.0).toArray();
+    Kernels.sigmoid(values, values.length);
+    for (int i = 0; i < values.length; i++) {
+      assertThat(values[i]).isCloseTo(1 / (1 + Math.exp(40 - i / 10.0)), withinPercentage(1e-10));
+    }
+    double[] extremes = {-1e300, Double.POSITIVE_INFINITY, Double.NaN};
+    Kernels.sigmoid(extremes, 3);
+    assertThat(extremes[0]).isBetween(0.0, 1e-17);
+    assertThat(extremes[1]).isEqualTo(1);
+    assertThat(extremes[2]).isNaN();
+  }
+
+  @ParameterizedTest
+  @ValueSource(doubles = {Double.NaN, Double.NEGATIVE_INFINITY, 1.5})
+  void aValueOutOfBoundsIsFoundAnywhere(double value) {
+    assertThat(Kernels.isBounded(numbers(19), 1)).isTrue();
+    for (int at = 0; at < 19; at++) {
+      double[] values = numbers(19);
+      values[at] = value;
+      assertThat(Kernels.isBounded(values, 1)).as("at %d", at).isFalse();
+    }
+  }
+
+  @Test
+  void adaGradGivesTheSameBitsForRangesKeysAndSingleWeights() {
+    int[] keys = IntStream.range(0, 100).filter(j -> j % 23 > 3).toArray();
+    double[] values = numbers(keys.length);
+    double[] dense = new double[100];
+    double[] expected = new double[100];
+    for (int k = 0; k < keys.length; k++) {
+      dense[keys[k]] = values[k];
+      expected[keys[k]] = -0.3 * values[k] / (Math.sqrt(values[k] * values[k]) + 0.01);
+    }
+    AdaGradKernel byRange =
+        new AdaGradKernel(new double[100], new double[100], new double[100], 0.3, 0.01, 2);
+    AdaGradKernel byKeys =
+        new AdaGradKernel(new double[100], new double[100], new double[100], 0.3, 0.01, 2);
+
+    byRange.apply(dense, 0, 100, 0);
+    byKeys.apply(keys, values, 0, keys.length, 0);
+
+    assertThat(byRange.weights()).isEqualTo(expected).isEqualTo(byKeys.weights());
+    assertThat(byRange.sums()).isEqualTo(byKeys.sums());
+    assertThat(byRange.steps()).isEqualTo(byKeys.steps());
+    assertThat(byRange.steps()[9]).isEqualTo(2 * expected[9]);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3, 8, 9, 16, 17, 30})
+  void normalEquationsRecoverTheCoefficientsOfExactData(int size) {
+    double[] truth = numbers(size);
+    double[] source = numbers(150 * (size - 1));
+    MatrixRows rows = new MatrixRows();
+    rows.resize(150);
+    for (int e = 0; e < 150; e++) {
+      rows.offsets[e] = e * (size - 1);
+      rows.first[e] = 1 + e % 3;
+      double label = truth[size - 1] + Kernels.dot(truth, 0, source, rows.offsets[e], size - 1);
+      rows.second[e] = rows.first[e] * rows.first[e] * label;
+    }
+    NormalEquations equations = new NormalEquations(size);
+    equations.add(source, rows, size - 1);
+    double[] solution = new double[size];
+
+    equations.solve(solution);
+
+    assertThat(solution).containsExactly(truth, within(1e-10));
+  }
+
+  @Test
+  void anUndeterminedUnknownBecomesZero() {
+    MatrixRows rows = new MatrixRows();
+    rows.resize(1);
+    rows.first[0] = 1;
+    rows.second[0] = 6;
+    NormalEquations equations = new NormalEquations(2);
+    equations.add(new double[] {0.3, 0.7}, rows, 2);
+    double[] solution = new double[2];
+
+    equations.solve(solution);
+
+    assertThat(solution).containsExactly(new double[] {20, 0}, within(1e-12));
+  }
+}
