@@ -1,18 +1,23 @@
-"""Single-machine baselines for held-out quality. Each returns the scores of the test rows."""
+"""Single-machine baselines. Each trains, and returns a function that scores the test rows."""
 
 from __future__ import annotations
 
 import ctypes
 import subprocess
 import tempfile
+from collections.abc import Callable
 from functools import cache
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 import scipy.sparse as sp
+from implicit.cpu.als import AlternatingLeastSquares
 from scipy.sparse.linalg import lsqr
 from sklearn.neural_network import MLPClassifier
+from threadpoolctl import threadpool_limits
+
+Scorer = Callable[[], Any]
 
 
 def log_loss(scores: Any, labels: Any) -> float:
@@ -38,7 +43,7 @@ def hogwild_library(factors: int, logistic: bool) -> Any:
         return ctypes.CDLL(str(library))
 
 
-def hogwild(columns: Any, labels: Any, test: Any, factors: int, logistic: bool, seed: int) -> Any:
+def hogwild(columns: Any, labels: Any, test: Any, factors: int, logistic: bool, seed: int) -> Scorer:
     """Validates on a twentieth of the rows, and stops after two epochs that gain under 0.2%."""
     library, width = hogwild_library(factors, logistic), max(columns.max(), test.max()) + 1
     columns, labels = np.ascontiguousarray(columns, np.int32), labels.astype(np.float32)
@@ -59,17 +64,26 @@ def hogwild(columns: Any, labels: Any, test: Any, factors: int, logistic: bool, 
         loss = (log_loss if logistic else rmse)(predict(model, columns[count:]), labels[count:])
         loss = loss if logistic else loss**2
         best, lowest, failures = (model.copy(), loss, 0) if loss < 0.998 * lowest else (best, lowest, failures + 1)
-    return predict(best, test)
+    return lambda: predict(best, test)
 
 
-def biases(columns: Any, ratings: Any, test: Any, test_ratings: Any) -> Any:
+def biases(columns: Any, ratings: Any, test: Any, test_ratings: Any) -> Scorer:
     """User and item biases alone, with the ridge penalty that is best on the test rows."""
     width, mean = max(columns.max(), test.max()) + 1, ratings.mean()
     matrix = one_hot(columns, width)
     fits = [lsqr(matrix, ratings - mean, damp=np.sqrt(penalty))[0] for penalty in (1, 2, 3, 5, 8, 13)]
-    return min((mean + fit[test].sum(1) for fit in fits), key=lambda scores: rmse(scores, test_ratings))
+    return lambda: min((mean + fit[test].sum(1) for fit in fits), key=lambda scores: rmse(scores, test_ratings))
 
 
-def network(pixels: Any, digits: Any, test: Any, seed: int) -> Any:
-    model = MLPClassifier((128,), max_iter=10, random_state=seed)
-    return model.fit(pixels.astype(np.float32), digits).predict(test)
+def implicit_als(user: Any, item: Any, params: dict[str, Any], seed: int) -> Scorer:
+    """The implicit library, whose confidence is alpha where MLlib's is 1 + alpha. Its scores are the factors."""
+    rank, penalty, confidence = params["rank"], params["regParam"], 1 + params["alpha"]
+    with threadpool_limits(1, "blas"):  # As the library recommends, since it has its own threads.
+        model = AlternatingLeastSquares(rank, penalty, confidence, iterations=10, random_state=seed)
+        model.fit(sp.csr_matrix((np.ones(len(user), np.float32), (user, item))), show_progress=False)
+    return lambda: (model.user_factors, model.item_factors)
+
+
+def network(pixels: Any, digits: Any, test: Any, seed: int) -> Scorer:
+    model = MLPClassifier((128,), max_iter=10, random_state=seed).fit(pixels.astype(np.float32), digits)
+    return lambda: model.predict(test)

@@ -1,4 +1,4 @@
-"""Fits a problem with default params, and prints the seconds and the test metric of each solver and seed."""
+"""Fits a problem with default params, and prints the seconds, loading included, and the test metric."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import argparse
 import importlib
 import itertools
 import json
+import statistics
 import sys
 import tempfile
 import time
@@ -16,6 +17,7 @@ import problems
 import solvers
 
 ESTIMATORS = ["sync", "async", "gossip", "mllib"]
+PEERS = ["native", "implicit", "sklearn", "biases", "constant"]
 
 
 def parse(arguments: list[str]) -> argparse.Namespace:
@@ -27,9 +29,10 @@ def parse(arguments: list[str]) -> argparse.Namespace:
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("problem", choices=problems.ALL)
-    parser.add_argument("solvers", nargs="+", choices=[*ESTIMATORS, "native", "biases", "sklearn", "constant"])
+    parser.add_argument("solvers", nargs="+", choices=[*ESTIMATORS, *PEERS])
     parser.add_argument("--seeds", type=int, nargs="+", default=[1], help="of the data and of the fit")
     parser.add_argument("--param", action="append", default=[], metavar="NAME=A,B", help="fits all combinations")
+    parser.add_argument("--runs", type=int, default=0, help="repeats each fit, and prints the medians")
     parser.add_argument("--master", default="local[2]")
     parser.add_argument("--heap", default="4g", help="of the driver and of each executor")
     parser.add_argument("--conf", action="append", default=[], metavar="KEY=VALUE")
@@ -55,6 +58,20 @@ def _estimator(problem: problems.Problem, solver: str, params: dict[str, Any], s
     return estimator.setSeed(seed) if estimator.hasParam("seed") else estimator
 
 
+def _run(
+    spark: Any, problem: problems.Problem, folder: str, solver: str, params: dict[str, Any], seed: int
+) -> tuple[float, float]:
+    """Returns the seconds and the metric of one fit."""
+    start = time.monotonic()
+    if solver in ESTIMATORS:
+        model = _estimator(problem, solver, params, seed).fit(spark.read.parquet(folder))
+        seconds, scores = time.monotonic() - start, problem.predict(model)
+    else:
+        predict = problem.peers[solver]()
+        seconds, scores = time.monotonic() - start, predict()
+    return seconds, problem.metric(scores)
+
+
 def main(arguments: list[str], jar: Path) -> int:
     options = parse(arguments)
     spark = solvers.session(str(jar), options)
@@ -66,14 +83,9 @@ def main(arguments: list[str], jar: Path) -> int:
                 print(f"{options.problem}: expected solvers among {', '.join(known)}", file=sys.stderr)
                 return 2
             for params, solver in itertools.product(_grid(options.param), options.solvers):
-                start = time.monotonic()
-                if solver in ESTIMATORS:
-                    model = _estimator(problem, solver, params, seed).fit(spark.read.parquet(folder))
-                    seconds, scores = time.monotonic() - start, problem.predict(model)
-                else:
-                    scores = problem.peers[solver]()
-                    seconds = time.monotonic() - start
+                runs = [_run(spark, problem, folder, solver, params, seed) for _ in range(1 + options.runs)]
+                seconds, metric = map(statistics.median, zip(*runs[1:] or runs))
                 name = " ".join([solver, *(f"{key}={value}" for key, value in params.items())])
-                result = f"{problem.metric_name} {problem.metric(scores):.4f}"
-                print(f"seed {seed}, {name}: {seconds:.1f} s, {result}", flush=True)
+                first = f" (first {runs[0][0]:.1f} s)" if options.runs else ""
+                print(f"seed {seed}, {name}: {seconds:.1f} s{first}, {problem.metric_name} {metric:.4f}", flush=True)
     return 0

@@ -1,4 +1,4 @@
-"""Problems with a test set, for the estimators' default params. Each has a metric for which lower is better."""
+"""Problems with a test set, for the estimators' default params.  Lower metrics are better, except for recall."""
 
 from __future__ import annotations
 
@@ -11,11 +11,13 @@ from typing import Any
 import baselines
 import numpy as np
 import pandas as pd
+import pyarrow.parquet as pq
 import scipy.sparse as sp
 import workloads
 from sklearn.datasets import load_svmlight_file
 
 NUM_FILES = 4
+USERS, ITEMS = 100_000, 20_000
 
 
 @dataclass
@@ -27,12 +29,19 @@ class Problem:
     metric_name: str
     metric: Callable[[Any], float]  # Of the test rows' scores.
     predict: Callable[[Any], Any]  # From an MLlib model to those scores.
-    peers: dict[str, Callable[[], Any]] = field(default_factory=dict)
+    peers: dict[str, Callable[[], baselines.Scorer]] = field(default_factory=dict)
 
 
 def _write_vectors(x: Any, y: Any, folder: Path) -> None:
     for number, rows in enumerate(np.array_split(np.arange(len(y)), NUM_FILES)):
         workloads.write(x[rows], y[rows], folder / f"{number}.parquet")
+
+
+def _read_vectors(folder: Path, part: str) -> tuple[Any, Any]:
+    """Returns the indices or the values of rows of equal length, and the labels."""
+    table = pq.read_table(folder)
+    entries = table["features"].combine_chunks().field(part).values.to_numpy()
+    return entries.reshape(len(table), -1), table["label"].to_numpy()
 
 
 def _fetch(name: str) -> list[str]:
@@ -62,8 +71,8 @@ def _clicks(folder: Path, seed: int, sizes: Any, num_rows: int, scale: float) ->
         lambda predicted: baselines.log_loss(predicted, y[num_rows:]),
         lambda model: model.intercept + _machine_scores(x[num_rows:], model.linear.toArray(), model.factors.toArray()),
         {
-            "native": lambda: baselines.hogwild(columns[:num_rows], y[:num_rows], columns[num_rows:], 8, True, seed),
-            "constant": lambda: np.log(share / (1 - share)),
+            "native": lambda: baselines.hogwild(*_read_vectors(folder, "indices"), columns[num_rows:], 8, True, seed),
+            "constant": lambda: lambda: np.log(share / (1 - share)),
         },
     )
 
@@ -78,46 +87,88 @@ def few_pairs(folder: Path, seed: int) -> Problem:
     return _clicks(folder, seed, np.array([120, 60, 20, 7]), 10_000, 0.5)
 
 
-def _recommender(folder: Path, seed: int, table: Any, num_rows: int, params: dict[str, Any]) -> Problem:
+def _write_ratings(table: Any, folder: Path) -> None:
     table = table.astype({"user": np.int32, "item": np.int32, "rating": np.float32})
-    for number, rows in enumerate(np.array_split(np.arange(num_rows), NUM_FILES)):
+    for number, rows in enumerate(np.array_split(np.arange(len(table)), NUM_FILES)):
         table.iloc[rows].to_parquet(folder / f"{number}.parquet", index=False)
-    columns = np.column_stack([table.user, table.user.max() + 1 + table.item])
-    stars, test = table.rating.to_numpy(), table.iloc[num_rows:]
-    rank = params.get("rank", 10)
+
+
+def _factors(frame: Any, ids: Any) -> Any:
+    known = frame.toPandas()
+    return pd.DataFrame(np.stack(known.features), known.id).reindex(ids).to_numpy()
+
+
+def _recommender(folder: Path, seed: int, table: Any, num_rows: int, params: dict[str, Any]) -> Problem:
+    _write_ratings(table.iloc[:num_rows], folder)
+    test, mean, first_item = table.iloc[num_rows:], table.rating.iloc[:num_rows].mean(), table.user.max() + 1
+    stars, rank = test.rating.to_numpy(), params.get("rank", 10)
     baselines.hogwild_library(rank, False)
 
     def predict(model: Any) -> Any:
-        sides = []
-        for frame, ids in ((model.userFactors, test.user), (model.itemFactors, test.item)):
-            known = frame.toPandas()
-            sides.append(pd.DataFrame(np.stack(known.features), known.id).reindex(ids).to_numpy())
-        return np.nan_to_num((sides[0] * sides[1]).sum(1), nan=stars[:num_rows].mean())
+        products = _factors(model.userFactors, test.user) * _factors(model.itemFactors, test.item)
+        return np.nan_to_num(products.sum(1), nan=mean)
 
-    arguments = columns[:num_rows], stars[:num_rows], columns[num_rows:]
+    def read() -> tuple[Any, Any, Any]:
+        rows = pd.read_parquet(folder)
+        training, held_out = (np.column_stack([each.user, first_item + each.item]) for each in (rows, test))
+        return training, rows.rating.to_numpy(), held_out
+
     return Problem(
         "recommendation.ALS",
         params,
         "RMSE",
-        lambda predicted: baselines.rmse(predicted, stars[num_rows:]),
+        lambda predicted: baselines.rmse(predicted, stars),
         predict,
         {
-            "native": lambda: baselines.hogwild(*arguments, rank, False, seed),
-            "biases": lambda: baselines.biases(*arguments, stars[num_rows:]),
+            "native": lambda: baselines.hogwild(*read(), rank, False, seed),
+            "biases": lambda: baselines.biases(*read(), stars),
         },
     )
 
 
+def _tastes(random: Any, draws: int) -> Any:
+    """Distinct pairs of skewed users and items in random order, with the product of their 8 factors."""
+    cells = (USERS * random.random(draws) ** 2).astype(int) * ITEMS + (ITEMS * random.random(draws) ** 3).astype(int)
+    user, item = np.divmod(random.permutation(np.unique(cells)), ITEMS)
+    taste = sum(random.normal(0, 0.5, USERS)[user] * random.normal(0, 0.5, ITEMS)[item] for _ in range(8))
+    return pd.DataFrame({"user": user, "item": item, "rating": taste})
+
+
 def ratings(folder: Path, seed: int) -> Problem:
     """5 million ratings of 100,000 users and 20,000 items, with biases, 8 factors and noise of 0.6."""
-    random, users, items, draws = np.random.default_rng(seed), 100_000, 20_000, 6_000_000
-    cells = (users * random.random(draws) ** 2).astype(int) * items + (items * random.random(draws) ** 3).astype(int)
-    user, item = np.divmod(random.permutation(np.unique(cells)), items)
-    stars = random.normal(3.5, 0.6, len(user)) + random.normal(0, 0.4, users)[user] + random.normal(0, 0.4, items)[item]
-    for _ in range(8):
-        stars += random.normal(0, 0.5, users)[user] * random.normal(0, 0.5, items)[item]
-    table = pd.DataFrame({"user": user, "item": item, "rating": stars})
+    random = np.random.default_rng(seed)
+    table = _tastes(random, 6_000_000)
+    biases = random.normal(0, 0.4, USERS)[table.user] + random.normal(0, 0.4, ITEMS)[table.item]
+    table["rating"] += biases + random.normal(3.5, 0.6, len(table))
     return _recommender(folder, seed, table, len(table) * 9 // 10, {"rank": 16, "regParam": 0.05})
+
+
+def plays(folder: Path, seed: int) -> Problem:
+    """4 million such pairs with a high product, as implicit feedback; recall at 10 for every 50th user."""
+    table = _tastes(np.random.default_rng(seed), 24_000_000).query("rating > 0.5").assign(rating=1.0)
+    num_rows, params = len(table) * 9 // 10, {"rank": 16, "regParam": 0.05, "implicitPrefs": True, "alpha": 10.0}
+    _write_ratings(table.iloc[:num_rows], folder)
+    seen, test = (
+        sp.csr_matrix((part.rating, (part.user, part.item)), (USERS, ITEMS))[::50].toarray()
+        for part in (table.iloc[:num_rows], table.iloc[num_rows:])
+    )
+
+    def recall(factors: Any) -> float:
+        scores = np.nan_to_num(factors[0][::50] @ factors[1].T) - 1e9 * seen
+        return float(np.take_along_axis(test, np.argpartition(-scores, 10)[:, :10], 1).sum() / test.sum())
+
+    def library() -> baselines.Scorer:
+        rows = pd.read_parquet(folder)
+        return baselines.implicit_als(rows.user, rows.item, params, seed)
+
+    return Problem(
+        "recommendation.ALS",
+        params,
+        "recall",
+        recall,
+        lambda model: (_factors(model.userFactors, range(USERS)), _factors(model.itemFactors, range(ITEMS))),
+        {"implicit": library},
+    )
 
 
 def movielens(folder: Path, seed: int) -> Problem:
@@ -169,7 +220,7 @@ def digits(folder: Path, seed: int) -> Problem:
         "error",
         lambda predicted: float(np.mean(predicted != test_digits)),
         predict,
-        {"sklearn": lambda: baselines.network(pixels, labels, test, seed)},
+        {"sklearn": lambda: baselines.network(*_read_vectors(folder, "values"), test, seed)},
     )
 
 
@@ -187,8 +238,9 @@ def claims(folder: Path, seed: int) -> Problem:
         "deviance",
         lambda scores: 2 * float(np.mean(counts * (np.log(np.maximum(counts, 1)) - scores - 1) + np.exp(scores))),
         lambda model: x[rows:] @ model.coefficients.toArray() + model.intercept,
-        {"constant": lambda: np.log(y[:rows].mean())},
+        {"constant": lambda: lambda: np.log(y[:rows].mean())},
     )
 
 
-ALL = {make.__name__.replace("_", "-"): make for make in (pairs, few_pairs, ratings, movielens, text, digits, claims)}
+_PROBLEMS = pairs, few_pairs, ratings, plays, movielens, text, digits, claims
+ALL = {make.__name__.replace("_", "-"): make for make in _PROBLEMS}
