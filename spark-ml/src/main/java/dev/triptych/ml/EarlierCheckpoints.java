@@ -1,21 +1,35 @@
 package dev.triptych.ml;
 
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.train.GossipSettings;
 import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.sync.SyncSettings;
+import java.util.Map;
 import org.apache.spark.SparkContext;
 
-/** Recognizes checkpoints of fits that were planned without safeguards against overfitting. */
+/** Recognizes checkpoints of fits that would be planned with another model today. */
 final class EarlierCheckpoints {
   private EarlierCheckpoints() {}
 
-  /** Returns true if the estimator resumes one. Its factorization machine has every feature. */
+  /**
+   * Returns true if the estimator resumes one without safeguards, whose machine has every feature.
+   */
   static boolean areResumed(ModeParams<?> params, SparkContext spark) {
+    return Checkpoints.lacksSafeguards(manifest(params, spark));
+  }
+
+  /** Returns true if {@code ALS} resumes one whose weights include the users'. */
+  static boolean haveUserFactors(ModeParams<?> params, SparkContext spark) {
+    Map<String, String> manifest = manifest(params, spark);
+    return !manifest.isEmpty() && !ItemFactors.class.getSimpleName().equals(manifest.get("model"));
+  }
+
+  private static Map<String, String> manifest(ModeParams<?> params, SparkContext spark) {
     if (!params.isDefined(params.resumeFrom())) {
-      return false;
+      return Map.of();
     }
     String directory = params.getResumeFrom();
     String folder =
@@ -26,7 +40,6 @@ final class EarlierCheckpoints {
                   directory, GossipAlgorithms.byName(params.getGossipAlgorithm()));
           default -> directory;
         };
-    return Checkpoints.lacksSafeguards(
-        CheckpointDirectory.newestFingerprint(folder, HadoopConf.of(spark)));
+    return CheckpointDirectory.newestFingerprint(folder, HadoopConf.of(spark));
   }
 }

@@ -10,8 +10,6 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.regression.FMRegressor;
 import dev.triptych.ml.training.Residuals;
 import dev.triptych.spark.data.HeapLimit;
-import dev.triptych.spark.data.SummarizedData;
-import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.model.MllibModels;
 import java.util.Arrays;
 import org.apache.spark.ml.param.shared.HasStandardization;
@@ -109,41 +107,6 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
     }
     double unit = params instanceof FMRegressor ? rows.statistics().labelDeviation() : 1;
     return new WeightDecay(DECAY_PER_REG_PARAM * machine.getRegParam() * unit, 0);
-  }
-
-  /**
-   * Factorizes ratings with weight decay. The test set of the data is the validation set.
-   *
-   * @param factors null, or by feature: the objective of a checkpoint without weight decay refers
-   *     to the values times these
-   */
-  public static Solver<Fit> ofRatings(
-      ModeParams<?> params,
-      TrainingData data,
-      Objective objective,
-      WeightDecay weightDecay,
-      double @Nullable [] factors) {
-    Model model = objective.model();
-    TrainingData training =
-        TrainingData.of(
-            data.blocks(),
-            data.numFeatures(),
-            data.rowsPerWorker(),
-            data.numStored(),
-            data.meanSquaredNorm());
-    return new ModeTraining(params, weightDecay, data::test)
-        .solver(
-            objective,
-            request -> SummarizedData.of(training, "ratings"),
-            factors,
-            (planned, run) -> {
-              double[] weights = run.collectedWeights();
-              if (factors != null
-                  && planned.plan().request().generalization().weightDecay() == null) {
-                weights = new TrainedColumns(null, factors).weightsTo(weights, model);
-              }
-              return new Fit(model, weights, run, null);
-            });
   }
 
   /** MLlib's own model of these weights, of the class that goes with the kind of model. */

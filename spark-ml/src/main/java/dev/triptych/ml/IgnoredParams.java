@@ -34,6 +34,8 @@ final class IgnoredParams {
           "finalStorageLevel");
   private static final List<String> OF_STEPS =
       List.of("epochs", "batchSize", "stepSize", "schedule", "optimizer");
+  private static final List<String> OF_GRADIENT_METHODS =
+      List.of("epochs", "batchSize", "schedule", "optimizer", "checkpointDir", "resumeFrom");
   private static final Map<String, List<String>> OF_MODE =
       Map.of(
           "sync", List.of("syncAlgorithm", "syncParallelism", "localPasses"),
@@ -50,6 +52,7 @@ final class IgnoredParams {
     if (params instanceof MultilayerPerceptronClassifier) {
       names.addAll(List.of("solver", "blockSize"));
     }
+    names.addAll(ofValidation(params));
     if (request.method().isLbfgs()) {
       names.addAll(OF_STEPS);
     } else if (plan.finish().refinement().value() == Finish.Refinement.NEVER) {
@@ -66,17 +69,26 @@ final class IgnoredParams {
   /** For a fit that MLlib's own solver makes. */
   static void warnForMllib(ModeParams<?> params) {
     List<String> names = new ArrayList<>(ofOtherModes(params));
-    names.addAll(
-        List.of(
-            "validationFraction",
-            "numWorkers",
-            "epochs",
-            "batchSize",
-            "schedule",
-            "optimizer",
-            "checkpointDir",
-            "resumeFrom"));
+    names.addAll(OF_GRADIENT_METHODS);
+    names.addAll(List.of("validationFraction", "numWorkers"));
     warn(params, names, "because MLlib's solver makes this fit");
+  }
+
+  /** For alternating least squares. */
+  static void warnForAlternating(ALS params) {
+    List<String> names = new ArrayList<>(ofOtherModes(params));
+    names.addAll(OF_MLLIBS_SOLVERS);
+    names.addAll(OF_GRADIENT_METHODS);
+    names.addAll(OF_MODE.getOrDefault("sync", List.of()));
+    names.addAll(ofValidation(params));
+    names.add("stepSize");
+    warn(params, names, "in this plan (alternating least squares)");
+  }
+
+  private static List<String> ofValidation(ModeParams<?> params) {
+    return params instanceof ALS als && als.getImplicitPrefs()
+        ? List.of("validationFraction")
+        : List.of();
   }
 
   private static List<String> ofOtherModes(ModeParams<?> params) {

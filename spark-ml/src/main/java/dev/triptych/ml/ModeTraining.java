@@ -13,6 +13,7 @@ import dev.triptych.core.Setting;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
@@ -25,6 +26,7 @@ import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
@@ -53,10 +55,12 @@ import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,12 +71,21 @@ import org.slf4j.LoggerFactory;
  *
  * @param weightDecay what {@code regParam} means for a factorization, or null for an L2 penalty
  * @param validation loads the rows of {@code validationIndicatorCol}, or returns null
+ * @param earlier decisions that precede the plan
  */
 record ModeTraining(
     ModeParams<?> params,
     @Nullable WeightDecay weightDecay,
-    Supplier<@Nullable JavaRDD<ExampleBlock>> validation) {
+    Supplier<@Nullable JavaRDD<ExampleBlock>> validation,
+    List<Decision> earlier) {
   private static final Logger LOG = LoggerFactory.getLogger(ModeTraining.class);
+
+  ModeTraining(
+      ModeParams<?> params,
+      @Nullable WeightDecay weightDecay,
+      Supplier<@Nullable JavaRDD<ExampleBlock>> validation) {
+    this(params, weightDecay, validation, List.of());
+  }
 
   /**
    * Returns the solver of an objective. Its run throws {@code IllegalStateException} if it
@@ -89,7 +102,11 @@ record ModeTraining(
 
     return new Solver<>(
         () -> withPlan(objective, rows, factors, run -> result.apply(run, fit(run))),
-        () -> withPlan(objective, rows, factors, run -> run.plan().decisions()));
+        () -> withPlan(objective, rows, factors, this::decisions));
+  }
+
+  private List<Decision> decisions(PlannedRun run) {
+    return ListUtils.union(earlier, run.plan().decisions());
   }
 
   /** Prepares the data, whose caches last until the action returns. */
@@ -98,7 +115,14 @@ record ModeTraining(
       Function<Request, SummarizedData> rows,
       double @Nullable [] factors,
       Function<PlannedRun, T> action) {
-    Request request = request(objective.model());
+    Model model = objective.model();
+    boolean isImplicit = model instanceof ItemFactors items && items.loss().isImplicit();
+    Request request =
+        request(
+            model instanceof FactorizationMachine
+                || model instanceof MultilayerPerceptron
+                || model instanceof ItemFactors,
+            !isImplicit);
     SummarizedData input = rows.apply(request);
     TrainingData data = input.data();
     try (TrainingSession session =
@@ -118,7 +142,7 @@ record ModeTraining(
   }
 
   private TrainingRun fit(PlannedRun planned) {
-    Solver.log(params, planned.plan().decisions());
+    Solver.log(params, decisions(planned));
     IgnoredParams.warn(params, planned.plan());
     ProgressListener phases =
         new ProgressListener() {
@@ -147,7 +171,13 @@ record ModeTraining(
     return run;
   }
 
-  private Request request(Model model) {
+  /**
+   * Translates the params.
+   *
+   * @param isFlexible whether the model can overfit
+   * @param mayValidate whether it has a loss on held-out rows
+   */
+  Request request(boolean isFlexible, boolean mayValidate) {
     Method method =
         switch (params.getMode()) {
           case "sync" -> Methods.sync(algorithm(), params.isModelParallel());
@@ -172,16 +202,18 @@ record ModeTraining(
         params.isDefined(params.refinement())
             ? new Choice<>(params.getRefinement(), Choice.SET)
             : null,
-        new Generalization(
-            model instanceof FactorizationMachine || model instanceof MultilayerPerceptron,
-            ValidationColumn.isSet(params),
-            params.isDefined(params.validationFraction())
-                ? (Double) params.getValidationFraction()
-                : null,
-            weightDecay,
-            isSet("regParam"),
-            isSet("syncAlgorithm") || params.getLocalPasses() > 0,
-            isSet("maxIter") ? (Integer) params.getMaxIter() : null));
+        !mayValidate
+            ? Generalization.NONE
+            : new Generalization(
+                isFlexible,
+                ValidationColumn.isSet(params),
+                params.isDefined(params.validationFraction())
+                    ? (Double) params.getValidationFraction()
+                    : null,
+                weightDecay,
+                isSet("regParam"),
+                isSet("syncAlgorithm") || params.getLocalPasses() > 0,
+                isSet("maxIter") ? (Integer) params.getMaxIter() : null));
   }
 
   private boolean isSet(String name) {

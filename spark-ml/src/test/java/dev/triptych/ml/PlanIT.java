@@ -154,7 +154,7 @@ class PlanIT {
 
     assertThat(new LinearRegression().explain(Frames.numbers(20, 1, 1)))
         .isEqualTo("Solver:      MLlib (normal equations, up to 4096 features)");
-    assertThat(new ALS().explain(ratings)).startsWith("Solver:      MLlib (");
+    assertThat(new ALS().setNonnegative(true).explain(ratings)).startsWith("Solver:      MLlib (");
     assertThat(new FMClassifier().setMode("gossip").explain(Frames.halves(50, 1)))
         .contains("Refinement:  none (the model is not convex)");
   }

@@ -117,7 +117,7 @@ final class TaskObserver implements Algorithm.Observer {
     if (known == null) {
       double[] point = weights.get();
       for (Worker worker : here.hosted().workers()) {
-        worker.rows().forEach(block -> lossAndSeconds[0] += problem.model().lossSum(block, point));
+        worker.rows().forEach(block -> lossAndSeconds[0] += problem.tracedLossSum(block, point));
       }
       here.ring().sum(lossAndSeconds);
       value = problem.value(lossAndSeconds[0], plan.numRows(), point);

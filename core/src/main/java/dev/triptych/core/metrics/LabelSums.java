@@ -5,6 +5,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.MultilayerPerceptron;
 import java.io.Serializable;
@@ -82,7 +83,9 @@ public final class LabelSums implements Serializable {
   public double @Nullable [] constantWeights(Model model) {
     double[] weights = new double[model.numParameters()];
     int first = model.numPenalized();
-    if (model instanceof MultilayerPerceptron network) {
+    if (model instanceof ItemFactors) {
+      return weights;
+    } else if (model instanceof MultilayerPerceptron network) {
       first = network.biasAt(network.layers().length - 1);
     } else if (!(model instanceof FactorizationMachine || Standardization.isAffine(model))) {
       return null;

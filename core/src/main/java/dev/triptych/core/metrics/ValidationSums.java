@@ -4,7 +4,9 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.PoissonLoss;
+import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import java.io.Serializable;
@@ -35,12 +37,15 @@ public final class ValidationSums implements Serializable {
     Loss ofScore =
         model instanceof LinearModel linear
             ? linear.loss()
-            : model instanceof FactorizationMachine machine ? machine.loss() : null;
+            : model instanceof FactorizationMachine machine
+                ? machine.loss()
+                : model instanceof ItemFactors ? new SquaredLoss() : null;
     if (ofScore == null) {
       loss += model.lossSum(block, weights);
     }
+    double[] scores = model.scores(block, weights);
     for (int r = 0; r < block.numRows(); r++) {
-      double score = model.score(block, r, weights);
+      double score = scores[r];
       double label = block.label(r);
       weight += block.weight(r);
       loss += ofScore == null ? 0 : block.weight(r) * ofScore.value(score, label);

@@ -6,6 +6,7 @@ import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.SparseBatch;
 import java.io.Serializable;
 import java.util.Arrays;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,8 @@ public final class Objective implements Serializable {
   private final double @Nullable [] slotScale;
   // The driver's: it hands every start on as the mode needs it, so tasks do not carry it.
   private final transient double @Nullable [] start;
+
+  private final int traceStride;
 
   /**
    * With r(w) = (λ/2) Σ w_j².
@@ -42,6 +45,17 @@ public final class Objective implements Serializable {
       double @Nullable [] scale,
       double @Nullable [] slotScale,
       double @Nullable [] start) {
+    this(model, regularizer, scale, slotScale, start, 1);
+  }
+
+  private Objective(
+      Model model,
+      Regularizer regularizer,
+      double @Nullable [] scale,
+      double @Nullable [] slotScale,
+      double @Nullable [] start,
+      int traceStride) {
+    this.traceStride = traceStride;
     this.model = model;
     this.regularizer = regularizer;
     this.scale = scale;
@@ -175,6 +189,29 @@ public final class Objective implements Serializable {
       factors[j] = regularizer.l1() * factor(j);
     }
     return factors;
+  }
+
+  /**
+   * Returns the loss of a model of another width, without penalty and start, for its trace points.
+   */
+  public Objective lossOf(Model other) {
+    return new Objective(other, 0).withTraceStride(traceStride);
+  }
+
+  /**
+   * Returns the same objective, whose trace points are estimated from one row in {@code stride}.
+   */
+  public Objective withTraceStride(int stride) {
+    return new Objective(model, regularizer, scale, slotScale, start, stride);
+  }
+
+  /** Returns a block's loss sum for a trace point. */
+  public double tracedLossSum(ExampleBlock block, double[] weights) {
+    if (traceStride == 1 || block.numRows() == 0) {
+      return model.lossSum(block, weights);
+    }
+    int[] rows = IntStream.iterate(0, r -> r < block.numRows(), r -> r + traceStride).toArray();
+    return model.lossSum(block.pick(rows), weights) * block.numRows() / rows.length;
   }
 
   /** F(w) from a loss sum over n examples. */

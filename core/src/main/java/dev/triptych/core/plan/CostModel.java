@@ -14,6 +14,9 @@ public final class CostModel {
   /** Exchanging, mixing and updating one weight. */
   static final double WEIGHT_EXCHANGE = 8;
 
+  /** Computing on one factor or hidden unit of a stored value, in vector registers. */
+  static final double FACTOR = 1.0 / 8;
+
   /** Summing one weight's gradient and updating it in an iteration of L-BFGS. */
   static final double LBFGS_WEIGHT = 32;
 

@@ -6,6 +6,7 @@ import dev.triptych.core.loss.PoissonLoss;
 import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.Curvature;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.optimizer.Optimizer;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param aggregation of refinement and check
  * @param prunes whether the zeros of an L1 penalty are restored where no refinement has done so
  * @param fitsIntercept whether Newton steps on the intercept alone end the fit
+ * @param selectsRank whether the weakest factors are dropped if that lowers the validation loss
  * @param checksByLbfgs whether a few passes, which are discarded, look for a lower objective where
  *     no refinement has converged; otherwise only the trace is examined
  * @param isBadlyScaled whether the features need a standardization that the model is too wide for
@@ -29,6 +31,7 @@ public record Finish(
     Choice<String> aggregation,
     boolean prunes,
     boolean fitsIntercept,
+    boolean selectsRank,
     boolean checksByLbfgs,
     boolean isBadlyScaled) {
 
@@ -87,6 +90,7 @@ public record Finish(
                   : need != null ? need : "convex fits return the optimum");
       stop = need != null ? stop : stop.withTrial(MIN_GAIN);
     }
+    boolean isRatings = work.objective().model() instanceof ItemFactors;
     // Pruning needs several dense copies of the model on the driver.
     boolean prunes =
         !request.method().isLbfgs()
@@ -101,8 +105,9 @@ public record Finish(
         Messages.aggregation(safeguards, validation, true, work, resources),
         prunes,
         obstacle == null && hasCanonicalIntercept(work.objective().model()),
-        isCheap,
-        !request.method().isLbfgs() && Preparation.isOutOfReach(work));
+        isRatings && validation != null,
+        isCheap && !isRatings,
+        !request.method().isLbfgs() && !isRatings && Preparation.isOutOfReach(work));
   }
 
   /** With these losses, the intercept's gradient is the predicted total minus the observed one. */

@@ -13,7 +13,10 @@ import dev.triptych.core.optimizer.SmoothedAdaGrad;
  */
 final class FlexibleSteps {
   /** Factors grow from small random values, which takes many updates whatever the batch size. */
-  static final double STEPS_PER_EPOCH = 256;
+  private static final double STEPS_PER_EPOCH = 64;
+
+  /** Beyond this size, a push to the servers costs by its keys. */
+  private static final int MAX_PUSHED_WEIGHTS = 1 << 20;
 
   /**
    * The change of a row's score when each of its weights takes a full step in a random direction.
@@ -21,6 +24,22 @@ final class FlexibleSteps {
   private static final double SCORE_PER_STEP = 0.3;
 
   private FlexibleSteps() {}
+
+  /**
+   * Returns the mini-batch whose computing outweighs its message, if an epoch has enough of them.
+   */
+  static int largeBatch(Method method, Workload work, double epochs) {
+    DataSummary data = work.data();
+    boolean isServed = method.family().usesServers();
+    int numSent = isServed && work.numWeights() > MAX_PUSHED_WEIGHTS ? 0 : work.numWeights();
+    double message = CostModel.ROUND_TRIPS + CostModel.WEIGHT_EXCHANGE * numSent;
+    double row =
+        CostModel.FACTOR * data.valuesPerRow() * work.objective().model().parametersPerFeature();
+    // Stale gradients need shorter steps.
+    double minSteps = Math.max((isServed ? 2 : 1) * STEPS_PER_EPOCH, StepPlan.MIN_STEPS / epochs);
+    return (int) Math.min(message / row, (double) data.numRows() / data.numWorkers() / minSteps)
+        / method.pushEvery();
+  }
 
   static Choice<Double> stepSize(Workload work) {
     return work.objective().model() instanceof FactorizationMachine

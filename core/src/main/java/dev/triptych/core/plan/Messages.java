@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.Setting;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Steps;
@@ -58,7 +59,9 @@ public final class Messages {
 
   /** Returns why messages are dense whatever a sample shows, or null. */
   public static @Nullable String obstacleToSparse(Model model, DataSummary data, Steps steps) {
-    if (steps.optimizer().averages() && CostModel.isTiny(model.numParameters())) {
+    if (model instanceof ItemFactors items && items.loss().isImplicit()) {
+      return "implicit feedback touches all items";
+    } else if (steps.optimizer().averages() && CostModel.isTiny(model.numParameters())) {
       return "the model is small";
     }
     return steps.batchSize() == 0 || data.density() > MAX_TOUCHED_SHARE

@@ -1,6 +1,7 @@
 package dev.triptych.core.plan;
 
 import dev.triptych.core.conditioning.FeatureTransform;
+import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Decision;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,13 @@ public record Plan(
 
   public FeatureTransform transform() {
     return preparation.transform().value();
+  }
+
+  /** Returns the objective that trainers minimize and trace. */
+  public Objective tracedObjective() {
+    return transform()
+        .objective()
+        .withTraceStride(validation == null ? 1 : validation.objectiveStride());
   }
 
   public int warmStartPasses() {

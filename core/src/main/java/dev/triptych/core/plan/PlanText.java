@@ -4,6 +4,7 @@ import static dev.triptych.core.plan.Choice.text;
 
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.training.Decision;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -87,12 +88,29 @@ record PlanText(Plan plan) {
                   validation.numRows(),
                   heldOut.value() > 0 ? "held-out" : "given",
                   validation.isOnDriver() ? "on the driver" : "in Spark jobs")));
+      if (validation.objectiveStride() > 1) {
+        lines.add(
+            new Decision(
+                "Trace",
+                text("objective estimated from 1 row in %d", validation.objectiveStride()),
+                "a full pass would slow every check"));
+      }
     } else if (!heldOut.reason().isEmpty()) {
       lines.add(heldOut.line("Validation", "none"));
     }
   }
 
   private void addWeightDecay(List<Decision> lines) {
+    if (plan.transform().original().model() instanceof ItemFactors items) {
+      double prior = items.loss().priorRatings();
+      lines.add(
+          new Decision(
+              "Penalty",
+              number(items.loss().decay().ofFactors())
+                  + " on the factors for each rating"
+                  + (prior > 0 ? ", and " + number(prior) + " times more for each user" : ""),
+              prior > 0 ? "few ratings say little about a user" : "MLlib's params"));
+    }
     if (plan.transform().original().model() instanceof FactorizationMachine machine
         && !machine.weightDecay().isNone()) {
       lines.add(
@@ -142,6 +160,13 @@ record PlanText(Plan plan) {
     boolean refines = finish.refinement().value() != Finish.Refinement.NEVER;
     if (lbfgs == null) {
       lines.add(finish.refinement().line("Refinement", refines ? refinement(finish) : "none"));
+    }
+    if (finish.selectsRank()) {
+      lines.add(
+          new Decision(
+              "Rank",
+              "the weakest factors become 0 if that lowers the validation loss",
+              "factors beyond the rank of the data fit noise"));
     }
     if (finish.fitsIntercept()) {
       lines.add(

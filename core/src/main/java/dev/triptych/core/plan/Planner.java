@@ -1,5 +1,7 @@
 package dev.triptych.core.plan;
 
+import dev.triptych.core.model.ItemFactors;
+import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Steps;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +27,13 @@ public final class Planner {
   public static Safeguards safeguards(
       Request request, long numRows, long numStored, long numWeights) {
     return Safeguards.of(request, numRows, numStored, numWeights);
+  }
+
+  /** The same for a model, with the weights that the layout counted. */
+  public static Safeguards safeguards(Request request, Model model, long numRows, long numStored) {
+    return model instanceof ItemFactors
+        ? Safeguards.ofRatings(request, numStored, model.numParameters())
+        : safeguards(request, numRows, numStored, model.numFeatureParameters());
   }
 
   /** Assigns the rows to workers. */

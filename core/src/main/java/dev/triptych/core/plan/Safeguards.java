@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.Setting;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.model.WeightDecay;
@@ -35,7 +36,22 @@ public record Safeguards(Request request, Choice<Long> heldOut, boolean isActive
   /** In standard deviations of the label, the unit of a product of two factors. */
   private static final double DECAY_FOR_NUMBERS = 0.05;
 
+  private static final double DECAY_FOR_RATINGS = 0.07;
+
+  /** Users are solved exactly, so early stopping does not protect those with few ratings. */
+  private static final double PRIOR_RATINGS = 50;
+
+  /** Held-out ratings take the other ratings of their users along, so they cost more. */
+  static Safeguards ofRatings(Request given, long numRatings, long numWeights) {
+    return of(given, numRatings, 10 * numRatings, numWeights, 1.0 / 500);
+  }
+
   static Safeguards of(Request given, long numRows, long numStored, long numWeights) {
+    return of(given, numRows, numStored, numWeights, 1.0 / 50);
+  }
+
+  private static Safeguards of(
+      Request given, long numRows, long numStored, long numWeights, double shareOfLargeData) {
     Generalization asked =
         given.limits().target() == null
             ? given.generalization()
@@ -52,7 +68,8 @@ public record Safeguards(Request request, Choice<Long> heldOut, boolean isActive
     if (given.frontEnd() == Request.FrontEnd.ESTIMATOR && given.method().isLbfgs()) {
       request = withoutUnusedParams(request);
     }
-    return new Safeguards(request, heldOut(request, isActive, numRows, numStored), isActive);
+    return new Safeguards(
+        request, heldOut(request, isActive, numRows, numStored, shareOfLargeData), isActive);
   }
 
   /**
@@ -79,7 +96,7 @@ public record Safeguards(Request request, Choice<Long> heldOut, boolean isActive
   }
 
   private static Choice<Long> heldOut(
-      Request request, boolean isActive, long numRows, long numStored) {
+      Request request, boolean isActive, long numRows, long numStored, double shareOfLargeData) {
     Generalization asked = request.generalization();
     Double fraction = asked.validationFraction();
     if (asked.hasValidationRows()) {
@@ -99,7 +116,7 @@ public record Safeguards(Request request, Choice<Long> heldOut, boolean isActive
     } else if (!isActive || request.limits().epochs() != null) {
       return new Choice<>(0L, isActive ? "epochs are set" : "too few rows");
     }
-    long useful = Math.min(numRows / 10, 2000 + numRows / 50);
+    long useful = Math.min(numRows / 10, 2000 + (long) (shareOfLargeData * (double) numRows));
     long onDriver =
         (long) (ValidationPlan.MAX_DEFAULT_VALUES * (double) numRows / (double) numStored);
     return new Choice<>(
@@ -131,6 +148,11 @@ public record Safeguards(Request request, Choice<Long> heldOut, boolean isActive
    */
   public Objective objective(Objective given, DataSummary data) {
     Generalization asked = request.generalization();
+    if (given.model() instanceof ItemFactors items && isActive && !asked.isPenaltySet()) {
+      WeightDecay decay =
+          new WeightDecay(DECAY_FOR_RATINGS * items.loss().unit(), DECAY_FOR_RATINGS);
+      return given.withModel(items.with(items.loss().withPenalty(decay, PRIOR_RATINGS)));
+    }
     if (!(given.model() instanceof FactorizationMachine machine)) {
       return given;
     }

@@ -1,5 +1,6 @@
 package dev.triptych.core.plan;
 
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.AutoStepSize;
@@ -28,7 +29,7 @@ public record StepPlan(
   private static final int MIN_BATCH = 4;
 
   /** AdaGrad overshoots at first, so even a short run needs this many steps. */
-  private static final double MIN_STEPS = 300;
+  static final double MIN_STEPS = 300;
 
   /** Up to this many concurrent gradients, the tuned step size is stable. */
   private static final double MAX_STABLE_IN_FLIGHT = 8;
@@ -59,7 +60,11 @@ public record StepPlan(
     Request.StepSettings set = request.steps();
     Method.Family family = request.method().family();
     int numInFlight = family == Method.Family.SERVER ? work.data().numWorkers() : 1;
-    if (safeguards.smoothsSteps()) {
+    if (work.objective().model() instanceof ItemFactors items
+        && set.optimizer() == null
+        && !family.takesPlainSteps()) {
+      return ofItems(request, saved, items, work.data(), numInFlight);
+    } else if (safeguards.smoothsSteps()) {
       return flexible(request, saved, work, epochs, numInFlight);
     }
     boolean isAdaptive =
@@ -123,22 +128,46 @@ public record StepPlan(
         pick(
             set.batchSize(),
             saved.batchSize(),
-            () -> batchSize(family, data, true, batchThatOutweighsMessage(method, work, epochs)));
+            () -> batchSize(family, data, true, FlexibleSteps.largeBatch(method, work, epochs)));
     Choice<Double> stepSize =
         pick(set.stepSize(), saved.stepSize(), () -> FlexibleSteps.stepSize(work));
-    double rows =
-        batch.value() == 0
-            ? (double) data.numRows() / data.numWorkers()
-            : (double) batch.value() * method.pushEvery();
-    int numAveraged = family.averagesGradients() ? data.numWorkers() : 1;
+    double rows = rowsPerUpdate(method, batch.value(), data);
     return new StepPlan(
         pick(
             null,
             saved.optimizer(),
-            () -> FlexibleSteps.optimizer(work, stepSize.value(), rows * numAveraged, numInFlight)),
+            () -> FlexibleSteps.optimizer(work, stepSize.value(), rows, numInFlight)),
         batch,
         stepSize,
         pick(set.schedule(), saved.schedule(), () -> new Choice<>(StepSize.Schedule.CONSTANT, "")));
+  }
+
+  private static StepPlan ofItems(
+      Request request,
+      Request.StepSettings saved,
+      ItemFactors model,
+      DataSummary data,
+      int numInFlight) {
+    Request.StepSettings set = request.steps();
+    Choice<Integer> batch =
+        pick(
+            set.batchSize(),
+            saved.batchSize(),
+            () -> ItemSteps.batchSize(request.method(), model, data));
+    double rows = rowsPerUpdate(request.method(), batch.value(), data);
+    return new StepPlan(
+        pick(null, saved.optimizer(), () -> ItemSteps.optimizer(model, rows, numInFlight)),
+        batch,
+        pick(set.stepSize(), saved.stepSize(), ItemSteps::stepSize),
+        pick(set.schedule(), saved.schedule(), () -> new Choice<>(StepSize.Schedule.CONSTANT, "")));
+  }
+
+  private static double rowsPerUpdate(Method method, int batchSize, DataSummary data) {
+    double rows =
+        batchSize == 0
+            ? (double) data.numRows() / data.numWorkers()
+            : (double) batchSize * method.pushEvery();
+    return method.family().averagesGradients() ? rows * data.numWorkers() : rows;
   }
 
   private static <T> Choice<T> pick(@Nullable T set, @Nullable T saved, Supplier<Choice<T>> rule) {
@@ -181,8 +210,7 @@ public record StepPlan(
         isServed
             ? (isWide ? 4 : 1) * CostModel.ROUND_TRIPS
             : CostModel.ROUND_TRIPS + CostModel.WEIGHT_EXCHANGE * work.numWeights();
-    double perEpoch =
-        isServed ? 128 : !work.isConvex() ? FlexibleSteps.STEPS_PER_EPOCH : isWide ? 48 : 256;
+    double perEpoch = isServed ? 128 : isWide ? 48 : 256;
     double minSteps = Math.max(perEpoch, MIN_STEPS / epochs);
     double rows =
         Math.min(

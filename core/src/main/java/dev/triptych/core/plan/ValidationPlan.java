@@ -6,10 +6,15 @@ package dev.triptych.core.plan;
  * @param isOnDriver whether the driver holds the rows. Otherwise each check is a Spark job, for
  *     which long-running synchronous tasks leave no slot
  * @param patience of the main run, in epochs
+ * @param objectiveStride the trace estimates the objective from one row in this many
  */
-public record ValidationPlan(long numRows, boolean isOnDriver, double patience) {
+public record ValidationPlan(
+    long numRows, boolean isOnDriver, double patience, int objectiveStride) {
   /** An iteration of L-BFGS gains less than an epoch of mini-batches. */
   public static final double LBFGS_PATIENCE = 10;
+
+  private static final int MAX_STRIDE = 16;
+  private static final int MIN_ESTIMATING_ROWS = 2048;
 
   /** Twice the default's limit, since the held-out rows can be longer than the others. */
   private static final long MAX_DRIVER_VALUES = 1 << 23;
@@ -32,6 +37,15 @@ public record ValidationPlan(long numRows, boolean isOnDriver, double patience) 
     boolean isImpatient =
         request.method().family().drawsMiniBatches()
             && (work.isConvex() || CostModel.isLongPass(pass));
-    return new ValidationPlan(size.numRows, size.fitsDriver(), isImpatient ? 3 : LBFGS_PATIENCE);
+    // Only convex fits act on the objective, and a pass at every check costs up to half an epoch.
+    long stride =
+        isImpatient && !work.isConvex() && request.limits().target() == null
+            ? Math.min(MAX_STRIDE, work.data().numRows() / MIN_ESTIMATING_ROWS)
+            : 1;
+    return new ValidationPlan(
+        size.numRows,
+        size.fitsDriver(),
+        isImpatient ? 3 : LBFGS_PATIENCE,
+        (int) Math.max(1, stride));
   }
 }

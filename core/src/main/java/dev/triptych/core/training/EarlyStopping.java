@@ -36,14 +36,17 @@ public final class EarlyStopping {
   /**
    * Returns true if the last improvement is {@code patience} epochs old, or in a long run a third
    * of the epochs before it.
+   *
+   * @param minLoss gains refer to at least this loss, because that of separable classes falls
+   *     forever
    */
-  public static boolean isOver(List<Check> checks, double patience) {
+  public static boolean isOver(List<Check> checks, double patience, double minLoss) {
     double reference = Double.MAX_VALUE;
     double improved = 0;
     double epochs = 0;
     for (Check check : checks) {
       epochs = check.at.epochs();
-      if (check.result.loss() < reference - MIN_GAIN * Math.abs(reference)) {
+      if (check.result.loss() < reference - MIN_GAIN * Math.max(minLoss, Math.abs(reference))) {
         reference = check.result.loss();
         improved = epochs;
       }

@@ -45,15 +45,22 @@ class EarlyStoppingTest {
 
   @Test
   void aRunEndsWhenItsLastImprovementIsOldEnough() {
-    assertThat(EarlyStopping.isOver(everyEpoch(1, 0.5, 0.6, 0.7), 3)).isFalse();
-    assertThat(EarlyStopping.isOver(everyEpoch(1, 0.5, 0.6, 0.7, 0.6), 3)).isTrue();
-    assertThat(EarlyStopping.isOver(everyEpoch(1, 0.5, 0.6, 0.7, 0.4), 3)).isFalse();
+    assertThat(EarlyStopping.isOver(everyEpoch(1, 0.5, 0.6, 0.7), 3, 0)).isFalse();
+    assertThat(EarlyStopping.isOver(everyEpoch(1, 0.5, 0.6, 0.7, 0.6), 3, 0)).isTrue();
+    assertThat(EarlyStopping.isOver(everyEpoch(1, 0.5, 0.6, 0.7, 0.4), 3, 0)).isFalse();
   }
 
   @Test
   void smallGainsCountOnlyWhenTheyAddUp() {
-    assertThat(EarlyStopping.isOver(everyEpoch(1, 0.9999, 0.9998, 0.9997), 3)).isTrue();
-    assertThat(EarlyStopping.isOver(everyEpoch(1, 0.9996, 0.9992, 0.9988), 3)).isFalse();
-    assertThat(EarlyStopping.isOver(everyEpoch(1, Double.NaN, Double.NaN, Double.NaN), 3)).isTrue();
+    assertThat(EarlyStopping.isOver(everyEpoch(1, 0.9999, 0.9998, 0.9997), 3, 0)).isTrue();
+    assertThat(EarlyStopping.isOver(everyEpoch(1, 0.9996, 0.9992, 0.9988), 3, 0)).isFalse();
+    assertThat(EarlyStopping.isOver(everyEpoch(1, Double.NaN, Double.NaN, Double.NaN), 3, 0))
+        .isTrue();
+  }
+
+  @Test
+  void aLossNearZeroNeedsGainsThatMatter() {
+    assertThat(EarlyStopping.isOver(everyEpoch(4e-4, 2e-4, 1e-4, 5e-5), 3, 0)).isFalse();
+    assertThat(EarlyStopping.isOver(everyEpoch(4e-4, 2e-4, 1e-4, 5e-5), 3, 0.69)).isTrue();
   }
 }

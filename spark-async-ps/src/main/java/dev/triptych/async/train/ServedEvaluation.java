@@ -56,7 +56,9 @@ final class ServedEvaluation {
             some -> {
               long[] own = some.stream().mapToLong(SnapshotSummary::version).toArray();
               return SnapshotEvaluator.total(
-                  data.compact().mapPartitions(new Sums(location, model, null, own, maxWait)),
+                  data.compact()
+                      .mapPartitions(
+                          new Sums(location, objective.lossOf(model), null, own, maxWait)),
                   own.length);
             });
     JavaRDD<ExampleBlock> test = data.test();
@@ -65,7 +67,7 @@ final class ServedEvaluation {
     long numTestRows = 0;
     if (test != null) {
       numTestRows = test.map(block -> (long) block.numRows()).reduce(Long::sum);
-      Sums ofTest = new Sums(location, model, metric, versions, maxWait);
+      Sums ofTest = new Sums(location, objective.lossOf(model), metric, versions, maxWait);
       metrics = SnapshotEvaluator.total(test.map(CompactBlock::of).mapPartitions(ofTest), count);
     }
     List<TracePoint> trace = new ArrayList<>();
@@ -94,13 +96,14 @@ final class ServedEvaluation {
   @SuppressWarnings("ArrayRecordComponent")
   private record Sums(
       RunLocation location,
-      Model model,
+      Objective loss,
       @Nullable TestMetric metric,
       long[] versions,
       Duration maxWait)
       implements FlatMapFunction<Iterator<CompactBlock>, double[]> {
     @Override
     public Iterator<double[]> call(Iterator<CompactBlock> blocks) throws InterruptedException {
+      Model model = loss.model();
       double[] sums = new double[versions.length];
       try (Endpoint endpoint = Endpoint.open("evaluation of an asynchronous run")) {
         DriverClient client = new DriverClient(endpoint, location, maxWait);
@@ -121,7 +124,7 @@ final class ServedEvaluation {
             double[] weights = pulled[i];
             sums[i] +=
                 metric == null
-                    ? ofBlock.lossSum(rows, weights)
+                    ? loss.lossOf(ofBlock).tracedLossSum(rows, weights)
                     : metric.sum(ofBlock, rows, weights);
           }
         }

@@ -2,8 +2,10 @@ package dev.triptych.spark.checkpoint;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.WorkerRows;
@@ -67,6 +69,17 @@ public final class Fingerprint {
         && !machine.weightDecay().isNone()) {
       words.put(
           "weight-decay", String.format(Locale.ROOT, "%.6g", machine.weightDecay().ofFactors()));
+    }
+    if (objective.model() instanceof ItemFactors items) {
+      RatingLoss loss = items.loss();
+      words.put(
+          "rating-loss",
+          String.format(
+              Locale.ROOT,
+              "%s, penalty %.6g, prior %.6g",
+              loss.isImplicit() ? "implicit, alpha " + loss.alpha() : "explicit",
+              loss.decay().ofFactors(),
+              loss.priorRatings()));
     }
     words.put("parameters", String.valueOf(objective.model().numParameters()));
     words.put("lambda", String.valueOf(objective.lambda()));

@@ -5,6 +5,8 @@ import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.conditioning.RowSplitting;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.data.RatingRows;
+import dev.triptych.core.data.RatingSplit;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.DataSummary;
 import dev.triptych.core.plan.DataSummary.Statistics;
@@ -126,6 +128,30 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
             null,
             uncachedBytes > 0 ? uncachedBytes : TrainingData.ROW_ORDER_BYTES * data.numStored()),
         split.validation(data.grouped()));
+  }
+
+  /** The same for about this many ratings in {@link RatingRows}, whose rows all remain. */
+  public Split holdOutRatings(long count, long seed) {
+    RatingSplit split =
+        RatingSplit.of((double) count / (double) data.numStored(), (int) data.numRows(), seed);
+    WorkerBlocks all = data.grouped();
+    TrainingData rest =
+        TrainingData.of(
+            all.view(split::training).toJavaRDD(),
+            data.numFeatures(),
+            data.rowsPerWorker(),
+            data.numStored() - count,
+            data.meanSquaredNorm());
+    return new Split(
+        of(
+            rest,
+            summary.layout(),
+            summary.profile(),
+            null,
+            TrainingData.ROW_ORDER_BYTES * data.numStored()),
+        all.parts
+            .filter(block -> block.label(0) < split.numUsers())
+            .map(block -> RatingRows.withContext(split.training(block), split.heldOut(block))));
   }
 
   /** Adds a sample of the cached rows, unless there is one. */

@@ -63,7 +63,7 @@ public final class VectorRows implements InputBlocks.RecordParser {
   /**
    * On a cluster, large input keeps its partitions: pending tasks make dynamic allocation scale up.
    */
-  private static JavaRDD<InternalRow> withoutTinyTasks(Dataset<Row> table) {
+  static JavaRDD<InternalRow> withoutTinyTasks(Dataset<Row> table) {
     JavaRDD<InternalRow> rows = InternalRows.of(table);
     int cores = rows.context().defaultParallelism();
     if (rows.getNumPartitions() <= cores) {

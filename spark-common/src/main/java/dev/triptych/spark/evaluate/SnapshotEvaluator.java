@@ -36,8 +36,8 @@ public final class SnapshotEvaluator {
   /** F(w) of each weight vector on all examples, in order. */
   public static double[] objectives(
       Objective objective, TrainingData data, List<double[]> weights) {
-    Model model = objective.model();
-    double[] sums = sumOverBlocks(data.blocks(), weights, (block, w) -> model.lossSum(block, w));
+    Objective loss = objective.lossOf(objective.model());
+    double[] sums = sumOverBlocks(data.blocks(), weights, loss::tracedLossSum);
     long numRows = data.numRows();
     double[] values = new double[weights.size()];
     for (int i = 0; i < values.length; i++) {

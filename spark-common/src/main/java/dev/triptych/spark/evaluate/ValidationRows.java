@@ -15,6 +15,7 @@ import dev.triptych.spark.worker.WatchedJob;
 import java.io.Serializable;
 import java.util.Iterator;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
@@ -46,7 +47,14 @@ public final class ValidationRows implements AutoCloseable {
     try {
       long[] counts =
           cached
-              .map(block -> new long[] {block.numRows(), block.numStored()})
+              .map(
+                  block ->
+                      new long[] {
+                        IntStream.range(0, block.numRows())
+                            .filter(r -> block.weight(r) > 0)
+                            .count(),
+                        block.numStored()
+                      })
               .fold(new long[2], (a, b) -> new long[] {a[0] + b[0], a[1] + b[1]});
       ValidationPlan.Size size = new ValidationPlan.Size(counts[0], counts[1]);
       return new ValidationRows(cached, size, size.fitsDriver() ? cached.collect() : null);

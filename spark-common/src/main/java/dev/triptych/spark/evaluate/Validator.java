@@ -1,5 +1,7 @@
 package dev.triptych.spark.evaluate;
 
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.training.EarlyStopping;
@@ -21,6 +23,7 @@ public final class Validator {
 
   private final Model model;
   private final ValidationRows rows;
+  private final double constantLogLoss;
   private final @Nullable ValidationCheckpoints checkpoints;
   private final List<Check> checks = new ArrayList<>();
   private Phase phase = Phase.MAIN;
@@ -42,6 +45,11 @@ public final class Validator {
       @Nullable ValidationCheckpoints checkpoints) {
     this.model = model;
     this.rows = rows;
+    LabelKind kind = model.labelKind();
+    this.constantLogLoss =
+        kind == LabelKind.BINARY || kind == LabelKind.CLASS
+            ? rows.labels(kind).constantMetrics().getOrDefault(Metric.LOG_LOSS, 0.0)
+            : 0;
     this.patience = patience;
     this.checkpoints = checkpoints;
   }
@@ -83,7 +91,7 @@ public final class Validator {
 
   /** Returns true if the loss of this phase has stopped improving. */
   public synchronized boolean isOver() {
-    return EarlyStopping.isOver(checks, patience);
+    return EarlyStopping.isOver(checks, patience, constantLogLoss);
   }
 
   /** Evaluates weights without recording them. */
@@ -102,6 +110,19 @@ public final class Validator {
 
   public synchronized double bestLoss() {
     return bestLoss;
+  }
+
+  /**
+   * Takes over weights from outside the run if their loss is the lowest, and says whether it is.
+   */
+  public synchronized boolean offer(double[] weights, double loss) {
+    if (!(loss < bestLoss)) {
+      return false;
+    }
+    bestLoss = loss;
+    bestWeights = weights;
+    bestUpdates = EARLIER_PHASE;
+    return true;
   }
 
   /** Takes over the best weights from a trainer that has kept them itself. */

@@ -1,44 +1,28 @@
 package dev.triptych.ml.recommendation;
 
-import dev.triptych.core.InvalidInputException;
-import dev.triptych.core.data.FeatureFrequency;
-import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.core.model.FactorizationMachine;
-import dev.triptych.core.model.Objective;
-import dev.triptych.core.model.WeightDecay;
 import dev.triptych.ml.EstimatorWriter;
-import dev.triptych.ml.Fit;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.RatingFits;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.ValidationColumn;
-import dev.triptych.spark.data.LoadOptions;
-import dev.triptych.spark.data.Ratings;
-import dev.triptych.spark.data.RatingsLoader;
-import dev.triptych.spark.data.TrainingData;
-import dev.triptych.spark.model.MllibModels;
-import dev.triptych.spark.read.InternalRows;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.ml.util.MLWriter;
 import org.apache.spark.sql.Dataset;
-import org.apache.spark.sql.Row;
-import org.apache.spark.sql.functions;
 
 /**
- * Matrix factorization of ratings: MLlib's estimator with all its params. Mode sync is MLlib's own
- * alternating least squares. The others train r̂ = μ + b_u + b_i + ⟨p_u, q_i⟩, whose biases MLlib
- * does not have, with stochastic gradients, until the error on held-out ratings stops falling, for
- * at most {@code maxIter} epochs if that is set. If {@code regParam} is not set, the plan may
- * choose the penalty. Otherwise the objective is MLlib's, over n ratings: (1/(2n)) Σ (r̂ − r)² +
- * (regParam/(2n)) (Σ_u n_u (b_u² + ‖p_u‖²) + Σ_i n_i (b_i² + ‖q_i‖²)), n_u and n_i being the
- * ratings of a user and of an item.
+ * Matrix factorization of ratings: MLlib's estimator with all its params. Sync mode runs
+ * alternating least squares on MLlib's objective. Async and gossip take stochastic gradient steps,
+ * for at most {@code maxIter} epochs if that is set.
+ *
+ * <p>For explicit ratings they train r̂ = μ + b_u + b_i + ⟨p_u, q_i⟩, whose biases MLlib does not
+ * have, until the error on held-out ratings stops falling. If {@code regParam} is not set, the plan
+ * may choose the penalty. Otherwise each of the n ratings adds ((r̂ − r)² + regParam (b_u² + ‖p_u‖²
+ * + b_i² + ‖q_i‖²))/(2n) to the objective, as in MLlib.
  *
  * <p>{@code fit} returns MLlib's own model, of rank {@code rank} + 2 where there are biases. {@code
- * implicitPrefs} and {@code nonnegative} need mode sync.
+ * nonnegative} needs sync mode.
  */
 public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeParams<ALS> {
   private static final long serialVersionUID = 1L;
@@ -54,104 +38,21 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeP
 
   @Override
   public ALSModel fit(Dataset<?> dataset) {
-    return Solver.fit(dataset, new Caches(), caches -> solver(dataset, caches));
+    return Solver.fit(dataset, new RatingFits(this, dataset), fits -> solver(dataset, fits));
   }
 
   /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
   public String explain(Dataset<?> dataset) {
-    return Solver.explain(dataset, new Caches(), caches -> solver(dataset, caches));
+    return Solver.explain(dataset, new RatingFits(this, dataset), fits -> solver(dataset, fits));
   }
 
-  private static final class Caches implements AutoCloseable {
-    final List<TrainingData> all = new ArrayList<>();
-
-    @Override
-    public void close() {
-      all.forEach(TrainingData::unpersist);
-    }
-  }
-
-  private Solver<ALSModel> solver(Dataset<?> dataset, Caches caches) {
-    if (getImplicitPrefs() || getNonnegative()) {
-      requireModeSync("implicitPrefs and nonnegative");
-    }
-    if (getMode().equals("sync")) {
-      return Solver.mllib(
-          this,
-          "alternating least squares is the synchronous algorithm",
-          () -> super.fit(ValidationColumn.training(this, dataset)));
+  private Solver<ALSModel> solver(Dataset<?> dataset, RatingFits fits) {
+    if (getNonnegative()) {
+      requireModeSync("nonnegative factors");
     }
     transformSchema(dataset.schema());
-    Dataset<Row> table = ratings(ValidationColumn.training(this, dataset));
-    Dataset<?> validation = ValidationColumn.validation(this, dataset);
-    if (validation != null) {
-      ValidationColumn.requireRows(this, validation.limit(1).count());
-    }
-    if (!isDefined(numWorkers())
-        && dataset
-            .sparkSession()
-            .sparkContext()
-            .conf()
-            .getBoolean("spark.dynamicAllocation.enabled", false)) {
-      InternalRows.of(table).count(); // Attracts the executors that are counted next.
-    }
-    int numWorkers =
-        isDefined(numWorkers())
-            ? getNumWorkers()
-            : dataset.sparkSession().sparkContext().defaultParallelism();
-    Ratings ratings;
-    try {
-      ratings =
-          RatingsLoader.load(
-              table,
-              validation == null ? null : ratings(validation),
-              LoadOptions.of(numWorkers, getSeed(), LabelKind.REAL));
-    } catch (InvalidInputException e) {
-      InvalidRatings.report(this, dataset);
-      throw e;
-    }
-    TrainingData data = ratings.data();
-    caches.all.add(data);
-    FactorizationMachine model =
-        FactorizationMachine.ofRatings(
-            ratings.users().length,
-            ratings.items().length,
-            getRank(),
-            true,
-            ratings.mean(),
-            FactorizationMachine.INITIAL_SCALE_FOR_RATINGS);
-    Objective objective = new Objective(model, getRegParam() / data.numRows());
-    return Fit.ofRatings(
-            this,
-            data,
-            objective,
-            new WeightDecay(getRegParam(), getRegParam()),
-            isDefined(resumeFrom()) ? earlierScale(data) : null)
-        .map(
-            fit ->
-                MllibModels.als(
-                    uid(),
-                    model,
-                    fit.weights(),
-                    ratings.users(),
-                    ratings.items(),
-                    dataset.sparkSession()))
-        .map(als -> copyValues(als.setParent(this), ParamMap.empty()));
-  }
-
-  private Dataset<Row> ratings(Dataset<?> dataset) {
-    return dataset.select(
-        functions.col(getUserCol()).as("user"),
-        functions.col(getItemCol()).as("item"),
-        functions.col(getRatingCol()).as("rating"));
-  }
-
-  /** Checkpoints without weight decay weighted an L2 penalty through features of value 1/√n_j. */
-  private static double[] earlierScale(TrainingData data) {
-    double[] factors = new double[data.numFeatures()];
-    FeatureFrequency frequency = data.collectedFrequency();
-    Arrays.setAll(factors, j -> 1 / Math.sqrt(Math.max(1, frequency.count(j))));
-    return factors;
+    return fits.solver(() -> super.fit(ValidationColumn.training(this, dataset)))
+        .map(model -> copyValues(model.setParent(this), ParamMap.empty()));
   }
 
   @Override

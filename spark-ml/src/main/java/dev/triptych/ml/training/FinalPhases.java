@@ -95,9 +95,11 @@ record FinalPhases(
         plan.finish().fitsIntercept() && run.weights() != null
             ? InterceptFit.apply(phases, run)
             : run;
-    return validated == null
-        ? result
-        : validated.withFinalResult(validated.atLeastConstant(result, warnings));
+    if (validated == null) {
+      return result;
+    }
+    result = plan.finish().selectsRank() ? validated.withBestRank(result) : result;
+    return validated.withFinalResult(validated.atLeastConstant(result, warnings));
   }
 
   /** Continues a refinement from its checkpoint, which has no trace of the main run. */

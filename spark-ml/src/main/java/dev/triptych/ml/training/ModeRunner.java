@@ -93,7 +93,7 @@ record ModeRunner(
 
   /** Runs the warm start, if any, and the main run. */
   TrainingRun train(Plan plan, TrainingData data, RunSettings run, ProgressListener progress) {
-    Objective objective = plan.transform().objective();
+    Objective objective = plan.tracedObjective();
     Checkpoints saving =
         checkpoints == null ? null : checkpoints.withPlan(SavedPlan.words(plan, data));
     if (method instanceof TrainingMethod.Sync sync) {

@@ -83,7 +83,7 @@ public final class PlannedRun {
                     validationRows != null)));
     boolean resumes =
         resumesRefinement && plan.finish().refinement().value() != Finish.Refinement.NEVER;
-    Phases phases = new Phases(plan.transform().objective(), data);
+    Phases phases = new Phases(plan.tracedObjective(), data);
     ValidatedFit validated =
         validationRows == null
             ? null

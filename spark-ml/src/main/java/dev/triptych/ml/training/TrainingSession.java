@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.Setting;
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
@@ -120,14 +121,18 @@ public final class TrainingSession implements AutoCloseable {
             Checkpoints.lacksSafeguards(saved.manifest())
                 ? given.with(given.method(), given.generalization().withoutSafeguards())
                 : given,
+            objective.model(),
             input.data().numRows(),
-            input.data().numStored(),
-            // As the layout counted them, which must suit the algorithm.
-            objective.model().numFeatureParameters());
+            input.data().numStored());
     Request request = safeguards.request();
 
     long numHeldOut = safeguards.heldOut().value();
-    SummarizedData.Split split = numHeldOut == 0 ? null : input.holdOut(numHeldOut, seed);
+    SummarizedData.Split split =
+        numHeldOut == 0
+            ? null
+            : objective.model() instanceof ItemFactors
+                ? input.holdOutRatings(numHeldOut, seed)
+                : input.holdOut(numHeldOut, seed);
     Variables variables = variables(safeguards, saved, split == null ? input : split.training());
     // Before the preparation releases the cache that held-out rows come from.
     ValidationRows validation =

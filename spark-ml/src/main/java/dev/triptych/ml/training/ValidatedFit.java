@@ -8,9 +8,12 @@ import dev.triptych.core.metrics.LabelSums;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.core.metrics.Validation;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.model.PrincipalFactors;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.ValidationPlan;
+import dev.triptych.core.training.EarlyStopping;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.StopReason;
@@ -129,6 +132,22 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
     TracePoint again =
         new TracePoint(FREE, point.objective(), testMetric).withValidation(point.validation());
     return Phases.append(run, Phase.BEST_WEIGHTS, weights, List.of(again));
+  }
+
+  /** Drops the weakest factors of {@link ItemFactors} while that lowers the validation loss. */
+  TrainingRun withBestRank(TrainingRun run) {
+    ItemFactors model = (ItemFactors) phases.objective().model();
+    PrincipalFactors factors = new PrincipalFactors(model, run.collectedWeights());
+    double[] best = null;
+    double loss = validator.bestLoss();
+    for (int rank = model.rank();
+        rank > 0 && loss <= (1 + EarlyStopping.MIN_GAIN) * validator.bestLoss(); ) {
+      rank -= Math.max(1, rank / 8);
+      double[] weights = factors.keeping(rank);
+      loss = validator.evaluate(weights).loss();
+      best = validator.offer(weights, loss) ? weights : best;
+    }
+    return best == null ? run : phases.append(run, Phase.BEST_WEIGHTS, best, FREE);
   }
 
   /**

@@ -84,10 +84,10 @@ class AlsIT {
     assertThatThrownBy(
             () ->
                 new ALS("uid")
-                    .setImplicitPrefs(true)
+                    .setNonnegative(true)
                     .setMode("async")
                     .fit(SparkSessions.local2().range(1).toDF()))
-        .hasMessage("uid: implicitPrefs and nonnegative need mode sync, not async");
+        .hasMessage("uid: nonnegative factors need mode sync, not async");
   }
 
   @Test
@@ -106,7 +106,15 @@ class AlsIT {
             .randomSplit(new double[] {0.8, 0.2}, 7);
     ALS als = new ALS().setRegParam(0.15).setColdStartStrategy("drop").setCheckpointInterval(3);
     RegressionEvaluator rmse = new RegressionEvaluator().setLabelCol("rating");
-    double mllib = rmse.evaluate(als.fit(ratings[0]).transform(ratings[1]));
+    double mllib =
+        rmse.evaluate(
+            new org.apache.spark.ml.recommendation.ALS()
+                .setRegParam(0.15)
+                .setColdStartStrategy("drop")
+                .setCheckpointInterval(3)
+                .fit(ratings[0])
+                .transform(ratings[1]));
+    assertThat(rmse.evaluate(als.fit(ratings[0]).transform(ratings[1]))).isLessThan(mllib + 0.002);
     for (String mode : new String[] {"async", "gossip"}) {
       assertThat(rmse.evaluate(als.setMode(mode).fit(ratings[0]).transform(ratings[1])))
           .as(mode)

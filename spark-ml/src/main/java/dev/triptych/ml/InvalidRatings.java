@@ -1,4 +1,4 @@
-package dev.triptych.ml.recommendation;
+package dev.triptych.ml;
 
 import static org.apache.spark.sql.functions.abs;
 import static org.apache.spark.sql.functions.col;
@@ -6,6 +6,7 @@ import static org.apache.spark.sql.functions.not;
 import static org.apache.spark.sql.functions.rint;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.ml.recommendation.ALS;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -17,7 +18,8 @@ final class InvalidRatings {
   /** Throws if a user, item or rating is invalid. Reads the dataset up to three times. */
   static void report(ALS als, Dataset<?> dataset) {
     String rating = als.getRatingCol();
-    require(dataset, rating, abs(number(rating)).leq(Double.MAX_VALUE), "a finite number");
+
+    require(dataset, rating, abs(number(rating)).leq(Float.MAX_VALUE), "a finite number");
     for (String id : new String[] {als.getUserCol(), als.getItemCol()}) {
       Column value = number(id);
       require(

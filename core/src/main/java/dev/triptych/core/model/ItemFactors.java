@@ -1,0 +1,201 @@
+package dev.triptych.core.model;
+
+import static dev.triptych.core.Arguments.check;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.RatingRows;
+import dev.triptych.core.data.RowCombination;
+import dev.triptych.core.kernel.Kernels;
+import dev.triptych.core.kernel.NormalEquations;
+import dev.triptych.core.loss.Loss.LabelKind;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * A matrix factorization whose only weights are those of the items. A row holds all ratings of one
+ * user ({@link RatingRows}), and its loss is the minimum over that user's weights, so they are
+ * never stored or sent (variable projection; Golub, Pereyra 1973). The gradient of that minimum is
+ * the partial one at the minimizer.
+ *
+ * @param numFeatures the items
+ * @param ratingsPerRow on average, which makes the objective a mean over ratings
+ */
+public record ItemFactors(RatingLoss loss, int numFeatures, int rank, double ratingsPerRow)
+    implements Model {
+  private static final double INITIAL_SCALE = 0.01;
+
+  public ItemFactors {
+    check(rank >= 1, "at least 1 factor, got %s", rank);
+    Layout.requireArray((long) numFeatures * loss.width(rank));
+  }
+
+  @Override
+  public int parametersPerFeature() {
+    return loss.width(rank);
+  }
+
+  @Override
+  public int numParameters() {
+    return numFeatureParameters();
+  }
+
+  @Override
+  public int numPenalized() {
+    return numFeatureParameters();
+  }
+
+  @Override
+  public LabelKind labelKind() {
+    return LabelKind.REAL;
+  }
+
+  @Override
+  public InitialWeights initialWeights(long seed) {
+    return new InitialWeights.Drawn(
+        seed, 0, 1, 0, List.of(new InitialWeights.Range(numParameters(), INITIAL_SCALE)));
+  }
+
+  /** Returns the factor between a row's loss in the units of the weights and its share of F. */
+  public double lossScale() {
+    return loss.unit() * loss.unit() / ratingsPerRow;
+  }
+
+  /** Predicts a held-out rating in a block of {@link RatingRows#withContext}. */
+  @Override
+  public double score(ExampleBlock block, int row, double[] weights) {
+    int context = row;
+    while (context > 0 && block.weight(context) > 0) {
+      context--;
+    }
+    return scores(block.pick(new int[] {context, row}), weights)[1];
+  }
+
+  @Override
+  public double[] scores(ExampleBlock block, double[] weights) {
+    RatingSolver solver = new RatingSolver(loss, rank, weights);
+    double[] scores = new double[block.numRows()];
+    double[] user = new double[parametersPerFeature()];
+    for (int row = 0; row < scores.length; row++) {
+      if (block.weight(row) == 0) {
+        user = solver.solve(block, row);
+      } else {
+        int at = block.columnAt(row, 0) * user.length;
+        scores[row] = loss.mean() + loss.unit() * score(user, weights, at);
+      }
+    }
+    return scores;
+  }
+
+  private double score(double[] user, double[] weights, int at) {
+    double biases = loss.hasBiases() ? user[rank] + weights[at + rank] : 0;
+    return biases + Kernels.dot(user, 0, weights, at, rank);
+  }
+
+  @Override
+  public double lossSum(ExampleBlock block, double[] weights) {
+    RatingSolver solver = new RatingSolver(loss, rank, weights);
+    double sum = 0;
+    for (int row = 0; row < block.numRows(); row++) {
+      double[] user = solver.solve(block, row);
+      double twice = (solver.numPenalized + loss.priorRatings()) * twicePenalty(user, 0);
+      for (int e = 0; e < solver.entries.count(); e++) {
+        int at = solver.entries.offsets[e];
+        twice += loss.twiceLoss(score(user, weights, at), solver.ratings[e]);
+        twice += loss.isPenalized(solver.ratings[e]) ? twicePenalty(weights, at) : 0;
+      }
+      for (int i = 0; loss.isImplicit() && i < rank; i++) {
+        for (int j = 0; j < rank; j++) {
+          twice += user[i] * solver.gram.entry(i, j) * user[j];
+        }
+      }
+      sum += block.weight(row) * twice;
+    }
+    return sum * lossScale() / 2;
+  }
+
+  private double twicePenalty(double[] weights, int at) {
+    double bias = loss.hasBiases() ? weights[at + rank] : 0;
+    return loss.factorPenalty() * Kernels.dot(weights, at, weights, at, rank)
+        + loss.decay().ofLinear() * bias * bias;
+  }
+
+  @Override
+  public void addGradient(
+      ExampleBlock block,
+      int[] rows,
+      int from,
+      int to,
+      double[] weights,
+      double scale,
+      double[] gradient) {
+    RatingSolver solver = new RatingSolver(loss, rank, weights);
+    double[] users = new double[loss.isImplicit() ? Math.multiplyExact(to - from, rank) : 0];
+    for (int i = from; i < to; i++) {
+      double[] user = solver.solve(block, rows[i]);
+      addUser(solver, user, weights, scale * lossScale() * block.weight(rows[i]), gradient);
+      if (loss.isImplicit()) {
+        Kernels.axpy(Math.sqrt(block.weight(rows[i])), user, 0, users, (i - from) * rank, rank);
+      }
+    }
+    if (loss.isImplicit()) {
+      addAllPairs(users, weights, scale * lossScale(), gradient);
+    }
+  }
+
+  private void addUser(
+      RatingSolver solver, double[] user, double[] weights, double scale, double[] gradient) {
+    double decay = scale * loss.factorPenalty();
+    for (int e = 0; e < solver.entries.count(); e++) {
+      int at = solver.entries.offsets[e];
+      double rating = solver.ratings[e];
+      double slope = loss.curvature(rating) * score(user, weights, at) - loss.target(rating);
+      solver.entries.first[e] = scale * slope;
+      solver.entries.second[e] = loss.isPenalized(rating) ? decay : 0;
+      if (loss.hasBiases()) {
+        gradient[at + rank] += scale * (slope + loss.decay().ofLinear() * weights[at + rank]);
+      }
+    }
+    solver.entries.scatter(user, rank, weights, gradient);
+  }
+
+  /** Adds (Σ p pᵀ) q to the gradient of every item q. */
+  private void addAllPairs(double[] users, double[] weights, double scale, double[] gradient) {
+    NormalEquations sums = new NormalEquations(rank);
+    sums.addAll(users, users.length / rank);
+    double[] gram = new double[rank * rank];
+    Arrays.setAll(gram, k -> scale * sums.entry(k / rank, k % rank));
+    RowCombination product = RowCombination.fastest();
+    for (int at = 0; at < numParameters(); at += rank) {
+      product.add(null, weights, at, at + rank, gram, 0, rank, gradient, at, rank);
+    }
+  }
+
+  @Override
+  public double addLossGradient(
+      ExampleBlock block, double[] weights, double scale, double[] gradient) {
+    int[] all = IntStream.range(0, block.numRows()).toArray();
+    addGradient(block, all, 0, all.length, weights, scale, gradient);
+    return lossSum(block, weights);
+  }
+
+  /** Returns its order of magnitude for an item that every user has rated. */
+  @Override
+  public double curvatureBound(double squaredNorm) {
+    return lossScale() * (1 + loss.alpha());
+  }
+
+  @Override
+  public ItemFactors withNumFeatures(int newNumFeatures) {
+    check(
+        !loss.isImplicit() || newNumFeatures == numFeatures,
+        "implicit feedback needs the factors of all %s items",
+        numFeatures);
+    return new ItemFactors(loss, newNumFeatures, rank, ratingsPerRow);
+  }
+
+  /** Returns the same model with another loss. */
+  public ItemFactors with(RatingLoss other) {
+    return new ItemFactors(other, numFeatures, rank, ratingsPerRow);
+  }
+}

@@ -1,0 +1,166 @@
+package dev.triptych.spark.data;
+
+import dev.triptych.core.conditioning.DataProfile;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.RatingRows;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.Layout;
+import dev.triptych.spark.input.RowChecksum;
+import dev.triptych.spark.rdd.GroupedRdd;
+import dev.triptych.spark.rdd.TreeReduction;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.apache.commons.collections4.IteratorUtils;
+import org.apache.spark.HashPartitioner;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.broadcast.Broadcast;
+import org.apache.spark.storage.StorageLevel;
+import scala.Tuple2;
+
+/**
+ * Shuffles a {@link RatingTable} into cached {@link RatingRows}, one block per partition. Users and
+ * items are numbered in a random order, and the blocks hold consecutive numbers.
+ */
+public final class RatingMatrix implements AutoCloseable {
+  private static final long RATINGS_PER_BLOCK = 1 << 19;
+
+  private final RatingTable table;
+  private final int numWorkers;
+  private final Broadcast<IdIndex[]> indexes;
+  private final List<JavaRDD<?>> caches = new ArrayList<>();
+
+  /** Numbers the IDs of a valid table that is not empty. Runs no job. */
+  public RatingMatrix(RatingTable table, int numWorkers, long seed) {
+    this.table = table;
+    this.numWorkers = numWorkers;
+    // Never destroyed, because lost blocks are computed again from it.
+    indexes =
+        JavaSparkContext.fromSparkContext(table.triples.context())
+            .broadcast(
+                new IdIndex[] {
+                  new IdIndex(table.summary.users.toArray(), seed),
+                  new IdIndex(table.summary.items.toArray(), seed + 1)
+                });
+  }
+
+  /** Returns the IDs of the users by their numbers. */
+  public int[] users() {
+    return indexes.value()[0].ids;
+  }
+
+  public int[] items() {
+    return indexes.value()[1].ids;
+  }
+
+  public JavaRDD<ExampleBlock> byUser() {
+    return shuffle(table, 0, "ratings by user");
+  }
+
+  /** Groups other ratings in the same way, without those of unknown users and items. */
+  public JavaRDD<ExampleBlock> byUser(RatingTable others) {
+    return shuffle(others, 0, "validation ratings");
+  }
+
+  public JavaRDD<ExampleBlock> byItem() {
+    return shuffle(table, 1, "ratings by item");
+  }
+
+  /** Each worker gets the same number of blocks, if there are enough rows. */
+  private EvenRanges blocks(int numRows) {
+    long wanted = (table.numRatings() - 1) / (numWorkers * RATINGS_PER_BLOCK) + 1;
+    long perWorker = Math.max(1, Math.min(wanted, numRows / numWorkers));
+    return new EvenRanges(numRows, (int) Math.min(numRows, perWorker * numWorkers));
+  }
+
+  private JavaRDD<ExampleBlock> shuffle(RatingTable source, int side, String name) {
+    Broadcast<IdIndex[]> numbers = indexes;
+    EvenRanges blocks = blocks(numbers.value()[side].ids.length);
+    int numColumns = numbers.value()[1 - side].ids.length;
+    boolean knowsAll = source == table;
+    // The hash of an Integer is its value, so partition b receives block b.
+    JavaRDD<ExampleBlock> rows =
+        source
+            .triples
+            .flatMapToPair(chunk -> cut(chunk, numbers.value(), side, blocks, knowsAll))
+            .partitionBy(new HashPartitioner(blocks.count()))
+            .values()
+            .mapPartitionsWithIndex(
+                (b, pieces) ->
+                    List.of(
+                            RatingRows.of(
+                                (int) blocks.start(b),
+                                (int) blocks.size(b),
+                                numColumns,
+                                IteratorUtils.toList(pieces)))
+                        .iterator(),
+                true)
+            .setName(name)
+            .persist(StorageLevel.MEMORY_AND_DISK());
+    caches.add(rows);
+    return rows;
+  }
+
+  /** Replaces IDs by numbers, and splits the ratings by their blocks. */
+  private static Iterator<Tuple2<Integer, int[]>> cut(
+      int[] chunk, IdIndex[] numbers, int side, EvenRanges blocks, boolean knowsAll) {
+    int[] numbered = new int[chunk.length];
+    int[] lengths = new int[blocks.count()];
+    for (int k = 0; k < chunk.length; k += 3) {
+      numbered[k] = numbers[side].numberOf(chunk[k + side]);
+      numbered[k + 1] = numbers[1 - side].numberOf(chunk[k + 1 - side]);
+      boolean isKnown = numbered[k] >= 0 && numbered[k + 1] >= 0;
+      RowChecksum.requireUnchanged(isKnown || !knowsAll);
+      numbered[k + 2] = isKnown ? blocks.rangeOf(numbered[k]) : -1;
+      if (isKnown) {
+        lengths[numbered[k + 2]] += 3;
+      }
+    }
+    int[][] pieces = Arrays.stream(lengths).mapToObj(int[]::new).toArray(int[][]::new);
+    for (int k = 0; k < chunk.length; k += 3) {
+      int block = numbered[k + 2];
+      if (block >= 0) {
+        int at = lengths[block] -= 3;
+        pieces[block][at] = numbered[k];
+        pieces[block][at + 1] = numbered[k + 1];
+        pieces[block][at + 2] = chunk[k + 2];
+      }
+    }
+    return IntStream.range(0, pieces.length)
+        .filter(b -> pieces[b].length > 0)
+        .mapToObj(b -> new Tuple2<>(b, pieces[b]))
+        .iterator();
+  }
+
+  /**
+   * Assigns the blocks of {@link #byUser()} to the workers; they stay cached until {@link #close}.
+   */
+  public SummarizedData forWorkers(JavaRDD<ExampleBlock> byUser, Choice<Integer> workers) {
+    EvenRanges blocks = blocks(table.numUsers());
+    BlockLayout layout =
+        new BlockLayout(
+            BlockLayout.Kind.CONSECUTIVE,
+            GroupedRdd.consecutive(blocks.count(), blocks.count() / numWorkers),
+            IntStream.range(0, blocks.count()).mapToLong(blocks::size).toArray(),
+            TreeReduction.DEFAULT_DEPTH);
+    return SummarizedData.of(
+        TrainingData.of(
+            new WorkerBlocks(byUser, layout, List.of()).toJavaRDD(),
+            table.numItems(),
+            layout.rowsPerWorker(),
+            table.numRatings(),
+            table.summary.squares / table.numUsers()),
+        new Layout(workers, new Choice<>(false, "each row holds all ratings of a user")),
+        new DataProfile(0),
+        null,
+        0);
+  }
+
+  @Override
+  public void close() {
+    caches.forEach(cache -> cache.unpersist(false));
+  }
+}

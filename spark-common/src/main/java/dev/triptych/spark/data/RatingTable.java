@@ -1,0 +1,144 @@
+package dev.triptych.spark.data;
+
+import dev.triptych.spark.rdd.TreeReduction;
+import java.io.Serializable;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import org.apache.commons.collections4.IteratorUtils;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.functions;
+import org.apache.spark.storage.StorageLevel;
+import org.roaringbitmap.RoaringBitmap;
+
+/** The ratings of a table, read once and cached in its own partitions. */
+public final class RatingTable implements AutoCloseable {
+  private static final int CHUNK_RATINGS = 1 << 16;
+
+  /** Each with user ID, item ID and the bits of a float, for many ratings. */
+  final JavaRDD<int[]> triples;
+
+  final Summary summary;
+
+  private RatingTable(JavaRDD<int[]> triples, Summary summary) {
+    this.triples = triples;
+    this.summary = summary;
+  }
+
+  /** Reads the numeric columns user, item and rating, in this order; a Spark job. */
+  public static RatingTable read(Dataset<Row> table) {
+    Dataset<Row> doubles =
+        table.select(
+            Arrays.stream(table.columns())
+                .map(name -> functions.col(name).cast("double"))
+                .toArray(Column[]::new));
+    JavaRDD<int[]> triples =
+        VectorRows.withoutTinyTasks(doubles)
+            .mapPartitions(
+                rows -> IteratorUtils.transformedIterator(rows, first -> chunk(first, rows)))
+            .setName("input ratings")
+            .persist(StorageLevel.MEMORY_AND_DISK());
+    JavaRDD<Summary> parts =
+        triples.mapPartitions(chunks -> List.of(new Summary(chunks)).iterator());
+    return new RatingTable(
+        triples,
+        Caching.fill(
+            triples.rdd(),
+            () ->
+                parts.getNumPartitions() == 0
+                    ? new Summary(Collections.emptyIterator())
+                    : TreeReduction.reduce(
+                        parts, Summary::merge, 1 << 20, TreeReduction.DEFAULT_DEPTH)));
+  }
+
+  /** Stores an invalid row as a rating that is NaN, so that no task fails. */
+  private static int[] chunk(InternalRow first, Iterator<InternalRow> rest) {
+    int[] chunk = new int[3 * CHUNK_RATINGS];
+    int length = 0;
+    for (InternalRow row = first; ; row = rest.next()) {
+      boolean isValid = !row.anyNull();
+      for (int c = 0; c < 2 && isValid; c++) {
+        chunk[length + c] = (int) row.getDouble(c);
+        isValid = chunk[length + c] == row.getDouble(c);
+      }
+      chunk[length + 2] = Float.floatToRawIntBits(isValid ? (float) row.getDouble(2) : Float.NaN);
+      length += 3;
+      if (length == chunk.length) {
+        return chunk;
+      } else if (!rest.hasNext()) {
+        return Arrays.copyOf(chunk, length);
+      }
+    }
+  }
+
+  /** Returns true if all IDs are integers and all ratings are finite floats. */
+  public boolean isValid() {
+    return Double.isFinite(summary.sum);
+  }
+
+  public long numRatings() {
+    return summary.count;
+  }
+
+  public int numUsers() {
+    return summary.users.getCardinality();
+  }
+
+  public int numItems() {
+    return summary.items.getCardinality();
+  }
+
+  public double mean() {
+    return summary.sum / (double) summary.count;
+  }
+
+  public double standardDeviation() {
+    return Math.sqrt(Math.max(0, summary.squares / (double) summary.count - mean() * mean()));
+  }
+
+  @Override
+  public void close() {
+    if (triples.getStorageLevel().isValid()) {
+      triples.unpersist(false);
+    }
+  }
+
+  /** A plain class, for Kryo. */
+  static final class Summary implements Serializable {
+    private static final long serialVersionUID = 1L;
+
+    final RoaringBitmap users = new RoaringBitmap();
+    final RoaringBitmap items = new RoaringBitmap();
+    long count;
+    double sum;
+    double squares;
+
+    private Summary(Iterator<int[]> chunks) {
+      while (chunks.hasNext()) {
+        int[] chunk = chunks.next();
+        for (int k = 0; k < chunk.length; k += 3) {
+          users.add(chunk[k]);
+          items.add(chunk[k + 1]);
+          double rating = Float.intBitsToFloat(chunk[k + 2]);
+          sum += rating;
+          squares += rating * rating;
+        }
+        count += chunk.length / 3;
+      }
+    }
+
+    private Summary merge(Summary other) {
+      users.or(other.users);
+      items.or(other.items);
+      count += other.count;
+      sum += other.sum;
+      squares += other.squares;
+      return this;
+    }
+  }
+}

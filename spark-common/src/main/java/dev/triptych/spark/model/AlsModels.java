@@ -1,0 +1,76 @@
+package dev.triptych.spark.model;
+
+import dev.triptych.core.model.RatingLoss;
+import java.util.Arrays;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.broadcast.Broadcast;
+import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.RowFactory;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.types.DataTypes;
+import org.apache.spark.sql.types.StructType;
+
+/** Makes MLlib's model of a matrix factorization. Internal; public for the estimator. */
+public final class AlsModels {
+  private static final int WEIGHTS_PER_PARTITION = 1 << 22;
+
+  /** The users or the items, with the same number of weights for each ID. */
+  @SuppressWarnings("ArrayRecordComponent")
+  public record Side(int[] ids, float[] weights) {}
+
+  private AlsModels() {}
+
+  /** MLlib's model has no biases, so these become two more factors: (p, μ + b_u, 1)·(q, 1, b_i). */
+  public static ALSModel of(
+      String uid, RatingLoss loss, Side users, Side items, SparkSession spark) {
+    int width = users.weights.length / users.ids.length;
+    return new ALSModel(
+        uid,
+        loss.hasBiases() ? width + 1 : width,
+        factors(spark, loss, users, true),
+        factors(spark, loss, items, false));
+  }
+
+  private static Dataset<Row> factors(
+      SparkSession spark, RatingLoss loss, Side side, boolean areUsers) {
+    JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
+    // The context cleaner frees them with the model.
+    Broadcast<int[]> ids = context.broadcast(side.ids);
+    Broadcast<float[]> weights = context.broadcast(side.weights);
+    int width = side.weights.length / side.ids.length;
+    int numPartitions =
+        Math.max(context.defaultParallelism(), side.weights.length / WEIGHTS_PER_PARTITION);
+    JavaRDD<Row> rows =
+        spark
+            .sparkContext()
+            .range(0, side.ids.length, 1, numPartitions)
+            .toJavaRDD()
+            .map(
+                number -> {
+                  int k = ((Long) number).intValue();
+                  float[] own = Arrays.copyOfRange(weights.value(), k * width, (k + 1) * width);
+                  return RowFactory.create(
+                      ids.value()[k], loss.hasBiases() ? withBias(own, loss, areUsers) : own);
+                });
+    return spark.createDataFrame(
+        rows,
+        new StructType()
+            .add("id", DataTypes.IntegerType, false)
+            .add("features", DataTypes.createArrayType(DataTypes.FloatType, false), true));
+  }
+
+  private static float[] withBias(float[] weights, RatingLoss loss, boolean isUser) {
+    int rank = weights.length - 1;
+    float[] factors = new float[rank + 2];
+    for (int f = 0; f < rank; f++) {
+      factors[f] = (float) (Math.sqrt(loss.unit()) * weights[f]);
+    }
+    double bias = loss.unit() * weights[rank];
+    factors[rank] = isUser ? (float) (loss.mean() + bias) : 1;
+    factors[rank + 1] = isUser ? 1 : (float) bias;
+    return factors;
+  }
+}

@@ -1,0 +1,308 @@
+package dev.triptych.ml;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureFrequency;
+import dev.triptych.core.data.RatingRows;
+import dev.triptych.core.data.RatingSplit;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.ItemFactors;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.RatingLoss;
+import dev.triptych.core.model.WeightDecay;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.RatingsPlan;
+import dev.triptych.core.training.Decision;
+import dev.triptych.ml.recommendation.ALS;
+import dev.triptych.spark.data.LoadOptions;
+import dev.triptych.spark.data.RatingMatrix;
+import dev.triptych.spark.data.RatingTable;
+import dev.triptych.spark.data.Ratings;
+import dev.triptych.spark.data.RatingsLoader;
+import dev.triptych.spark.data.SummarizedData;
+import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.model.AlsModels;
+import dev.triptych.spark.model.MllibModels;
+import dev.triptych.spark.read.InternalRows;
+import dev.triptych.sync.AlternatingLeastSquares;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Supplier;
+import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.functions;
+import org.jspecify.annotations.Nullable;
+
+/** The solvers of one {@link ALS} fit, and their caches. Internal; public for the subpackage. */
+public final class RatingFits implements AutoCloseable {
+  private final ALS als;
+  private final Dataset<?> dataset;
+  private final List<Runnable> releases = new ArrayList<>();
+
+  public RatingFits(ALS als, Dataset<?> dataset) {
+    this.als = als;
+    this.dataset = dataset;
+  }
+
+  /**
+   * Reads the ratings, and returns the solver that the planner chooses.
+   *
+   * @param mllib fits with MLlib's own solver
+   */
+  public Solver<ALSModel> solver(Supplier<ALSModel> mllib) {
+    Choice<RatingsPlan.Solver> choice =
+        als.getMode().equals("sync")
+            ? RatingsPlan.ofSync(als.getNonnegative())
+            : RatingsPlan.ofStochastic(
+                new ModeTraining(als, null, () -> null).request(false, false),
+                als.getImplicitPrefs(),
+                EarlierCheckpoints.haveUserFactors(als, spark()));
+    return switch (choice.value()) {
+      case MLLIB -> Solver.mllib(als, choice.reason(), mllib);
+      case ALTERNATING -> alternating(mllib);
+      case BY_USER -> byUser(RatingsPlan.line(choice));
+      case BY_RATING -> byRating(RatingsPlan.line(choice));
+    };
+  }
+
+  private Solver<ALSModel> alternating(Supplier<ALSModel> mllib) {
+    RatingTable table = training();
+    long heap = Runtime.getRuntime().maxMemory();
+    Choice<RatingsPlan.Solver> choice =
+        RatingsPlan.ofSync(
+            (long) table.numUsers() + table.numItems(),
+            als.getRank(),
+            spark().isLocal() ? heap : Math.min(heap, (long) spark().executorMemory() << 20));
+    if (choice.value() == RatingsPlan.Solver.MLLIB) {
+      table.close();
+      return Solver.mllib(als, choice.reason(), mllib);
+    }
+    RatingTable given = validation();
+    double fraction =
+        als.isDefined(als.validationFraction()) && !als.getImplicitPrefs()
+            ? als.getValidationFraction()
+            : 0;
+    Choice<Integer> workers = workers(table);
+    List<Decision> plan =
+        RatingsPlan.ofAlternating(
+            table.numRatings(),
+            table.numUsers(),
+            table.numItems(),
+            workers,
+            als.getMaxIter(),
+            given != null || fraction > 0);
+    return new Solver<>(
+        () -> {
+          Solver.log(als, plan);
+          IgnoredParams.warnForAlternating(als);
+          return alternate(matrix(table, workers), given, fraction);
+        },
+        () -> plan);
+  }
+
+  private ALSModel alternate(RatingMatrix matrix, @Nullable RatingTable given, double fraction) {
+    int numUsers = matrix.users().length;
+    JavaRDD<ExampleBlock> byUser = matrix.byUser();
+    JavaRDD<ExampleBlock> byItem = matrix.byItem();
+    JavaRDD<ExampleBlock> validation = given == null ? null : matrix.byUser(given);
+    if (fraction > 0) {
+      RatingSplit split = RatingSplit.of(fraction, numUsers, als.getSeed());
+      validation = byUser.map(split::heldOut);
+      byUser = byUser.map(split::training);
+      byItem =
+          byItem.map(
+              block -> RatingRows.filter(block, (item, user) -> !split.holdsOut(user, item)));
+    }
+    RatingLoss loss = RatingLoss.ofMllib(als.getImplicitPrefs(), als.getAlpha(), als.getRegParam());
+    AlternatingLeastSquares.Result factors =
+        new AlternatingLeastSquares(loss, als.getRank(), als.getMaxIter(), als.getSeed())
+            .train(byUser, byItem, numUsers, matrix.items().length, validation);
+    return model(loss, matrix, factors.users(), factors.items());
+  }
+
+  private Solver<ALSModel> byUser(Decision solver) {
+    RatingTable table = training();
+    RatingTable given = validation();
+    Choice<Integer> workers = workers(table);
+    RatingMatrix matrix = matrix(table, workers);
+    JavaRDD<ExampleBlock> byUser = matrix.byUser();
+    RatingLoss loss =
+        als.getImplicitPrefs()
+            ? RatingLoss.ofMllib(true, als.getAlpha(), als.getRegParam())
+            : RatingLoss.withBiases(table.mean(), table.standardDeviation(), als.getRegParam());
+    ItemFactors model =
+        new ItemFactors(
+            loss, table.numItems(), als.getRank(), (double) table.numRatings() / table.numUsers());
+    Supplier<@Nullable JavaRDD<ExampleBlock>> validation =
+        () ->
+            given == null
+                ? null
+                : byUser
+                    .zip(matrix.byUser(given))
+                    .map(both -> RatingRows.withContext(both._1(), both._2()));
+    return new ModeTraining(als, null, validation, List.of(solver))
+        .solver(
+            new Objective(model, 0),
+            request -> matrix.forWorkers(byUser, workers),
+            null,
+            (planned, run) -> {
+              RatingLoss trained =
+                  ((ItemFactors) planned.plan().transform().objective().model()).loss();
+              double[] weights = run.collectedWeights();
+              float[] items = new float[weights.length];
+              for (int j = 0; j < items.length; j++) {
+                items[j] = (float) weights[j];
+              }
+              return model(
+                  trained,
+                  matrix,
+                  AlternatingLeastSquares.solve(byUser, trained, als.getRank(), items),
+                  items);
+            });
+  }
+
+  private Solver<ALSModel> byRating(Decision solver) {
+    Dataset<Row> table = ratings(ValidationColumn.training(als, dataset));
+    Dataset<?> validation = ValidationColumn.validation(als, dataset);
+    if (validation != null) {
+      ValidationColumn.requireRows(als, validation.limit(1).count());
+    }
+    boolean isSet = als.isDefined(als.numWorkers());
+    if (!isSet && spark().conf().getBoolean("spark.dynamicAllocation.enabled", false)) {
+      InternalRows.of(table).count(); // Attracts the executors that are counted next.
+    }
+    Ratings ratings;
+    try {
+      ratings =
+          RatingsLoader.load(
+              table,
+              validation == null ? null : ratings(validation),
+              LoadOptions.of(
+                  isSet ? als.getNumWorkers() : spark().defaultParallelism(),
+                  als.getSeed(),
+                  LabelKind.REAL));
+    } catch (InvalidInputException e) {
+      InvalidRatings.report(als, dataset);
+      throw e;
+    }
+    TrainingData data = ratings.data();
+    releases.add(data::unpersist);
+    FactorizationMachine model =
+        FactorizationMachine.ofRatings(
+            ratings.users().length,
+            ratings.items().length,
+            als.getRank(),
+            true,
+            ratings.mean(),
+            FactorizationMachine.INITIAL_SCALE_FOR_RATINGS);
+    double[] factors = als.isDefined(als.resumeFrom()) ? earlierScale(data) : null;
+    TrainingData training =
+        TrainingData.of(
+            data.blocks(),
+            data.numFeatures(),
+            data.rowsPerWorker(),
+            data.numStored(),
+            data.meanSquaredNorm());
+    return new ModeTraining(
+            als, new WeightDecay(als.getRegParam(), als.getRegParam()), data::test, List.of(solver))
+        .solver(
+            new Objective(model, als.getRegParam() / (double) data.numRows()),
+            request -> SummarizedData.of(training, "ratings"),
+            factors,
+            (planned, run) -> {
+              double[] weights = run.collectedWeights();
+              if (factors != null
+                  && planned.plan().request().generalization().weightDecay() == null) {
+                weights = new TrainedColumns(null, factors).weightsTo(weights, model);
+              }
+              return MllibModels.als(
+                  als.uid(),
+                  model,
+                  weights,
+                  ratings.users(),
+                  ratings.items(),
+                  dataset.sparkSession());
+            });
+  }
+
+  /** Checkpoints without weight decay weighted an L2 penalty through features of value 1/√n_j. */
+  private static double[] earlierScale(TrainingData data) {
+    double[] factors = new double[data.numFeatures()];
+    FeatureFrequency frequency = data.collectedFrequency();
+    Arrays.setAll(factors, j -> 1 / Math.sqrt(Math.max(1, frequency.count(j))));
+    return factors;
+  }
+
+  private RatingTable training() {
+    RatingTable table = read(ValidationColumn.training(als, dataset));
+    require(table.numRatings() > 0, "%s: expected some ratings, got no row", als.uid());
+    return table;
+  }
+
+  /** Implicit feedback has no error on single ratings, so its marked rows are only left out. */
+  private @Nullable RatingTable validation() {
+    Dataset<?> rows = ValidationColumn.validation(als, dataset);
+    if (rows == null || als.getImplicitPrefs()) {
+      return null;
+    }
+    RatingTable table = read(rows);
+    ValidationColumn.requireRows(als, table.numRatings());
+    return table;
+  }
+
+  private RatingTable read(Dataset<?> rows) {
+    RatingTable table = RatingTable.read(ratings(rows));
+    releases.add(table::close);
+    if (!table.isValid()) {
+      InvalidRatings.report(als, dataset);
+      throw new InvalidInputException(
+          als.uid() + ": expected whole IDs and a finite rating in every row");
+    }
+    return table;
+  }
+
+  private Dataset<Row> ratings(Dataset<?> rows) {
+    return rows.select(
+        functions.col(als.getUserCol()).as("user"),
+        functions.col(als.getItemCol()).as("item"),
+        functions.col(als.getRatingCol()).as("rating"));
+  }
+
+  private Choice<Integer> workers(RatingTable table) {
+    return RatingsPlan.workers(
+        als.isDefined(als.numWorkers()) ? new Choice<>(als.getNumWorkers(), Choice.SET) : null,
+        spark().defaultParallelism(),
+        table.numUsers());
+  }
+
+  private RatingMatrix matrix(RatingTable table, Choice<Integer> workers) {
+    RatingMatrix matrix = new RatingMatrix(table, workers.value(), als.getSeed());
+    releases.add(matrix::close);
+    return matrix;
+  }
+
+  private ALSModel model(RatingLoss loss, RatingMatrix matrix, float[] users, float[] items) {
+    return AlsModels.of(
+        als.uid(),
+        loss,
+        new AlsModels.Side(matrix.users(), users),
+        new AlsModels.Side(matrix.items(), items),
+        dataset.sparkSession());
+  }
+
+  private SparkContext spark() {
+    return dataset.sparkSession().sparkContext();
+  }
+
+  @Override
+  public void close() {
+    releases.forEach(Runnable::run);
+  }
+}

@@ -1,0 +1,175 @@
+package dev.triptych.ml.recommendation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import dev.triptych.testing.SparkSessions;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.apache.spark.SparkContext;
+import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.functions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class AlsSolversIT {
+  /** Ratings of rank 2 with noise of deviation 0.29. Users have negative and very large IDs. */
+  private static Dataset<Row> ratings(long from, long to) {
+    return SparkSessions.local2()
+        .range(from, to, 1, 2)
+        .selectExpr("id", "hash(pmod(hash(id, 1), 200)) AS user", "pmod(hash(id, 2), 100) AS item")
+        .selectExpr("*", "float(3 + sin(user) * cos(item) + hash(id, 3) / 4.295e9) AS rating");
+  }
+
+  private static double rmse(ALSModel model, Dataset<Row> rows) {
+    return model
+        .transform(rows)
+        .selectExpr("sqrt(avg(pow(prediction - rating, 2)))")
+        .first()
+        .getDouble(0);
+  }
+
+  private static Map<Integer, Float> onlyFactor(Dataset<Row> factors) {
+    return factors.collectAsList().stream()
+        .collect(Collectors.toMap(row -> row.getInt(0), row -> row.<Float>getList(1).get(0)));
+  }
+
+  /** With one factor the optimum is unique up to its sign. Pairs repeat, and some ratings are 0. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void syncModeFindsTheFactorsOfMllib(boolean isImplicit, @TempDir Path folder) {
+    SparkContext spark = SparkSessions.local2().sparkContext();
+    spark.setCheckpointDir(folder.toString()); // Else MLlib's stack overflows.
+
+    Dataset<Row> rows =
+        SparkSessions.local2()
+            .range(0, 120, 1, 2)
+            .selectExpr(
+                "pmod(hash(id, 1), 9) - 4 AS user",
+                "pmod(hash(id, 2), 7) AS item",
+                "float(pmod(hash(id), 5) - 1) AS rating");
+    ALS ours =
+        new ALS()
+            .setRank(1)
+            .setRegParam(0.5)
+            .setImplicitPrefs(isImplicit)
+            .setAlpha(2)
+            .setMaxIter(12);
+    ALSModel expected =
+        new org.apache.spark.ml.recommendation.ALS()
+            .setRank(1)
+            .setRegParam(0.5)
+            .setImplicitPrefs(isImplicit)
+            .setAlpha(2)
+            .setMaxIter(12)
+            .setNumBlocks(1)
+            .setCheckpointInterval(3)
+            .fit(rows);
+
+    spark.setCheckpointDir(null);
+    Map<Integer, Float> actual = onlyFactor(ours.fit(rows).userFactors());
+
+    assertThat(actual).hasSize(9);
+    onlyFactor(expected.userFactors())
+        .forEach(
+            (id, factor) -> assertThat(actual.get(id)).isCloseTo(Math.abs(factor), within(0.01f)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sync", "async", "gossip"})
+  void implicitFeedbackPrefersTheItemsOfSimilarUsers(String mode) {
+    Dataset<Row> pairs =
+        SparkSessions.local2()
+            .range(0, 100 * 20, 1, 2)
+            .selectExpr(
+                "id % 100 AS user",
+                "id div 100 AS item", "1 AS rating", "pmod(hash(id), 2) = 0 AS isSeen");
+    ALSModel model =
+        new ALS()
+            .setMode(mode)
+            .setImplicitPrefs(true)
+            .setRank(2)
+            .setRegParam(0.01)
+            .fit(pairs.where("isSeen AND (user + item) % 2 = 0"));
+
+    Row scores =
+        model
+            .transform(pairs.where("NOT isSeen"))
+            .selectExpr(
+                "avg(if((user + item) % 2 = 0, prediction, NULL))",
+                "avg(if((user + item) % 2 = 1, abs(prediction), NULL))")
+            .first();
+
+    assertThat(model.rank()).isEqualTo(2);
+    assertThat(scores.getDouble(0)).isGreaterThan(0.5);
+    assertThat(scores.getDouble(1)).isLessThan(0.05);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"async", "gossip"})
+  void factorsBeyondTheRankOfTheDataAreDropped(String mode) {
+    ALSModel model =
+        new ALS()
+            .setMode(mode)
+            .setConsistency("bsp")
+            .setRank(8)
+            .setRegParam(0.02)
+            .fit(ratings(0, 6000));
+
+    assertThat(rmse(model, ratings(6000, 8000))).isLessThan(0.32);
+    assertThat(model.itemFactors().where("features[0] = 0 OR features[7] != 0").count()).isZero();
+  }
+
+  @Test
+  void ratingsWithoutAPatternGiveTheirMean() {
+    Dataset<Row> noise =
+        ratings(0, 3000).withColumn("rating", functions.expr("float(hash(id, 4) / 1e9)"));
+
+    ALSModel model = new ALS().setMode("gossip").setRank(2).fit(noise);
+
+    assertThat(model.transform(noise).select("prediction").distinct().count()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sync", "gossip"})
+  void markedRatingsChooseTheResultButAreNotTrainedOn(String mode) {
+    Dataset<Row> rows =
+        ratings(0, 4000)
+            .withColumn("isMarked", functions.expr("id >= 3000"))
+            .withColumn("item", functions.expr("if(id = 3000, -1, item)"));
+    ALS als =
+        new ALS()
+            .setMode(mode)
+            .setRank(6)
+            .setRegParam(0.005)
+            .setMaxIter(12)
+            .setValidationFraction(0);
+    double unvalidated = rmse(als.fit(rows.where("NOT isMarked")), ratings(4000, 6000));
+    als.clear(als.validationFraction());
+
+    ALSModel model = als.setValidationIndicatorCol("isMarked").fit(rows);
+
+    assertThat(model.itemFactors().count()).isEqualTo(100);
+    assertThat(rmse(model, ratings(4000, 6000))).isLessThan(0.95 * unvalidated);
+  }
+
+  @Test
+  void thePlanNamesTheSolverAndItsReason() {
+    Dataset<Row> rows = ratings(0, 50);
+
+    assertThat(new ALS().explain(rows)).startsWith("Solver:      alternating least squares (");
+    assertThat(new ALS().setNonnegative(true).explain(rows))
+        .isEqualTo("Solver:      MLlib (nonnegative factors)");
+    assertThat(new ALS().setMode("async").explain(rows)).contains("user factors then never travel");
+    assertThat(new ALS().setMode("async").setBatchSize(8).explain(rows))
+        .startsWith("Solver:      gradients of single ratings (");
+    assertThatThrownBy(() -> new ALS("uid").fit(rows.where("false")))
+        .hasMessage("uid: expected some ratings, got no row");
+  }
+}
