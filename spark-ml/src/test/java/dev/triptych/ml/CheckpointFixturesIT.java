@@ -1,6 +1,7 @@
 package dev.triptych.ml;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.ml.classification.FMClassifier;
@@ -70,6 +71,21 @@ class CheckpointFixturesIT {
                 .first()
                 .<Float>getAs("prediction"))
         .isCloseTo(2.482794f, within(1e-5f));
+  }
+
+  @Test
+  void itemFactorsResumeWithoutUserFactors() {
+    ALS als =
+        resuming(new ALS(), "item-factors-1").setSeed(1).setMode("gossip").setRank(2).setMaxIter(4);
+    als.clear(als.batchSize());
+
+    assertThat(
+            als.fit(DATA)
+                .transform(DATA.where("user = 1 AND item = 2"))
+                .first()
+                .<Float>getAs("prediction"))
+        .isCloseTo(2.258955f, within(1e-5f));
+    assertThatThrownBy(() -> als.setRegParam(1).fit(DATA)).hasMessageContaining("rating-loss");
   }
 
   @Test
