@@ -2,6 +2,7 @@ package dev.triptych.core.plan;
 
 import static dev.triptych.core.plan.Choice.text;
 
+import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.ItemFactors;
@@ -173,7 +174,13 @@ record PlanText(Plan plan) {
           new Decision("Intercept", "fitted last", "predicted and observed totals then agree"));
     }
     if (validation != null) {
-      lines.add(new Decision("Result", "the weights with the lowest validation loss", ""));
+      boolean isConvex = Standardization.isAffine(plan.transform().objective().model());
+      lines.add(
+          new Decision(
+              "Result",
+              "the weights with the lowest validation loss"
+                  + (isConvex ? "" : ", or a constant if that is better"),
+              ""));
     } else if (!refines && lbfgs == null && !plan.request().frontEnd().isTimed()) {
       lines.add(
           new Decision(

@@ -16,6 +16,7 @@ import org.apache.spark.sql.functions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AlsSolversIT {
@@ -157,6 +158,41 @@ class AlsSolversIT {
 
     assertThat(model.itemFactors().count()).isEqualTo(100);
     assertThat(rmse(model, ratings(4000, 6000))).isLessThan(0.95 * unvalidated);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "async, 1, 1, 0",
+    "gossip, 1, 9, 0",
+    "async, 30, 9, 0",
+    "gossip, 30, 9, 1e-5",
+    "sync, 1, 1, 0"
+  })
+  void nearlyConstantRatingsOfFewUsersArePredicted(
+      String mode, int numUsers, int numItems, double spread) {
+    Dataset<Row> rows =
+        SparkSessions.local2()
+            .range(0, 270, 1, 2)
+            .selectExpr(
+                "id %% %d AS user".formatted(numUsers),
+                "pmod(hash(id), %d) AS item".formatted(numItems),
+                "3.3 + sin(id) * %s AS rating".formatted(spread));
+
+    assertThat(rmse(new ALS().setMode(mode).setRank(2).setRegParam(0.01).fit(rows), rows))
+        .isLessThan(0.02);
+  }
+
+  @Test
+  void aLargeCatalogIsTrainedWithSparseMessages() {
+    Dataset<Row> rows =
+        SparkSessions.local2()
+            .range(0, 8000, 1, 2)
+            .selectExpr("id % 400 AS user", "pmod(hash(id), 1500) AS item")
+            .selectExpr("*", "user % 2 + item % 3 AS rating");
+    ALS als = new ALS().setMode("async").setRank(2).setRegParam(0.01).setEpochs(8);
+
+    assertThat(als.explain(rows)).contains("Messages:    sparse");
+    assertThat(rmse(als.fit(rows), rows)).isLessThan(0.2);
   }
 
   @Test
