@@ -46,8 +46,7 @@ public interface ValidationParams<E> extends Params {
         this,
         "validationFraction",
         "share of the rows (0 to below 1) that are held out for early stopping; if not set, a few"
-            + " percent for factorization machines, networks, and async and gossip ALS unless"
-            + " epochs is set, else none",
+            + " percent for factorization machines, ALS and networks unless epochs is set, else none",
         ParamValidators.inRange(0, 1, true, false));
   }
 }

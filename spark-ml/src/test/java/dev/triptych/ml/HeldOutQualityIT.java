@@ -26,6 +26,7 @@ import org.apache.spark.sql.types.StructType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Default fits, judged on rows that they have not seen. */
@@ -84,6 +85,20 @@ class HeldOutQualityIT {
     assertThat(Clicks.logLoss(new FMClassifier().fit(rows), test))
         .isLessThan(
             Clicks.logLoss(new LogisticRegression().setRegParam(0.1).fit(rows), test) + 0.02);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0.01, '0.02, constant (a small stepSize, doubled'",
+    "1, '1, constant (set explicitly)'"
+  })
+  void gradientTrackingLengthensOnlyASmallStep(double stepSize, String planned) {
+    assertThat(
+            new FMClassifier()
+                .setMode("gossip")
+                .setStepSize(stepSize)
+                .explain(Clicks.of(2000, 40, 1, PARITY)))
+        .contains("Step size:   " + planned);
   }
 
   @Test

@@ -35,8 +35,9 @@ final class FlexibleSteps {
     double message = CostModel.ROUND_TRIPS + CostModel.WEIGHT_EXCHANGE * numSent;
     double row =
         CostModel.FACTOR * data.valuesPerRow() * work.objective().model().parametersPerFeature();
-    // Stale gradients need shorter steps.
-    double minSteps = Math.max((isServed ? 2 : 1) * STEPS_PER_EPOCH, StepPlan.MIN_STEPS / epochs);
+    // Stale gradients need shorter steps, and a round of gossip costs twice a synchronous step.
+    double share = isServed ? 2 : method.family().isAdaptiveGossip() ? 0.5 : 1;
+    double minSteps = Math.max(share * STEPS_PER_EPOCH, StepPlan.MIN_STEPS / epochs);
     return (int) Math.min(message / row, (double) data.numRows() / data.numWorkers() / minSteps)
         / method.pushEvery();
   }
@@ -47,6 +48,17 @@ final class FlexibleSteps {
             SCORE_PER_STEP * Math.sqrt(labelScale(work) / work.data().meanSquaredNorm()),
             "from the scale of the data")
         : Choice.of(work.tunedStepSize(), "best in trials on %,d rows", work.sample().numRows());
+  }
+
+  /** An estimator's {@code stepSize} may be tuned for MLlib, and tracked gradients are noisier. */
+  static Choice<Double> adjusted(Choice<Double> stepSize, Request request, Workload work) {
+    return request.steps().stepSize() != null
+            && request.method().family() == Method.Family.GRADIENT_TRACKING
+            && request.frontEnd() == Request.FrontEnd.ESTIMATOR
+            && 2 * stepSize.value() <= stepSize(work).value()
+        ? new Choice<>(
+            2 * stepSize.value(), "a small stepSize, doubled because tracking shortens the steps")
+        : stepSize;
   }
 
   /**

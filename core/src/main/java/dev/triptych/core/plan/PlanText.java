@@ -27,9 +27,13 @@ record PlanText(Plan plan) {
     lines.add(
         new Decision(
             "Data",
-            text(
-                "%,d rows, %,d features, %,d stored values",
-                data.numRows(), data.numFeatures(), data.numStored()),
+            plan.transform().objective().model() instanceof ItemFactors
+                ? text(
+                    "%,d ratings, %,d users as rows, %,d items",
+                    data.numStored(), data.numRows(), data.numFeatures())
+                : text(
+                    "%,d rows, %,d features, %,d stored values",
+                    data.numRows(), data.numFeatures(), data.numStored()),
             ""));
     addValidation(lines);
     lines.add(layout.workers().line("Workers", text("%d", data.numWorkers())));

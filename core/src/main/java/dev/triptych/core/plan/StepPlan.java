@@ -130,7 +130,10 @@ public record StepPlan(
             saved.batchSize(),
             () -> batchSize(family, data, true, FlexibleSteps.largeBatch(method, work, epochs)));
     Choice<Double> stepSize =
-        pick(set.stepSize(), saved.stepSize(), () -> FlexibleSteps.stepSize(work));
+        FlexibleSteps.adjusted(
+            pick(set.stepSize(), saved.stepSize(), () -> FlexibleSteps.stepSize(work)),
+            request,
+            work);
     double rows = rowsPerUpdate(method, batch.value(), data);
     return new StepPlan(
         pick(

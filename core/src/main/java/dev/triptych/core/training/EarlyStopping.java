@@ -14,6 +14,9 @@ public final class EarlyStopping {
   /** An epoch is a whole number of steps, so a check can come a little early. */
   private static final double SLACK = 0.1;
 
+  /** Factors can rest near their start for several epochs before they grow. */
+  private static final double PLATEAU_PATIENCE = 10;
+
   /** One validation during a run. */
   public record Check(Progress at, Validation result) {}
 
@@ -31,6 +34,11 @@ public final class EarlyStopping {
   /** Returns true if a check is due between two points of a run. */
   public static boolean isDue(double checkedEpochs, double epochs) {
     return epochs + 1e-9 >= (double) checkAfter(checkedEpochs);
+  }
+
+  /** Returns the patience of a non-convex model, which is longer until it beats a constant. */
+  public static double patience(double planned, double bestLoss, double constantLoss) {
+    return bestLoss < (1 - MIN_GAIN) * constantLoss ? planned : Math.max(planned, PLATEAU_PATIENCE);
   }
 
   /**

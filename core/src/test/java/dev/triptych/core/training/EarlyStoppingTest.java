@@ -63,4 +63,10 @@ class EarlyStoppingTest {
     assertThat(EarlyStopping.isOver(everyEpoch(4e-4, 2e-4, 1e-4, 5e-5), 3, 0)).isFalse();
     assertThat(EarlyStopping.isOver(everyEpoch(4e-4, 2e-4, 1e-4, 5e-5), 3, 0.69)).isTrue();
   }
+
+  @Test
+  void aModelThatIsStillLikeAConstantGetsMoreTime() {
+    assertThat(EarlyStopping.patience(3, 0.6929, 0.693)).isEqualTo(10);
+    assertThat(EarlyStopping.patience(3, 0.68, 0.693)).isEqualTo(3);
+  }
 }

@@ -1,5 +1,6 @@
 package dev.triptych.spark.evaluate;
 
+import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.Validation;
@@ -11,6 +12,7 @@ import dev.triptych.core.training.Progress;
 import dev.triptych.spark.checkpoint.ValidationCheckpoints;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +25,9 @@ public final class Validator {
 
   private final Model model;
   private final ValidationRows rows;
-  private final double constantLogLoss;
+  private final boolean hasClasses;
+  // The log loss or squared loss of the best constant.
+  private final double constantLoss;
   private final @Nullable ValidationCheckpoints checkpoints;
   private final List<Check> checks = new ArrayList<>();
   private Phase phase = Phase.MAIN;
@@ -46,10 +50,12 @@ public final class Validator {
     this.model = model;
     this.rows = rows;
     LabelKind kind = model.labelKind();
-    this.constantLogLoss =
-        kind == LabelKind.BINARY || kind == LabelKind.CLASS
-            ? rows.labels(kind).constantMetrics().getOrDefault(Metric.LOG_LOSS, 0.0)
-            : 0;
+    this.hasClasses = kind == LabelKind.BINARY || kind == LabelKind.CLASS;
+    Map<Metric, Double> constant = rows.labels(kind).constantMetrics();
+    this.constantLoss =
+        hasClasses
+            ? constant.getOrDefault(Metric.LOG_LOSS, 0.0)
+            : Math.pow(constant.getOrDefault(Metric.RMSE, 0.0), 2) / 2;
     this.patience = patience;
     this.checkpoints = checkpoints;
   }
@@ -91,7 +97,12 @@ public final class Validator {
 
   /** Returns true if the loss of this phase has stopped improving. */
   public synchronized boolean isOver() {
-    return EarlyStopping.isOver(checks, patience, constantLogLoss);
+    return EarlyStopping.isOver(
+        checks,
+        Standardization.isAffine(model)
+            ? patience
+            : EarlyStopping.patience(patience, bestLoss, constantLoss),
+        hasClasses ? constantLoss : 0);
   }
 
   /** Evaluates weights without recording them. */
