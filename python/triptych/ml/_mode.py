@@ -40,7 +40,7 @@ class ModeParams(JavaParams):
     validationIndicatorCol : boolean column that marks validation rows; training stops when their
         loss no longer improves, and the model has the weights with the lowest one
     validationFraction : share of the rows to hold out for the same purpose; by default a few percent
-        for factorization machines, networks, and async and gossip ALS unless epochs is set, else none
+        for factorization machines, ALS and networks unless epochs is set, else none
     refinement : whether synchronous L-BFGS finishes a convex model after mini-batch training; by
         default it does in async and gossip modes unless epochs or optimizer is set
     batchSize : mini-batch size per worker, 0 for full batch; by default chosen from the data

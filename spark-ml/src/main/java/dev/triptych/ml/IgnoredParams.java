@@ -82,6 +82,7 @@ final class IgnoredParams {
     names.addAll(OF_MODE.getOrDefault("sync", List.of()));
     names.addAll(ofValidation(params));
     names.add("stepSize");
+    names.removeAll(List.of("numUserBlocks", "numItemBlocks")); // They seed the initial factors.
     warn(params, names, "in this plan (alternating least squares)");
   }
 

@@ -13,8 +13,10 @@ import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.model.WeightDecay;
+import dev.triptych.core.plan.AlternatingPlan;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.RatingsPlan;
+import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.spark.data.LoadOptions;
@@ -28,8 +30,11 @@ import dev.triptych.spark.model.AlsModels;
 import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.read.InternalRows;
 import dev.triptych.sync.AlternatingLeastSquares;
+import dev.triptych.sync.InitialFactors;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
@@ -61,7 +66,7 @@ public final class RatingFits implements AutoCloseable {
         als.getMode().equals("sync")
             ? RatingsPlan.ofSync(als.getNonnegative())
             : RatingsPlan.ofStochastic(
-                new ModeTraining(als, null, () -> null).request(false, false),
+                request(),
                 als.getImplicitPrefs(),
                 EarlierCheckpoints.haveUserFactors(als, spark()));
     return switch (choice.value()) {
@@ -85,46 +90,74 @@ public final class RatingFits implements AutoCloseable {
       return Solver.mllib(als, choice.reason(), mllib);
     }
     RatingTable given = validation();
-    double fraction =
-        als.isDefined(als.validationFraction()) && !als.getImplicitPrefs()
-            ? als.getValidationFraction()
-            : 0;
     Choice<Integer> workers = workers(table);
-    List<Decision> plan =
-        RatingsPlan.ofAlternating(
+    AlternatingPlan plan =
+        AlternatingPlan.of(
+            request(),
+            new AlternatingPlan.Candidate(mllibLoss(), als.getRank()),
+            biasedLoss(table),
             table.numRatings(),
-            table.numUsers(),
             table.numItems(),
-            workers,
-            als.getMaxIter(),
-            given != null || fraction > 0);
+            als.getMaxIter());
+    List<Decision> lines =
+        plan.decisions(table.numRatings(), table.numUsers(), table.numItems(), workers);
     return new Solver<>(
         () -> {
-          Solver.log(als, plan);
+          Solver.log(als, lines);
           IgnoredParams.warnForAlternating(als);
-          return alternate(matrix(table, workers), given, fraction);
+          return alternate(
+              plan,
+              matrix(table, workers),
+              given,
+              (double) plan.heldOut().value() / (double) table.numRatings());
         },
-        () -> plan);
+        () -> lines);
   }
 
-  private ALSModel alternate(RatingMatrix matrix, @Nullable RatingTable given, double fraction) {
+  private ALSModel alternate(
+      AlternatingPlan plan, RatingMatrix matrix, @Nullable RatingTable given, double fraction) {
     int numUsers = matrix.users().length;
-    JavaRDD<ExampleBlock> byUser = matrix.byUser();
+    JavaRDD<ExampleBlock> all = matrix.byUser();
+    JavaRDD<ExampleBlock> byUser = all;
     JavaRDD<ExampleBlock> byItem = matrix.byItem();
     JavaRDD<ExampleBlock> validation = given == null ? null : matrix.byUser(given);
     if (fraction > 0) {
       RatingSplit split = RatingSplit.of(fraction, numUsers, als.getSeed());
-      validation = byUser.map(split::heldOut);
-      byUser = byUser.map(split::training);
-      byItem =
-          byItem.map(
-              block -> RatingRows.filter(block, (item, user) -> !split.holdsOut(user, item)));
+      validation = matrix.cached(all.map(split::heldOut), "validation ratings");
+      byUser = matrix.cached(all.map(split::training), "training ratings by user");
+      byItem = matrix.cached(byItem.map(split::trainingByItem), "training ratings by item");
     }
-    RatingLoss loss = RatingLoss.ofMllib(als.getImplicitPrefs(), als.getAlpha(), als.getRegParam());
-    AlternatingLeastSquares.Result factors =
-        new AlternatingLeastSquares(loss, als.getRank(), als.getMaxIter(), als.getSeed())
-            .train(byUser, byItem, numUsers, matrix.items().length, validation);
-    return model(loss, matrix, factors.users(), factors.items());
+    List<AlternatingLeastSquares.Result> results = new ArrayList<>();
+    for (AlternatingPlan.Candidate each : plan.candidates().value()) {
+      results.add(
+          new AlternatingLeastSquares(each.loss(), each.rank(), plan.maxIterations())
+              .train(
+                  byUser,
+                  byItem,
+                  InitialFactors.ofUsers(matrix.users(), als.getNumUserBlocks(), als.getSeed()),
+                  InitialFactors.ofItems(matrix.items(), als.getNumItemBlocks(), als.getSeed()),
+                  validation));
+    }
+    AlternatingLeastSquares.Result best =
+        Collections.min(results, Comparator.comparingDouble(AlternatingLeastSquares.Result::error));
+    int rank = plan.candidates().value().get(results.indexOf(best)).rank();
+    float[] users =
+        fraction > 0
+            ? AlternatingLeastSquares.solve(all, best.loss(), rank, best.items())
+            : best.users();
+    return model(best.loss(), matrix, users, best.items());
+  }
+
+  private Request request() {
+    return new ModeTraining(als, null, () -> null).request(true, !als.getImplicitPrefs());
+  }
+
+  private RatingLoss mllibLoss() {
+    return RatingLoss.ofMllib(als.getImplicitPrefs(), als.getAlpha(), als.getRegParam());
+  }
+
+  private RatingLoss biasedLoss(RatingTable table) {
+    return RatingLoss.withBiases(table.mean(), table.standardDeviation(), als.getRegParam());
   }
 
   private Solver<ALSModel> byUser(Decision solver) {
@@ -133,10 +166,7 @@ public final class RatingFits implements AutoCloseable {
     Choice<Integer> workers = workers(table);
     RatingMatrix matrix = matrix(table, workers);
     JavaRDD<ExampleBlock> byUser = matrix.byUser();
-    RatingLoss loss =
-        als.getImplicitPrefs()
-            ? RatingLoss.ofMllib(true, als.getAlpha(), als.getRegParam())
-            : RatingLoss.withBiases(table.mean(), table.standardDeviation(), als.getRegParam());
+    RatingLoss loss = als.getImplicitPrefs() ? mllibLoss() : biasedLoss(table);
     ItemFactors model =
         new ItemFactors(
             loss, table.numItems(), als.getRank(), (double) table.numRatings() / table.numUsers());

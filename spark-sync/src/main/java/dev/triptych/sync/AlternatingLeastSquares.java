@@ -17,26 +17,30 @@ import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.SplittableRandom;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Alternating least squares with MLlib's objective (Zhou et al. 2008; Hu, Koren, Volinsky 2008).
- * Each half of an iteration is one Spark job: it broadcasts the factors of one side, and collects
- * those of the other. The ratings are never shuffled again. Internal; public for the estimator.
+ * Alternating least squares (Zhou et al. 2008; Hu, Koren, Volinsky 2008). Each half of an iteration
+ * is one Spark job: it broadcasts the factors of one side, and collects those of the other. The
+ * ratings are never shuffled again. Internal; public for the estimator.
  */
-public record AlternatingLeastSquares(RatingLoss loss, int rank, int maxIterations, long seed) {
-  /** Small factors grow toward the strongest patterns first, which overfits less. */
-  private static final double INITIAL_SCALE = 0.01;
+public record AlternatingLeastSquares(RatingLoss loss, int rank, int maxIterations)
+    implements Serializable {
+  /** Beside biases, small factors grow toward the strongest patterns first, which overfits less. */
+  private static final double LENGTH_WITH_BIASES = 0.03;
 
   private static final double PATIENCE = 3;
 
-  /** The factors of all users and of all items, in the order of their numbers. */
+  /**
+   * The weights of all users and of all items, in the order of their numbers.
+   *
+   * @param error the mean squared validation error; 0 without validation
+   */
   @SuppressWarnings("ArrayRecordComponent")
-  public record Result(float[] users, float[] items) {}
+  public record Result(RatingLoss loss, float[] users, float[] items, double error) {}
 
   /**
    * Trains on {@link dev.triptych.core.data.RatingRows} whose partitions hold consecutive rows.
@@ -46,39 +50,26 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank, int maxIteratio
   public Result train(
       JavaRDD<ExampleBlock> byUser,
       JavaRDD<ExampleBlock> byItem,
-      int numUsers,
-      int numItems,
+      InitialFactors ofUsers,
+      InitialFactors ofItems,
       @Nullable JavaRDD<ExampleBlock> validation) {
-    Result latest = new Result(start(numUsers, seed), start(numItems, seed + 1));
-    Result best = latest;
-    double lowest = Double.POSITIVE_INFINITY;
+    double length = loss.hasBiases() ? LENGTH_WITH_BIASES : 1;
+    float[] users = ofUsers.draw(loss.width(rank), length);
+    Result best =
+        new Result(loss, users, ofItems.draw(loss.width(rank), length), Double.POSITIVE_INFINITY);
     List<EarlyStopping.Check> checks = new ArrayList<>();
     for (int k = 1; k <= maxIterations && !EarlyStopping.isOver(checks, PATIENCE, 0); k++) {
-      float[] items = solve(byItem, loss, rank, latest.users);
-      latest = new Result(solve(byUser, loss, rank, items), items);
-      double error = validation == null ? 0 : meanSquaredError(validation, latest, rank);
+      float[] items = solve(byItem, loss, rank, users);
+      users = solve(byUser, loss, rank, items);
+      double error = validation == null ? 0 : meanSquaredError(validation, users, items);
       if (validation != null) {
         checks.add(
             new EarlyStopping.Check(
                 new Progress(k, 0, k, 0), new Validation(error / 2, Math.sqrt(error))));
       }
-      if (error <= lowest) {
-        lowest = error;
-        best = latest;
-      }
+      best = error > best.error ? best : new Result(loss, users, items, error);
     }
     return best;
-  }
-
-  /** The first factor starts at 1, where it finds the mean rating of each item. */
-  private float[] start(int count, long ofSide) {
-    SplittableRandom random = new SplittableRandom(ofSide);
-
-    float[] factors = new float[Math.multiplyExact(count, rank)];
-    for (int j = 0; j < factors.length; j++) {
-      factors[j] = j % rank == 0 ? 1 : (float) (INITIAL_SCALE * random.nextGaussian());
-    }
-    return factors;
   }
 
   /** Returns the best weights of all rows, given those of the columns; a Spark job. */
@@ -96,15 +87,14 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank, int maxIteratio
     return all.array();
   }
 
-  private static double meanSquaredError(JavaRDD<ExampleBlock> byUser, Result model, int rank) {
+  private double meanSquaredError(JavaRDD<ExampleBlock> byUser, float[] users, float[] items) {
     Broadcast<float[][]> shared =
-        JavaSparkContext.fromSparkContext(byUser.context())
-            .broadcast(new float[][] {model.users, model.items});
+        JavaSparkContext.fromSparkContext(byUser.context()).broadcast(new float[][] {users, items});
     JavaRDD<double[]> parts =
         byUser.map(
             block ->
                 new double[] {
-                  squaredErrors(block, shared.value()[0], shared.value()[1], rank),
+                  squaredErrors(block, shared.value()[0], shared.value()[1]),
                   (double) block.numStored()
                 });
     double[] sums = Broadcasts.destroyAfter(shared, () -> SnapshotEvaluator.total(parts, 2));
@@ -115,16 +105,13 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank, int maxIteratio
     return sums[0] / sums[1];
   }
 
-  private static double squaredErrors(ExampleBlock block, float[] users, float[] items, int rank) {
+  private double squaredErrors(ExampleBlock block, float[] users, float[] items) {
     double sum = 0;
     for (int row = 0; row < block.numRows(); row++) {
-      int user = (int) block.label(row) * rank;
       for (int k = 0; k < block.rowLength(row); k++) {
-        double error = -block.valueAt(row, k);
-        int item = block.columnAt(row, k) * rank;
-        for (int f = 0; f < rank; f++) {
-          error += users[user + f] * items[item + f];
-        }
+        double error =
+            loss.predict(users, (int) block.label(row), items, block.columnAt(row, k), rank)
+                - block.valueAt(row, k);
         sum += error * error;
       }
     }

@@ -20,7 +20,7 @@ public record RatingSplit(int numUsers, double share, long seed) implements Seri
     return new RatingSplit(numUsers, fraction * allUsers / numUsers, seed);
   }
 
-  public boolean holdsOut(int user, int item) {
+  private boolean holdsOut(int user, int item) {
     return user < numUsers
         && (IndexPermutation.mix(IndexPermutation.mix(seed + user) + item) >>> 11) * 0x1p-53
             < share;
@@ -31,6 +31,11 @@ public record RatingSplit(int numUsers, double share, long seed) implements Seri
     return block.label(0) >= numUsers
         ? block
         : RatingRows.filter(block, (user, item) -> !holdsOut(user, item));
+  }
+
+  /** The same of rows by item. */
+  public ExampleBlock trainingByItem(ExampleBlock block) {
+    return RatingRows.filter(block, (item, user) -> !holdsOut(user, item));
   }
 
   public ExampleBlock heldOut(ExampleBlock block) {

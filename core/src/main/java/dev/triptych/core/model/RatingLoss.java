@@ -16,7 +16,7 @@ import java.io.Serializable;
  *
  * @param mean μ
  * @param unit of the ratings; weights refer to (r − μ)/unit, which does not change the predictions
- * @param priorRatings further ratings that the penalty of every user counts
+ * @param priorRatings further ratings that the penalty of every row that is solved for counts
  */
 public record RatingLoss(
     boolean isImplicit,
@@ -53,6 +53,17 @@ public record RatingLoss(
   /** Returns the weights of a user or an item: its factors, followed by any bias. */
   public int width(int rank) {
     return hasBiases ? rank + 1 : rank;
+  }
+
+  /** Predicts the rating of a user for an item, given the weights of all users and items. */
+  public double predict(float[] users, int user, float[] items, int item, int rank) {
+    int p = user * width(rank);
+    int q = item * width(rank);
+    double score = hasBiases ? users[p + rank] + items[q + rank] : 0;
+    for (int f = 0; f < rank; f++) {
+      score += users[p + f] * items[q + f];
+    }
+    return mean + unit * score;
   }
 
   double factorPenalty() {

@@ -1,9 +1,6 @@
 package dev.triptych.core.plan;
 
-import static dev.triptych.core.plan.Choice.text;
-
 import dev.triptych.core.training.Decision;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses how the {@code ALS} estimator factorizes its ratings. */
@@ -81,28 +78,5 @@ public final class RatingsPlan {
           case BY_USER -> "gradients of the item factors, with each user's factors solved exactly";
           case BY_RATING -> "gradients of single ratings";
         });
-  }
-
-  /** Describes a run of alternating least squares. */
-  public static List<Decision> ofAlternating(
-      long numRatings,
-      int numUsers,
-      int numItems,
-      Choice<Integer> workers,
-      int maxIterations,
-      boolean isValidated) {
-    return List.of(
-        line(ofSync(false)),
-        new Decision(
-            "Data", text("%,d ratings, %,d users, %,d items", numRatings, numUsers, numItems), ""),
-        workers.line("Workers", text("%d", workers.value())),
-        new Decision(
-            "Validation",
-            isValidated ? "after each iteration; the result has the lowest error" : "none",
-            isValidated ? Choice.SET : "as in MLlib"),
-        new Decision(
-            "Main run",
-            text("%s%d iterations", isValidated ? "at most " : "", maxIterations),
-            "MLlib's params"));
   }
 }

@@ -7,6 +7,7 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.model.WeightDecay;
 import java.math.BigDecimal;
@@ -148,10 +149,8 @@ public record Safeguards(Request request, Choice<Long> heldOut, boolean isActive
    */
   public Objective objective(Objective given, DataSummary data) {
     Generalization asked = request.generalization();
-    if (given.model() instanceof ItemFactors items && isActive && !asked.isPenaltySet()) {
-      WeightDecay decay =
-          new WeightDecay(DECAY_FOR_RATINGS * items.loss().unit(), DECAY_FOR_RATINGS);
-      return given.withModel(items.with(items.loss().withPenalty(decay, PRIOR_RATINGS)));
+    if (given.model() instanceof ItemFactors items) {
+      return given.withModel(items.with(penalized(items.loss())));
     }
     if (!(given.model() instanceof FactorizationMachine machine)) {
       return given;
@@ -169,5 +168,13 @@ public record Safeguards(Request request, Choice<Long> heldOut, boolean isActive
     return decay == null
         ? given
         : given.withModel(machine.withWeightDecay(decay)).withRegularizer(new Regularizer(0, 0));
+  }
+
+  /** Returns the loss of ratings with biases, with the default penalty unless one is set. */
+  RatingLoss penalized(RatingLoss loss) {
+    return isActive && !request.generalization().isPenaltySet()
+        ? loss.withPenalty(
+            new WeightDecay(DECAY_FOR_RATINGS * loss.unit(), DECAY_FOR_RATINGS), PRIOR_RATINGS)
+        : loss;
   }
 }

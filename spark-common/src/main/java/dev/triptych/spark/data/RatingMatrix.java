@@ -82,7 +82,7 @@ public final class RatingMatrix implements AutoCloseable {
     int numColumns = numbers.value()[1 - side].ids.length;
     boolean knowsAll = source == table;
     // The hash of an Integer is its value, so partition b receives block b.
-    JavaRDD<ExampleBlock> rows =
+    return cached(
         source
             .triples
             .flatMapToPair(chunk -> cut(chunk, numbers.value(), side, blocks, knowsAll))
@@ -97,11 +97,14 @@ public final class RatingMatrix implements AutoCloseable {
                                 numColumns,
                                 IteratorUtils.toList(pieces)))
                         .iterator(),
-                true)
-            .setName(name)
-            .persist(StorageLevel.MEMORY_AND_DISK());
+                true),
+        name);
+  }
+
+  /** Caches rows until {@link #close}. */
+  public JavaRDD<ExampleBlock> cached(JavaRDD<ExampleBlock> rows, String name) {
     caches.add(rows);
-    return rows;
+    return rows.setName(name).persist(StorageLevel.MEMORY_AND_DISK());
   }
 
   /** Replaces IDs by numbers, and splits the ratings by their blocks. */

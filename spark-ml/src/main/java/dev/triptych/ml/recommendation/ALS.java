@@ -13,8 +13,9 @@ import org.apache.spark.sql.Dataset;
 
 /**
  * Matrix factorization of ratings: MLlib's estimator with all its params. Sync mode runs
- * alternating least squares on MLlib's objective. Async and gossip take stochastic gradient steps,
- * for at most {@code maxIter} epochs if that is set.
+ * alternating least squares on MLlib's objective; if {@code regParam} is not set, also with biases
+ * in two of the factors, and held-out ratings decide. Async and gossip take stochastic gradient
+ * steps, for at most {@code maxIter} epochs if that is set.
  *
  * <p>For explicit ratings they train r̂ = μ + b_u + b_i + ⟨p_u, q_i⟩, whose biases MLlib does not
  * have, until the error on held-out ratings stops falling. If {@code regParam} is not set, the plan

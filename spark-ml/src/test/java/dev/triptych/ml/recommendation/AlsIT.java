@@ -10,6 +10,7 @@ import dev.triptych.testing.DatasetMirror;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
 import org.apache.spark.ml.evaluation.RegressionEvaluator;
+import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
@@ -77,6 +78,23 @@ class AlsIT {
     assertThatThrownBy(() -> als.fit(ratings))
         .isInstanceOf(InvalidInputException.class)
         .hasMessage("column %s: expected %s, got \"%s\"", column, expected, value);
+  }
+
+  @Test
+  void syncModeFitsBiasesWithinItsRankUnlessRegParamIsSet() {
+    Dataset<Row> ratings =
+        SparkSessions.local2()
+            .range(0, 3000, 1, 2)
+            .selectExpr("id % 300 AS user", "pmod(hash(id), 200) AS item", "id")
+            .selectExpr("*", "3 + sin(user) + cos(item) + hash(id, 1) / 2e9 AS rating");
+    ALS als = new ALS().setRank(4).setMaxIter(4);
+
+    ALSModel biased = als.fit(ratings);
+    ALSModel plain = als.setRegParam(0.1).fit(ratings);
+
+    assertThat(biased.rank()).isEqualTo(4).isEqualTo(plain.rank());
+    assertThat(biased.userFactors().where("features[3] = 1").count()).isEqualTo(300);
+    assertThat(plain.userFactors().where("features[3] = 1").count()).isZero();
   }
 
   @Test

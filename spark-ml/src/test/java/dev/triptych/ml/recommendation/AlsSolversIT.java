@@ -5,16 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.testing.SparkSessions;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.stream.Collectors;
-import org.apache.spark.SparkContext;
+import java.util.List;
+import java.util.stream.Stream;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.functions;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,50 +33,38 @@ class AlsSolversIT {
         .getDouble(0);
   }
 
-  private static Map<Integer, Float> onlyFactor(Dataset<Row> factors) {
-    return factors.collectAsList().stream()
-        .collect(Collectors.toMap(row -> row.getInt(0), row -> row.<Float>getList(1).get(0)));
+  private static double[] values(Dataset<Row> factors) {
+    return factors.orderBy("id").collectAsList().stream()
+        .flatMap(row -> row.<Float>getList(1).stream())
+        .mapToDouble(Float::doubleValue)
+        .toArray();
   }
 
-  /** With one factor the optimum is unique up to its sign. Pairs repeat, and some ratings are 0. */
+  /** Pairs repeat, and some ratings are 0 or negative. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void syncModeFindsTheFactorsOfMllib(boolean isImplicit, @TempDir Path folder) {
-    SparkContext spark = SparkSessions.local2().sparkContext();
-    spark.setCheckpointDir(folder.toString()); // Else MLlib's stack overflows.
-
+  void syncModeGivesTheFactorsOfMllib(boolean isImplicit) {
     Dataset<Row> rows =
-        SparkSessions.local2()
-            .range(0, 120, 1, 2)
-            .selectExpr(
-                "pmod(hash(id, 1), 9) - 4 AS user",
-                "pmod(hash(id, 2), 7) AS item",
-                "float(pmod(hash(id), 5) - 1) AS rating");
-    ALS ours =
-        new ALS()
-            .setRank(1)
-            .setRegParam(0.5)
-            .setImplicitPrefs(isImplicit)
-            .setAlpha(2)
-            .setMaxIter(12);
-    ALSModel expected =
-        new org.apache.spark.ml.recommendation.ALS()
-            .setRank(1)
-            .setRegParam(0.5)
-            .setImplicitPrefs(isImplicit)
-            .setAlpha(2)
-            .setMaxIter(12)
-            .setNumBlocks(1)
-            .setCheckpointInterval(3)
-            .fit(rows);
+        ratings(0, 3000).withColumn("rating", functions.expr("round(2 * rating - 6)"));
+    List<ALSModel> models =
+        Stream.of(new ALS(), new org.apache.spark.ml.recommendation.ALS())
+            .map(
+                als ->
+                    als.setRank(9)
+                        .setRegParam(0.2)
+                        .setImplicitPrefs(isImplicit)
+                        .setAlpha(2)
+                        .setMaxIter(3)
+                        .setNumBlocks(3)
+                        .setSeed(4)
+                        .fit(rows))
+            .toList();
 
-    spark.setCheckpointDir(null);
-    Map<Integer, Float> actual = onlyFactor(ours.fit(rows).userFactors());
-
-    assertThat(actual).hasSize(9);
-    onlyFactor(expected.userFactors())
-        .forEach(
-            (id, factor) -> assertThat(actual.get(id)).isCloseTo(Math.abs(factor), within(0.01f)));
+    assertThat(values(models.get(0).userFactors()))
+        .hasSize(200 * 9)
+        .containsExactly(values(models.get(1).userFactors()), within(1e-4));
+    assertThat(values(models.get(0).itemFactors()))
+        .containsExactly(values(models.get(1).itemFactors()), within(1e-4));
   }
 
   @ParameterizedTest
@@ -137,16 +122,30 @@ class AlsSolversIT {
     assertThat(model.transform(noise).select("prediction").distinct().count()).isEqualTo(1);
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"sync", "gossip"})
-  void markedRatingsChooseTheResultButAreNotTrainedOn(String mode) {
+  /** The marked ratings are the predictions of the second iteration, which is thus the best. */
+  @Test
+  void syncModeReturnsTheIterationWithTheLowestValidationError() {
+    Dataset<Row> rows = ratings(0, 1000).withColumn("isMarked", functions.lit(false));
+    ALS als = new ALS().setRank(3).setRegParam(0.05).setMaxIter(2);
+    ALSModel second = als.fit(rows);
+    Dataset<Row> marked =
+        second.transform(ratings(0, 100)).selectExpr("id", "user", "item", "prediction", "true");
+
+    ALSModel best =
+        als.setMaxIter(10).setValidationIndicatorCol("isMarked").fit(rows.union(marked));
+
+    assertThat(values(best.itemFactors())).isEqualTo(values(second.itemFactors()));
+  }
+
+  @Test
+  void markedRatingsChooseTheResultButAreNotTrainedOn() {
     Dataset<Row> rows =
         ratings(0, 4000)
             .withColumn("isMarked", functions.expr("id >= 3000"))
             .withColumn("item", functions.expr("if(id = 3000, -1, item)"));
     ALS als =
         new ALS()
-            .setMode(mode)
+            .setMode("gossip")
             .setRank(6)
             .setRegParam(0.005)
             .setMaxIter(12)

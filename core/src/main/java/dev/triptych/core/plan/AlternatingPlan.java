@@ -1,0 +1,79 @@
+package dev.triptych.core.plan;
+
+import static dev.triptych.core.plan.Choice.text;
+
+import dev.triptych.core.model.RatingLoss;
+import dev.triptych.core.training.Decision;
+import java.util.List;
+
+/**
+ * A run of alternating least squares.
+ *
+ * @param candidates are all trained, and the one with the lowest validation error is the result
+ * @param heldOut the training ratings that become validation ratings
+ */
+public record AlternatingPlan(
+    Choice<List<Candidate>> candidates,
+    Choice<Long> heldOut,
+    boolean isValidated,
+    int maxIterations) {
+  /** Biases take two of the model's factors. */
+  private static final int MIN_RANK_WITH_BIASES = 4;
+
+  /** A model with this many factors beside any biases. */
+  public record Candidate(RatingLoss loss, int rank) {}
+
+  /**
+   * Plans MLlib's objective and, unless the penalty is set, a model of the same size with biases.
+   *
+   * @param biased the loss of that one, whose penalty is still to be chosen
+   */
+  public static AlternatingPlan of(
+      Request request,
+      Candidate mllib,
+      RatingLoss biased,
+      long numRatings,
+      int numItems,
+      int maxIterations) {
+    Safeguards safeguards = Safeguards.ofRatings(request, numRatings, (long) numItems * mllib.rank);
+    Generalization asked = request.generalization();
+    boolean isValidated = asked.hasValidationRows() || safeguards.heldOut().value() > 0;
+    if (isValidated
+        && safeguards.isActive()
+        && !asked.isPenaltySet()
+        && mllib.rank >= MIN_RANK_WITH_BIASES) {
+      List<Candidate> both =
+          List.of(mllib, new Candidate(safeguards.penalized(biased), mllib.rank - 2));
+      return new AlternatingPlan(
+          new Choice<>(both, "regParam is not set"), safeguards.heldOut(), true, maxIterations);
+    }
+    Choice<List<Candidate>> only = new Choice<>(List.of(mllib), "MLlib's params");
+    return safeguards.heldOut().reason().equals(Choice.SET)
+        ? new AlternatingPlan(only, safeguards.heldOut(), isValidated, maxIterations)
+        : new AlternatingPlan(only, new Choice<>(0L, "as in MLlib"), false, maxIterations);
+  }
+
+  /** Returns the plan as the lines that users read. */
+  public List<Decision> decisions(
+      long numRatings, int numUsers, int numItems, Choice<Integer> workers) {
+    String validation =
+        heldOut.value() > 0 ? text("about %,d held-out ratings", heldOut.value()) : "given ratings";
+    return List.of(
+        RatingsPlan.line(RatingsPlan.ofSync(false)),
+        new Decision(
+            "Data", text("%,d ratings, %,d users, %,d items", numRatings, numUsers, numItems), ""),
+        heldOut.line("Validation", isValidated ? validation : "none"),
+        workers.line("Workers", text("%d", workers.value())),
+        candidates.line(
+            "Model",
+            candidates.value().size() == 1
+                ? "MLlib's"
+                : "MLlib's, or one with biases in its last two factors if that has a lower validation error"),
+        new Decision(
+            "Main run",
+            text(
+                "%d iterations%s",
+                maxIterations, isValidated ? ", or until 3 bring no lower validation error" : ""),
+            "MLlib's params"));
+  }
+}
