@@ -118,8 +118,9 @@ public final class RatingFits implements AutoCloseable {
       AlternatingPlan plan, RatingMatrix matrix, @Nullable RatingTable given, double fraction) {
     int numUsers = matrix.users().length;
     JavaRDD<ExampleBlock> all = matrix.byUser();
+    JavaRDD<ExampleBlock> allByItem = matrix.byItem();
     JavaRDD<ExampleBlock> byUser = all;
-    JavaRDD<ExampleBlock> byItem = matrix.byItem();
+    JavaRDD<ExampleBlock> byItem = allByItem;
     JavaRDD<ExampleBlock> validation = given == null ? null : matrix.byUser(given);
     if (fraction > 0) {
       RatingSplit split = RatingSplit.of(fraction, numUsers, als.getSeed());
@@ -140,12 +141,14 @@ public final class RatingFits implements AutoCloseable {
     }
     AlternatingLeastSquares.Result best =
         Collections.min(results, Comparator.comparingDouble(AlternatingLeastSquares.Result::error));
+    if (fraction == 0) {
+      return model(best.loss(), matrix, best.users(), best.items());
+    }
+    // Otherwise an item whose only rating was held out would have no factors.
     int rank = plan.candidates().value().get(results.indexOf(best)).rank();
-    float[] users =
-        fraction > 0
-            ? AlternatingLeastSquares.solve(all, best.loss(), rank, best.items())
-            : best.users();
-    return model(best.loss(), matrix, users, best.items());
+    float[] items = AlternatingLeastSquares.solve(allByItem, best.loss(), rank, best.users());
+    return model(
+        best.loss(), matrix, AlternatingLeastSquares.solve(all, best.loss(), rank, items), items);
   }
 
   private Request request() {

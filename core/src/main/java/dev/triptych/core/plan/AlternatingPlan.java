@@ -72,8 +72,10 @@ public record AlternatingPlan(
         new Decision(
             "Main run",
             text(
-                "%d iterations%s",
-                maxIterations, isValidated ? ", or until 3 bring no lower validation error" : ""),
+                    "%d iterations%s",
+                    maxIterations,
+                    isValidated ? ", or until 3 bring no lower validation error" : "")
+                + (heldOut.value() > 0 ? "; then one on all ratings" : ""),
             "MLlib's params"));
   }
 }

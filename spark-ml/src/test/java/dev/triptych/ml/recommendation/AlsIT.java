@@ -127,6 +127,7 @@ class AlsIT {
     double mllib =
         rmse.evaluate(
             new org.apache.spark.ml.recommendation.ALS()
+                .setSeed(als.getSeed())
                 .setRegParam(0.15)
                 .setColdStartStrategy("drop")
                 .setCheckpointInterval(3)

@@ -122,6 +122,16 @@ class AlsSolversIT {
     assertThat(model.transform(noise).select("prediction").distinct().count()).isEqualTo(1);
   }
 
+  @Test
+  void anItemWhoseOnlyRatingIsHeldOutStillGetsFactors() {
+    Dataset<Row> rows =
+        ratings(0, 300).withColumn("item", functions.expr("if(id < 40, 1000 + id, item)"));
+
+    ALSModel model = new ALS().setRank(2).setMaxIter(2).setValidationFraction(0.3).fit(rows);
+
+    assertThat(model.itemFactors().where("features[0] = 0").count()).isZero();
+  }
+
   /** The marked ratings are the predictions of the second iteration, which is thus the best. */
   @Test
   void syncModeReturnsTheIterationWithTheLowestValidationError() {
