@@ -55,7 +55,7 @@ record WorkerTask(
   public List<WorkerTally> run(List<Worker> workers) throws Exception {
     // Unlike the attempt number it also grows from job to job and from stage to stage.
     long attempt = TaskContext.get().taskAttemptId();
-    try (Endpoint endpoint = Endpoint.openWithLocalCalls("asynchronous worker")) {
+    try (Endpoint endpoint = Endpoint.open("asynchronous worker")) {
       return WorkerThreads.runAll(workers, worker -> work(worker, endpoint, attempt));
     } catch (ParameterServerException e) {
       if (e.reason() == Reason.FENCED) {

@@ -79,13 +79,6 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
     over.ifOpen(() -> write(over), this::closed);
   }
 
-  /** Hands a request to a peer in this process; returns false if it needs a connection. */
-  boolean transmitLocally() {
-    boolean isLocal = body == null && LocalPeers.deliver(peer, request, this);
-    bytesSent.add(isLocal ? request.remaining() : 0);
-    return isLocal;
-  }
-
   private void write(Connection over) {
     if (future.isDone()) {
       return;

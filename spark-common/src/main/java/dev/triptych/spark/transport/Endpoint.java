@@ -64,7 +64,6 @@ public final class Endpoint implements AutoCloseable {
   private final LongAdder bytesSent;
   private final LongAdder bytesReceived;
   private volatile boolean closed;
-  private volatile boolean bypassesSockets;
 
   private Endpoint(
       String role,
@@ -125,15 +124,12 @@ public final class Endpoint implements AutoCloseable {
     boolean driver = env.executorId().equals("driver");
     String bindHost = driver ? conf.get("spark.driver.bindAddress", host) : host;
     PortRange range = driver ? PortRange.ofDriver(conf) : PortRange.ofExecutors(conf);
-    Endpoint endpoint =
-        new Endpoint(
-            role,
-            threads,
-            conf,
-            env.securityManager(),
-            new Listener.Settings(handler, host, bindHost, range, 0));
-    LocalPeers.add(endpoint.address(), handler);
-    return endpoint;
+    return new Endpoint(
+        role,
+        threads,
+        conf,
+        env.securityManager(),
+        new Listener.Settings(handler, host, bindHost, range, 0));
   }
 
   /**
@@ -143,18 +139,6 @@ public final class Endpoint implements AutoCloseable {
   public static Endpoint open(String role) {
     SparkEnv env = runningSpark(role);
     return new Endpoint(role, 1, env.conf(), env.securityManager(), null);
-  }
-
-  /**
-   * Like {@link #open(String)}, but calls a peer in this Spark process without a socket, unless
-   * {@code spark.triptych.io.localCalls} is false. That peer's handler then runs on the caller's
-   * thread.
-   */
-  public static Endpoint openWithLocalCalls(String role) {
-    Endpoint endpoint = open(role);
-    endpoint.bypassesSockets =
-        runningSpark(role).conf().getBoolean("spark." + MODULE + ".io.localCalls", true);
-    return endpoint;
   }
 
   private static SparkEnv runningSpark(String role) {
@@ -277,7 +261,7 @@ public final class Endpoint implements AutoCloseable {
             });
     if (closed) {
       call.lost(PeerConnection.CLOSED, null);
-    } else if (!(bypassesSockets && call.transmitLocally())) {
+    } else {
       peers
           .computeIfAbsent(peer, address -> new PeerConnection(address, this::connect, connector))
           .send(call);
@@ -324,9 +308,6 @@ public final class Endpoint implements AutoCloseable {
       return;
     }
     closed = true;
-    if (listener != null) {
-      LocalPeers.remove(listener.address());
-    }
     long deadline = System.nanoTime() + closeTimeout.toNanos();
     finishConnecting(deadline);
     List<Connection> connections = new ArrayList<>();
