@@ -144,9 +144,10 @@ public final class RatingFits implements AutoCloseable {
     if (fraction == 0) {
       return model(best.loss(), matrix, best.users(), best.items());
     }
-    // Otherwise an item whose only rating was held out would have no factors.
+    // Otherwise a user or item whose only rating was held out would have no factors.
     int rank = plan.candidates().value().get(results.indexOf(best)).rank();
-    float[] items = AlternatingLeastSquares.solve(allByItem, best.loss(), rank, best.users());
+    float[] users = AlternatingLeastSquares.solve(all, best.loss(), rank, best.items());
+    float[] items = AlternatingLeastSquares.solve(allByItem, best.loss(), rank, users);
     return model(
         best.loss(), matrix, AlternatingLeastSquares.solve(all, best.loss(), rank, items), items);
   }

@@ -125,7 +125,7 @@ class AlsSolversIT {
   @Test
   void anItemWhoseOnlyRatingIsHeldOutStillGetsFactors() {
     Dataset<Row> rows =
-        ratings(0, 300).withColumn("item", functions.expr("if(id < 40, 1000 + id, item)"));
+        ratings(0, 3000).withColumn("item", functions.expr("if(id < 40, 1000 + id, item)"));
 
     ALSModel model = new ALS().setRank(2).setMaxIter(2).setValidationFraction(0.3).fit(rows);
 
