@@ -11,6 +11,9 @@ import dev.triptych.core.loss.Loss.LabelKind;
  * @param hasIntercepts whether there is b
  */
 public record LinearModel(Loss loss, int numFeatures, boolean hasIntercepts) implements Model {
+  /** Rows that are scored in one loop, so that their cache misses overlap. */
+  private static final int ROWS_PER_PHASE = 256;
+
   @Override
   public int numParameters() {
     return hasIntercepts ? numFeatures + 1 : numFeatures;
@@ -59,13 +62,21 @@ public record LinearModel(Loss loss, int numFeatures, boolean hasIntercepts) imp
       double scale,
       double[] gradient) {
     double interceptGradient = 0;
-    for (int i = from; i < to; i++) {
-      int row = rows[i];
-      double derivative =
-          scale * block.weight(row) * loss.derivative(score(block, row, weights), block.label(row));
-      if (derivative != 0) {
-        block.addRow(row, derivative, gradient);
-        interceptGradient += derivative;
+    double[] slopes = new double[Math.min(to - from, ROWS_PER_PHASE)];
+    for (int start = from; start < to; start += slopes.length) {
+      int length = Math.min(slopes.length, to - start);
+      for (int k = 0; k < length; k++) {
+        slopes[k] = score(block, rows[start + k], weights);
+      }
+      for (int k = 0; k < length; k++) {
+        int row = rows[start + k];
+        slopes[k] = scale * block.weight(row) * loss.derivative(slopes[k], block.label(row));
+        interceptGradient += slopes[k];
+      }
+      for (int k = 0; k < length; k++) {
+        if (slopes[k] != 0) {
+          block.addRow(rows[start + k], slopes[k], gradient);
+        }
       }
     }
     if (hasIntercepts) {
