@@ -3,6 +3,7 @@ package dev.triptych.async.client;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.Rejected;
+import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Message;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.ShardId;
@@ -18,6 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.apache.spark.util.ThreadUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,6 +45,7 @@ public final class ShardCalls implements Shards {
   private final Endpoint endpoint;
   private final RunLocation run;
   private final Duration maxWait;
+  private final boolean callsLocally;
   private final long longestPauseMillis;
   private volatile List<Address> servers;
   private @Nullable CompletableFuture<Void> asking;
@@ -50,6 +54,17 @@ public final class ShardCalls implements Shards {
    * @param maxWait bound of every call
    */
   public ShardCalls(Endpoint endpoint, RunLocation run, Duration maxWait) {
+    this(endpoint, run, maxWait, false);
+  }
+
+  /**
+   * Creates calls that may bypass the sockets.
+   *
+   * @param callsLocally whether {@link LocalServers} get requests as objects. Their keys must then
+   *     never change, and their values must be float64
+   */
+  public ShardCalls(Endpoint endpoint, RunLocation run, Duration maxWait, boolean callsLocally) {
+    this.callsLocally = callsLocally;
     this.endpoint = endpoint;
     this.run = run;
     this.maxWait = maxWait;
@@ -60,9 +75,15 @@ public final class ShardCalls implements Shards {
   /**
    * A request as it is sent, perhaps several times.
    *
+   * @param request null unless its server was in this process
    * @param deadline of {@link System#nanoTime}
    */
-  private record Sending(int shard, ByteBuffer bytes, String what, long deadline) {
+  private record Sending(
+      int shard,
+      @Nullable ShardRequest request,
+      Supplier<ByteBuffer> bytes,
+      String what,
+      long deadline) {
     long nanosLeft() {
       return deadline - System.nanoTime();
     }
@@ -70,15 +91,38 @@ public final class ShardCalls implements Shards {
 
   @Override
   public CompletableFuture<Answer> ask(int shard, Request request, String what) {
-    Sending sending =
-        new Sending(
-            shard,
-            Message.encode(request.to(new ShardId(run.run(), shard))),
-            what + " on shard " + shard,
-            System.nanoTime() + maxWait.toNanos());
+    ShardId id = new ShardId(run.run(), shard);
+    String label = what + " on shard " + shard;
+    long deadline = System.nanoTime() + maxWait.toNanos();
+    Sending sending;
+    if (callsLocally && LocalServers.at(servers.get(shard)) != null) {
+      ShardRequest copy = withOwnValues(request).to(id);
+      sending = new Sending(shard, copy, () -> Message.encode(copy), label, deadline);
+    } else {
+      ByteBuffer bytes = Message.encode(request.to(id));
+      sending = new Sending(shard, null, () -> bytes, label, deadline);
+    }
     CompletableFuture<Answer> result = new CompletableFuture<>();
     send(sending, result, FIRST_PAUSE_MILLIS);
     return result;
+  }
+
+  /** The worker reuses a gradient's array, and a shard may keep it. */
+  private static Request withOwnValues(Request request) {
+    if (request instanceof Request.Push push) {
+      Gradient sent = push.gradient();
+      return push.with(new Gradient(sent.selection(), sent.values().clone(), sent.numComputed()));
+    }
+    return request;
+  }
+
+  private CompletableFuture<Answer> call(Address server, Sending sending) {
+    Duration left = Duration.ofNanos(Math.max(1, sending.nanosLeft()));
+    ShardRequest request = sending.request();
+    LocalServers.Server local = LocalServers.at(server);
+    return request == null || local == null
+        ? endpoint.call(server, sending.what(), sending.bytes().get(), left, ShardCalls::answerIn)
+        : local.call(request).orTimeout(left.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /** A server's answer to a request that is sent once, or a failure when the bound is over. */
@@ -100,13 +144,7 @@ public final class ShardCalls implements Shards {
    */
   private void send(Sending sending, CompletableFuture<Answer> result, long pauseMillis) {
     Address server = servers.get(sending.shard());
-    CompletableFuture<Answer> sent =
-        endpoint.call(
-            server,
-            sending.what(),
-            sending.bytes(),
-            Duration.ofNanos(Math.max(1, sending.nanosLeft())),
-            ShardCalls::answerIn);
+    CompletableFuture<Answer> sent = call(server, sending);
     if (run.driver() != null) {
       giveUpWhenReplaced(sent, sending.shard(), server);
     }
@@ -143,10 +181,15 @@ public final class ShardCalls implements Shards {
         || (mayMove && failure instanceof RemoteFailureException);
   }
 
-  private static ParameterServerException failed(
+  private ParameterServerException failed(
       Sending sending, Address server, @Nullable Answer answer, @Nullable Throwable failure) {
     if (failure instanceof ParameterServerException known) {
       return known;
+    } else if (failure instanceof TimeoutException) {
+      return new ParameterServerException(
+          "%s: no answer from %s within %d ms"
+              .formatted(sending.what(), server, maxWait.toMillis()),
+          failure);
     }
     return answer instanceof Rejected rejected
         ? new ParameterServerException(

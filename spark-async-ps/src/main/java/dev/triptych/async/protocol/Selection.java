@@ -159,7 +159,8 @@ public final class Selection {
     if (!ascending) {
       throw new IllegalArgumentException("keys must ascend");
     }
-    ByteBuffer out = ByteBuffer.allocate(64);
+    byte[] out = new byte[64];
+    int length = 0;
     int previous = 0;
     int numRuns = runs == null ? count : runs.starts().length;
     for (int run = 0; run < numRuns; run++) {
@@ -177,17 +178,17 @@ public final class Selection {
           run++;
         }
       }
-      if (out.remaining() < MAX_RUN_BYTES) {
-        out = ByteBuffer.allocate(2 * out.capacity()).put(out.flip());
+      if (out.length - length < MAX_RUN_BYTES) {
+        out = Arrays.copyOf(out, 2 * out.length);
       }
       boolean isLong = end - start > 1;
-      putVarint(out, 2L * (start - previous) + (isLong ? 1 : 0));
+      length = putVarint(out, length, 2L * (start - previous) + (isLong ? 1 : 0));
       if (isLong) {
-        putVarint(out, end - start - 2);
+        length = putVarint(out, length, end - start - 2);
       }
       previous = end;
     }
-    known = Arrays.copyOf(out.array(), out.position());
+    known = Arrays.copyOf(out, length);
     packed = known;
     return known;
   }
@@ -222,13 +223,16 @@ public final class Selection {
     return listed == null ? runs : of(listed);
   }
 
-  private static void putVarint(ByteBuffer out, long value) {
+  /** Returns the position behind the value. */
+  private static int putVarint(byte[] out, int at, long value) {
+    int next = at;
     long left = value;
     while (left >= 0x80) {
-      out.put((byte) (left & 0x7f | 0x80));
+      out[next++] = (byte) (left & 0x7f | 0x80);
       left >>>= 7;
     }
-    out.put((byte) left);
+    out[next] = (byte) left;
+    return next + 1;
   }
 
   private static long getVarint(ByteBuffer in) {

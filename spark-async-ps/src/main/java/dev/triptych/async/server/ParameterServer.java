@@ -3,6 +3,7 @@ package dev.triptych.async.server;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.codahale.metrics.MetricRegistry;
+import dev.triptych.async.client.LocalServers;
 import dev.triptych.async.client.ShardCalls;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.Reason;
@@ -93,6 +94,7 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
   public static ParameterServer start(String role, int threads, ServerMetrics metrics) {
     ParameterServer server = new ParameterServer(Runtime.getRuntime().maxMemory() / 2, metrics);
     server.endpoint = Endpoint.open(role, threads, server);
+    LocalServers.add(server.address(), server::call);
     return server;
   }
 
@@ -190,6 +192,15 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
       metrics.malformed.inc();
       to.failure("expected a request, got a response");
     }
+  }
+
+  /** Counts the bytes that the request would have in a socket. */
+  private CompletableFuture<Answer> call(ShardRequest asked) {
+    int numBytes = Math.toIntExact(Message.length(asked));
+    metrics.bytesReceived.mark(numBytes);
+    LocalReply reply = new LocalReply(new CompletableFuture<>());
+    handle(asked.to(), asked.request(), numBytes, new TimedReply(reply, asked.request(), metrics));
+    return reply.future();
   }
 
   private void handle(ShardId id, Request request, int numBytes, Reply reply) {
@@ -422,6 +433,7 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
   public void close() {
     leases.shutdownNow();
     if (endpoint != null) {
+      LocalServers.remove(address());
       endpoint.close();
     }
     synchronized (this) {

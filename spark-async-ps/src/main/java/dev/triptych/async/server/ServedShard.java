@@ -99,12 +99,19 @@ final class ServedShard {
   }
 
   static void answer(Reply to, Answer answer) {
-    send(to, Message.encode(answer));
+    send(
+        to instanceof TimedReply timed
+            ? () -> timed.success(answer)
+            : () -> to.success(Message.encode(answer)));
   }
 
   static void send(Reply to, ByteBuffer answer) {
+    send(() -> to.success(answer));
+  }
+
+  private static void send(Runnable answering) {
     try {
-      to.success(answer);
+      answering.run();
     } catch (RuntimeException e) {
       LOG.warn("a shard could not answer: {}", e.toString());
     }

@@ -1,6 +1,8 @@
 package dev.triptych.async.server;
 
 import com.codahale.metrics.Timer;
+import dev.triptych.async.protocol.Answer;
+import dev.triptych.async.protocol.Message;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.spark.transport.Reply;
 import java.nio.ByteBuffer;
@@ -16,6 +18,17 @@ final class TimedReply implements Reply {
     this.metrics = metrics;
     // Not the request itself: a parked pull would keep its gradient alive.
     this.time = metrics.arrived(request);
+  }
+
+  /** Encodes the answer, unless it stays in this process. */
+  void success(Answer answer) {
+    if (reply instanceof LocalReply local) {
+      metrics.bytesSent.mark(Message.length(answer));
+      local.success(answer);
+      time.stop();
+    } else {
+      success(Message.encode(answer));
+    }
   }
 
   @Override

@@ -221,12 +221,12 @@ public final class PagedVector {
     return DoubleBuffer.wrap(selected);
   }
 
-  /** Consecutive values: a view if one page has them, else a copy. */
+  /** Consecutive values: a read-only view if one page has them, else a copy. */
   private DoubleBuffer range(int from, int count) {
     int page = pageOf(from);
     double[] values = count == 0 ? null : pages[page];
     if (values != null && offsetOf(from) + count <= values.length) {
-      return DoubleBuffer.wrap(values, offsetOf(from), count);
+      return DoubleBuffer.wrap(values, offsetOf(from), count).asReadOnlyBuffer();
     }
     double[] copied = new double[count];
     copy(from, count, copied, 0);

@@ -7,6 +7,7 @@ import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.client.ShardCalls;
 import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.RunPhase;
+import dev.triptych.async.worker.GradientCompressor;
 import dev.triptych.async.worker.LocalData;
 import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.async.worker.Traffic;
@@ -25,6 +26,7 @@ import dev.triptych.spark.worker.WorkerThreads;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 import org.apache.spark.TaskContext;
 import org.apache.spark.TaskKilledException;
@@ -51,6 +53,12 @@ record WorkerTask(
   /** The driver, which knows whom everybody waits for, speaks first when a run stands still. */
   private static final Duration SLACK = Duration.ofSeconds(5);
 
+  /**
+   * About a round trip through a socket. With shorter steps, a worker beside its server could spend
+   * most of a small budget within one time slice of the operating system.
+   */
+  private static final long MIN_STEP_AHEAD_NANOS = 200_000;
+
   @Override
   public List<WorkerTally> run(List<Worker> workers) throws Exception {
     // Unlike the attempt number it also grows from job to job and from stage to stage.
@@ -72,13 +80,14 @@ record WorkerTask(
     tally.again = worker.attempt() > 0;
     BatchStream sampler = worker.batches(run);
     Pacer pacer = new Pacer(run.stragglers(), worker.index(), sampler.shareOfEpoch());
+    GradientCompressor compressor = traffic.compressor(location.numParameters(), kktBound(run));
     ParameterClient servers =
         new ParameterClient(
-            new ShardCalls(endpoint, location, run.maxWait().plus(SLACK)),
+            new ShardCalls(endpoint, location, run.maxWait().plus(SLACK), compressor == null),
             location.partition(),
             worker.index(),
             attempt,
-            traffic.compressor(location.numParameters(), kktBound(run)));
+            compressor);
     long firstStep = await(servers.hello(), tally);
     LOG.trace("worker {}, attempt {}: starting at step {}", worker.index(), attempt, firstStep);
     WorkerLoop loop =
@@ -106,6 +115,9 @@ record WorkerTask(
       prepareNanos = System.nanoTime() - pushed;
       tally.now(Activity.COMMUNICATING);
       phase = await(servers.answer(), tally);
+      if (loop.isAhead()) {
+        LockSupport.parkNanos(began + MIN_STEP_AHEAD_NANOS - System.nanoTime());
+      }
       if (LOG.isTraceEnabled()) {
         long step = loop.step() - 1;
         LOG.trace("worker {}, attempt {}: push {} acknowledged", worker.index(), attempt, step);

@@ -88,6 +88,11 @@ public final class WorkerLoop {
     next = data.apply(batch.step() + 1);
   }
 
+  /** Returns true if gradients are balanced, and this worker has pushed more than its share. */
+  public boolean isAhead() {
+    return balancedAmong > 0 && batch.step() > servers.numUpdates() / balancedAmong + 1;
+  }
+
   /** Of the mini-batch whose weights come next or have come. */
   public long step() {
     return batch.step();
