@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.ml.classification.FMClassifier;
+import dev.triptych.ml.classification.MultilayerPerceptronClassifier;
 import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
 import org.apache.spark.ml.classification.FMClassificationModel;
+import org.apache.spark.ml.classification.MultilayerPerceptronClassificationModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.functions;
@@ -96,5 +98,21 @@ class CheckpointFixturesIT {
     assertThat(model.intercept()).isCloseTo(0.15759146879929584, within(1e-12));
     assertThat(RunSummary.of(model.summary()).trace().where("validationLoss IS NOT NULL").count())
         .isEqualTo(14);
+  }
+
+  @Test
+  void aNetworkResumesWithRmsProp() {
+    MultilayerPerceptronClassificationModel model =
+        resuming(new MultilayerPerceptronClassifier(), "rmsprop-1")
+            .setLayers(new int[] {3, 4, 2})
+            .setSeed(1)
+            .setMode("gossip")
+            .setEpochs(4)
+            .fit(DATA);
+
+    assertThat(RunSummary.of(model.summary()).run().settings()).containsEntry("resumed", "yes");
+    assertThat(RunSummary.of(model.summary()).plan())
+        .contains("averaged-rmsprop (as in the checkpoint)");
+    assertThat(model.weights().apply(0)).isCloseTo(-0.20036772957340848, within(1e-6));
   }
 }

@@ -1,5 +1,6 @@
 package dev.triptych.core.data;
 
+import dev.triptych.core.kernel.FloatMatrix;
 import dev.triptych.core.kernel.Kernels;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,14 @@ public final class RowTile {
       if (indices.length < numEntries) {
         indices = new int[numEntries];
         values = new double[numEntries];
+      }
+    }
+
+    void addProduct(int count, FloatMatrix matrix, int width, double[] into) {
+      for (int i = 0; i < count; i++) {
+        if (starts[i] < starts[i + 1]) {
+          matrix.addCombination(indices, values, starts[i], starts[i + 1], into, i * width);
+        }
       }
     }
 
@@ -88,6 +97,17 @@ public final class RowTile {
         Kernels.axpy(byRow.values[e], factors, i * width, target, features[e] * width, width);
       }
     }
+  }
+
+  /** Like {@link #addProducts}, in single precision. */
+  public void addRoundedProducts(FloatMatrix matrix, int width, double[] into) {
+    byRow.addProduct(numRows, matrix, width, into);
+  }
+
+  /** Like {@link #addOuter}, in single precision. */
+  public void addRoundedOuter(double[] factors, int width, double[] target) {
+    transpose();
+    byFeature.addProduct(numFeatures, new FloatMatrix(factors, numRows, width), width, target);
   }
 
   private void transpose() {

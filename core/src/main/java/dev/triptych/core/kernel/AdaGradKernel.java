@@ -1,8 +1,9 @@
 package dev.triptych.core.kernel;
 
 /**
- * One update of averaged AdaGrad: G += g², Δ = −α g / (√G + ε), w += Δ and u += stepWeight · Δ. A
- * weight gets the same bits from every method.
+ * One update of averaged AdaGrad: G ← memory · G + g², Δ = −α g / (√G + ε), w += Δ and u +=
+ * stepWeight · Δ. A weight whose g is 0 stays as it is, and any gets the same bits from every
+ * method.
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record AdaGradKernel(
@@ -11,6 +12,7 @@ public record AdaGradKernel(
     double[] steps,
     double alpha,
     double epsilon,
+    double memory,
     double stepWeight) {
 
   /** Updates consecutive weights from {@code at} on, with the gradient's values from..to. */
@@ -37,7 +39,7 @@ public record AdaGradKernel(
 
   private void apply(double g, int j) {
     if (g != 0) {
-      sums[j] += g * g;
+      sums[j] = memory * sums[j] + g * g;
       double step = -alpha * g / (Math.sqrt(sums[j]) + epsilon);
       weights[j] += step;
       steps[j] += stepWeight * step;

@@ -5,6 +5,7 @@ import static jdk.incubator.vector.DoubleVector.fromArray;
 import static jdk.incubator.vector.DoubleVector.zero;
 
 import jdk.incubator.vector.DoubleVector;
+import jdk.incubator.vector.VectorMask;
 import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorSpecies;
 
@@ -131,9 +132,11 @@ final class VectorKernels {
     int i = 0;
     for (; i <= length - LANES; i += LANES) {
       DoubleVector g = fromArray(S, gradient, from + i);
-      if (!g.eq(0).allTrue()) {
+      VectorMask<Double> isZero = g.eq(0);
+      if (!isZero.allTrue()) {
         int j = at + i;
-        DoubleVector sum = g.mul(g).add(fromArray(S, sums, j));
+        DoubleVector old = fromArray(S, sums, j);
+        DoubleVector sum = g.mul(g).add(old.mul(rule.memory()).blend(old, isZero));
         sum.intoArray(sums, j);
         DoubleVector step = g.mul(-rule.alpha()).div(sum.sqrt().add(rule.epsilon()));
         step.add(fromArray(S, weights, j)).intoArray(weights, j);

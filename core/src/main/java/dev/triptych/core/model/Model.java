@@ -62,6 +62,18 @@ public interface Model extends Serializable {
       double scale,
       double[] gradient);
 
+  /** Like {@link #addGradient}, but may compute in single precision. */
+  default void addRoundedGradient(
+      ExampleBlock block,
+      int[] rows,
+      int from,
+      int to,
+      double[] weights,
+      double scale,
+      double[] gradient) {
+    addGradient(block, rows, from, to, weights, scale, gradient);
+  }
+
   /**
    * Σ over the block's rows of c_i ℓ_i, and adds {@code scale} · Σ c_i ∂ℓ_i/∂w to {@code gradient},
    * in one pass over the rows.

@@ -5,6 +5,7 @@ import static dev.triptych.core.Arguments.check;
 import dev.ludovic.netlib.blas.BLAS;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.RowTile;
+import dev.triptych.core.kernel.FloatMatrix;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.loss.Loss.LabelKind;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ public record MultilayerPerceptron(int... layers) implements Model {
   private static final BLAS BLAS_3 = BLAS.getInstance();
 
   /** Rows of a chunk: enough for matrix products, few enough for the caches. */
-  private static final int CHUNK = 128;
+  private static final int CHUNK = 256;
 
   /**
    * @throws IllegalArgumentException for no hidden layer, less than two classes, or more weights
@@ -111,7 +112,7 @@ public record MultilayerPerceptron(int... layers) implements Model {
 
   @Override
   public double score(ExampleBlock block, int row, double[] weights) {
-    Pass pass = new Pass(block, null, 1, weights);
+    Pass pass = new Pass(block, null, 1, weights, false);
     pass.forward(row, row + 1);
     return LogSumExp.largest(pass.activations[layers.length - 1], 0, numClasses());
   }
@@ -119,7 +120,7 @@ public record MultilayerPerceptron(int... layers) implements Model {
   @Override
   public double[] scores(ExampleBlock block, double[] weights) {
     double[] scores = new double[block.numRows()];
-    Pass pass = new Pass(block, null, scores.length, weights);
+    Pass pass = new Pass(block, null, scores.length, weights, false);
     for (int row = 0; row < scores.length; row++) {
       if (row % CHUNK == 0) {
         pass.forward(row, Math.min(scores.length, row + CHUNK));
@@ -133,7 +134,7 @@ public record MultilayerPerceptron(int... layers) implements Model {
 
   @Override
   public double lossSum(ExampleBlock block, double[] weights) {
-    return pass(block, null, 0, block.numRows(), weights, 0, null);
+    return new Pass(block, null, block.numRows(), weights, false).run(0, block.numRows(), 0, null);
   }
 
   @Override
@@ -145,35 +146,26 @@ public record MultilayerPerceptron(int... layers) implements Model {
       double[] weights,
       double scale,
       double[] gradient) {
-    pass(block, rows, from, to, weights, scale, gradient);
+    new Pass(block, rows, to - from, weights, false).run(from, to, scale, gradient);
+  }
+
+  @Override
+  public void addRoundedGradient(
+      ExampleBlock block,
+      int[] rows,
+      int from,
+      int to,
+      double[] weights,
+      double scale,
+      double[] gradient) {
+    new Pass(block, rows, to - from, weights, true).run(from, to, scale, gradient);
   }
 
   @Override
   public double addLossGradient(
       ExampleBlock block, double[] weights, double scale, double[] gradient) {
-    return pass(block, null, 0, block.numRows(), weights, scale, gradient);
-  }
-
-  /** Σ c ℓ over some rows; adds scale · Σ c ∂ℓ/∂w where there is a gradient. */
-  private double pass(
-      ExampleBlock block,
-      int @Nullable [] rows,
-      int from,
-      int to,
-      double[] weights,
-      double scale,
-      double @Nullable [] gradient) {
-    Pass pass = new Pass(block, rows, to - from, weights);
-    double lossSum = 0;
-    for (int start = from; start < to; start += CHUNK) {
-      int end = Math.min(to, start + CHUNK);
-      pass.forward(start, end);
-      lossSum += pass.toDerivatives(start, end, scale);
-      if (gradient != null) {
-        pass.backward(start, end, gradient);
-      }
-    }
-    return lossSum;
+    int numRows = block.numRows();
+    return new Pass(block, null, numRows, weights, false).run(0, numRows, scale, gradient);
   }
 
   /** Works through some rows of a block at given weights. Not thread-safe. */
@@ -185,13 +177,31 @@ public record MultilayerPerceptron(int... layers) implements Model {
     private final double[][] activations = new double[layers.length][];
     private final RowTile tile = new RowTile();
 
-    Pass(ExampleBlock block, int @Nullable [] rows, int numRows, double[] weights) {
+    // The first layer's matrix, if its products are in single precision.
+    private final @Nullable FloatMatrix rounded;
+
+    Pass(ExampleBlock block, int @Nullable [] rows, int numRows, double[] weights, boolean rounds) {
+      this.rounded = rounds ? new FloatMatrix(weights, layers[0], layers[1]) : null;
       this.block = block;
       this.rows = rows;
       this.weights = weights;
       for (int l = 1; l < layers.length; l++) {
         activations[l] = new double[Math.multiplyExact(Math.min(CHUNK, numRows), layers[l])];
       }
+    }
+
+    /** Σ c ℓ over some rows; adds scale · Σ c ∂ℓ/∂w where there is a gradient. */
+    double run(int from, int to, double scale, double @Nullable [] gradient) {
+      double lossSum = 0;
+      for (int start = from; start < to; start += CHUNK) {
+        int end = Math.min(to, start + CHUNK);
+        forward(start, end);
+        lossSum += toDerivatives(start, end, scale);
+        if (gradient != null) {
+          backward(start, end, gradient);
+        }
+      }
+      return lossSum;
     }
 
     private int row(int i) {
@@ -210,7 +220,11 @@ public record MultilayerPerceptron(int... layers) implements Model {
         }
         if (l == 1) {
           tile.take(block, rows, start, end);
-          tile.addProducts(weights, size, out);
+          if (rounded == null) {
+            tile.addProducts(weights, size, out);
+          } else {
+            tile.addRoundedProducts(rounded, size, out);
+          }
         } else {
           double[] in = activations[l - 1];
           int before = layers[l - 1];
@@ -250,7 +264,11 @@ public record MultilayerPerceptron(int... layers) implements Model {
           Kernels.axpy(1, derivatives, i * size, gradient, bias, size);
         }
         if (l == 1) {
-          tile.addOuter(derivatives, size, gradient);
+          if (rounded == null) {
+            tile.addOuter(derivatives, size, gradient);
+          } else {
+            tile.addRoundedOuter(derivatives, size, gradient);
+          }
           return;
         }
         double[] in = activations[l - 1];

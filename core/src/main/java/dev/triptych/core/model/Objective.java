@@ -25,6 +25,7 @@ public final class Objective implements Serializable {
   private final transient double @Nullable [] start;
 
   private final int traceStride;
+  private final boolean isSinglePrecision;
 
   /**
    * With r(w) = (λ/2) Σ w_j².
@@ -45,7 +46,7 @@ public final class Objective implements Serializable {
       double @Nullable [] scale,
       double @Nullable [] slotScale,
       double @Nullable [] start) {
-    this(model, regularizer, scale, slotScale, start, 1);
+    this(model, regularizer, scale, slotScale, start, 1, false);
   }
 
   private Objective(
@@ -54,8 +55,10 @@ public final class Objective implements Serializable {
       double @Nullable [] scale,
       double @Nullable [] slotScale,
       double @Nullable [] start,
-      int traceStride) {
+      int traceStride,
+      boolean isSinglePrecision) {
     this.traceStride = traceStride;
+    this.isSinglePrecision = isSinglePrecision;
     this.model = model;
     this.regularizer = regularizer;
     this.scale = scale;
@@ -92,7 +95,13 @@ public final class Objective implements Serializable {
     double[] all = scale;
     double[] kept = all == null ? null : Arrays.stream(features).mapToDouble(j -> all[j]).toArray();
     return new Objective(
-        model.withNumFeatures(features.length), regularizer, kept, slotScale, null);
+        model.withNumFeatures(features.length),
+        regularizer,
+        kept,
+        slotScale,
+        null,
+        1,
+        isSinglePrecision);
   }
 
   /**
@@ -202,7 +211,28 @@ public final class Objective implements Serializable {
    * Returns the same objective, whose trace points are estimated from one row in {@code stride}.
    */
   public Objective withTraceStride(int stride) {
-    return new Objective(model, regularizer, scale, slotScale, start, stride);
+    return new Objective(model, regularizer, scale, slotScale, start, stride, isSinglePrecision);
+  }
+
+  /** Returns the same objective, whose mini-batch gradients may be computed in float32. */
+  public Objective withSinglePrecision(boolean isSingle) {
+    return new Objective(model, regularizer, scale, slotScale, start, traceStride, isSingle);
+  }
+
+  /** {@link Model#addGradient} in this objective's precision. */
+  public void addLossGradient(
+      ExampleBlock block,
+      int[] rows,
+      int from,
+      int to,
+      double[] weights,
+      double factor,
+      double[] gradient) {
+    if (isSinglePrecision) {
+      model.addRoundedGradient(block, rows, from, to, weights, factor, gradient);
+    } else {
+      model.addGradient(block, rows, from, to, weights, factor, gradient);
+    }
   }
 
   /** Returns a block's loss sum for a trace point. */
@@ -272,7 +302,7 @@ public final class Objective implements Serializable {
   public void batchGradient(
       ExampleBlock block, int[] rows, int from, int to, double[] weights, double[] gradient) {
     Arrays.fill(gradient, 0);
-    model.addGradient(block, rows, from, to, weights, 1.0 / (to - from), gradient);
+    addLossGradient(block, rows, from, to, weights, 1.0 / (to - from), gradient);
     addPenaltyGradient(weights, 0, gradient);
   }
 
@@ -285,7 +315,7 @@ public final class Objective implements Serializable {
         firstStep,
         count,
         (block, rows, from, to) ->
-            model.addGradient(block, rows, from, to, weights, scale, gradient));
+            addLossGradient(block, rows, from, to, weights, scale, gradient));
     addPenaltyGradient(weights, 0, gradient);
   }
 
@@ -308,20 +338,23 @@ public final class Objective implements Serializable {
     int batchSize = batch.rows().numRows();
     Model compact = model.withNumFeatures(keys.length);
     Arrays.fill(gradient, 0, compact.numParameters(), 0);
-    compact.addGradient(
-        batch.rows(), identity(batchSize), 0, batchSize, weights, 1.0 / batchSize, gradient);
+    new Objective(compact, 0)
+        .withSinglePrecision(isSinglePrecision)
+        .addLossGradient(
+            batch.rows(), identity(batchSize), 0, batchSize, weights, 1.0 / batchSize, gradient);
     if (regularizer.isNone()) {
       return;
     }
     int perFeature = model.parametersPerFeature();
+    double perRow = 1.0 / batchSize;
     int j = 0;
     for (int k = 0; k < keys.length; k++) {
       int occurrences = batch.occurrences()[k];
-      double inverse = frequency.inverse(keys[k]);
+      double share = occurrences * frequency.inverse(keys[k]) * perRow;
+      double ofFeature = featureScale(keys[k]);
       for (int p = 0; p < perFeature; p++, j++) {
-        double factor = factor(keys[k] * perFeature + p);
-        gradient[j] +=
-            factor * regularizer.slope(factor * weights[j]) * occurrences * inverse / batchSize;
+        double factor = slotScale == null ? ofFeature : ofFeature * slotScale[p];
+        gradient[j] += factor * regularizer.slope(factor * weights[j]) * share;
       }
     }
     for (int numPenalized = compact.numPenalized(); j < numPenalized; j++) {

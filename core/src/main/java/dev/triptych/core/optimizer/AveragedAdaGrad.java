@@ -52,11 +52,17 @@ public record AveragedAdaGrad(double warmUp) implements Optimizer {
 
   @Override
   public void apply(Slice slice, Derivatives gradient, double stepSize, long update) {
-    apply(slice, gradient, stepSize, update, 0);
+    apply(slice, gradient, stepSize, update, 0, 1);
   }
 
-  /** The same with {@code damping} added to ε. */
-  void apply(Slice slice, Derivatives gradient, double stepSize, long update, double damping) {
+  /** The same with {@code damping} added to ε, and G ← memory · G + g². */
+  void apply(
+      Slice slice,
+      Derivatives gradient,
+      double stepSize,
+      long update,
+      double damping,
+      double memory) {
     AdaGradKernel kernel =
         new AdaGradKernel(
             slice.weights(),
@@ -64,6 +70,7 @@ public record AveragedAdaGrad(double warmUp) implements Optimizer {
             slice.second(),
             stepSize * Math.min(1, update / warmUp),
             EPSILON + damping,
+            memory,
             totalWeight(update - 1));
     int[] keys = gradient.keys();
     if (keys == null) {

@@ -50,7 +50,7 @@ public record DampedAdaGrad(
     double damping =
         Math.min(
             0.6 * stepSize * lambda * (t + updatesPerEpoch / 3), 0.1 * Math.sqrt(t / batchSize));
-    undamped.apply(slice, gradient, stepSize, update, damping);
+    undamped.apply(slice, gradient, stepSize, update, damping, 1);
   }
 
   @Override

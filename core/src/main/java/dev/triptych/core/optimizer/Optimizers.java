@@ -19,7 +19,8 @@ public final class Optimizers {
           new Adam(0.9, 0.999),
           new Ftrl(1, 0, 0),
           new DampedAdaGrad(AveragedAdaGrad.of(1), 0, 1, 1),
-          new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0));
+          new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0),
+          new AveragedRmsProp(AveragedAdaGrad.of(1), 0));
 
   private Optimizers() {}
 

@@ -28,7 +28,7 @@ public record SmoothedAdaGrad(AveragedAdaGrad unsmoothed, double epsilon) implem
 
   @Override
   public void apply(Slice slice, Derivatives gradient, double stepSize, long update) {
-    unsmoothed.apply(slice, gradient, stepSize, update, epsilon);
+    unsmoothed.apply(slice, gradient, stepSize, update, epsilon, 1);
   }
 
   @Override

@@ -17,6 +17,9 @@ public final class CostModel {
   /** Computing on one factor or hidden unit of a stored value, in vector registers. */
   static final double FACTOR = 1.0 / 8;
 
+  /** Products with a weight in float32 that save as much time as converting it takes. */
+  static final double USES_PER_ROUNDING = 8;
+
   /** Summing one weight's gradient and updating it in an iteration of L-BFGS. */
   static final double LBFGS_WEIGHT = 32;
 

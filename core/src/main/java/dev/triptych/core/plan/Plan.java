@@ -39,7 +39,15 @@ public record Plan(
   public Objective tracedObjective() {
     return transform()
         .objective()
-        .withTraceStride(validation == null ? 1 : validation.objectiveStride());
+        .withTraceStride(validation == null ? 1 : validation.objectiveStride())
+        .withSinglePrecision(isSinglePrecision());
+  }
+
+  /** Returns true if the first layer of a network computes mini-batch gradients in float32. */
+  boolean isSinglePrecision() {
+    return safeguards.smoothsSteps()
+        && FlexibleSteps.roundsGradients(
+            transform().objective().model(), data, steps.batchSize().value());
   }
 
   public int warmStartPasses() {

@@ -69,6 +69,13 @@ record PlanText(Plan plan) {
                   "Step size",
                   number(steps.stepSize().value()) + ", " + steps.schedule().value().optionName()));
     }
+    if (plan.isSinglePrecision()) {
+      lines.add(
+          new Decision(
+              "Precision",
+              "float32 for the first layer's products",
+              "mini-batches are noisier than its rounding"));
+    }
     if (plan.sparseMessages() != null) {
       lines.add(
           plan.sparseMessages()

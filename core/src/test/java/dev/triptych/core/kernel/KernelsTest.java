@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import java.util.Arrays;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -54,9 +55,9 @@ class KernelsTest {
       expected[keys[k]] = -0.3 * values[k] / (Math.sqrt(values[k] * values[k]) + 0.01);
     }
     AdaGradKernel byRange =
-        new AdaGradKernel(new double[100], new double[100], new double[100], 0.3, 0.01, 2);
+        new AdaGradKernel(new double[100], new double[100], new double[100], 0.3, 0.01, 1, 2);
     AdaGradKernel byKeys =
-        new AdaGradKernel(new double[100], new double[100], new double[100], 0.3, 0.01, 2);
+        new AdaGradKernel(new double[100], new double[100], new double[100], 0.3, 0.01, 1, 2);
 
     byRange.apply(dense, 0, 100, 0);
     byKeys.apply(keys, values, 0, keys.length, 0);
@@ -102,5 +103,33 @@ class KernelsTest {
     equations.solve(solution);
 
     assertThat(solution).containsExactly(new double[] {20, 0}, within(1e-12));
+  }
+
+  @Test
+  void onlyAWeightWithAGradientForgetsItsSum() {
+    double[] sums = new double[19];
+    Arrays.fill(sums, 8);
+    double[] gradient = IntStream.range(0, 19).mapToDouble(j -> j % 3 == 0 ? 0 : 1).toArray();
+
+    new AdaGradKernel(new double[19], sums, new double[19], 1, 0, 0.5, 0).apply(gradient, 0, 19, 0);
+
+    assertThat(sums).isEqualTo(Arrays.stream(gradient).map(g -> g == 0 ? 8 : 5).toArray());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 16, 17, 128, 150})
+  void aCombinationOfRoundedRowsHasSixDigits(int width) {
+    double[] matrix = numbers(5 * width);
+    int[] rows = {0, 4, 1, 3};
+    double[] x = numbers(4);
+    double[] actual = numbers(width + 3);
+    double[] expected = actual.clone();
+    for (int k = 1; k < 4; k++) {
+      Kernels.axpy(x[k], matrix, rows[k] * width, expected, 2, width);
+    }
+
+    new FloatMatrix(matrix, 5, width).addCombination(rows, x, 1, 4, actual, 2);
+
+    assertThat(actual).containsExactly(expected, within(1e-6));
   }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.within;
 import dev.triptych.core.RandomBlocks;
 import dev.triptych.core.data.ExampleBlock;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class MultilayerPerceptronTest {
@@ -42,6 +43,12 @@ class MultilayerPerceptronTest {
       }
       assertThat(together).containsExactly(oneByOne, within(1e-10));
       assertThat(lossSum).isCloseTo(model.lossSum(block, weights), within(1e-10));
+
+      double[] rounded = new double[weights.length];
+      new Objective(model, 0)
+          .withSinglePrecision(true)
+          .addLossGradient(block, IntStream.range(0, ROWS).toArray(), 0, ROWS, weights, 1, rounded);
+      assertThat(rounded).containsExactly(together, within(1e-4)).isNotEqualTo(together);
     }
   }
 

@@ -121,7 +121,8 @@ class OptimizerPropertyTest {
             List.of(
                 AveragedAdaGrad.of(1),
                 new DampedAdaGrad(AveragedAdaGrad.of(1), 0.01, 10, 4),
-                new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.1)));
+                new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.1),
+                new AveragedRmsProp(AveragedAdaGrad.of(1), 0.1)));
     Optimizers.names().forEach(name -> all.add(Optimizers.byName(name).orElseThrow()));
     return Arbitraries.of(all);
   }

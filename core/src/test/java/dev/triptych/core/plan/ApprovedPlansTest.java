@@ -137,6 +137,9 @@ class ApprovedPlansTest {
         Scenario.census(SERVER)
             .with(s -> s.model = new MultilayerPerceptron(new int[] {126, 8, 2})));
     all.put(
+        "dense-mlp-sync",
+        Scenario.dense(LBFGS).with(s -> s.model = new MultilayerPerceptron(100, 64, 2)));
+    all.put(
         "table-prices-async",
         Scenario.table(SERVER).with(s -> s.model = new LinearModel(new SquaredLoss(), 12, true)));
     all.put(

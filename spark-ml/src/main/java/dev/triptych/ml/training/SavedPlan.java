@@ -1,5 +1,6 @@
 package dev.triptych.ml.training;
 
+
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.OptionName;
@@ -7,6 +8,7 @@ import dev.triptych.core.Setting;
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
+import dev.triptych.core.optimizer.AveragedRmsProp;
 import dev.triptych.core.optimizer.DampedAdaGrad;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.SmoothedAdaGrad;
@@ -130,6 +132,8 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
       return new DampedAdaGrad(new AveragedAdaGrad(c[0]), c[1], c[2], (int) c[3]);
     } else if (text.startsWith("SmoothedAdaGrad[") && c.length == 2) {
       return new SmoothedAdaGrad(new AveragedAdaGrad(c[0]), c[1]);
+    } else if (text.startsWith("AveragedRmsProp[") && c.length == 2) {
+      return new AveragedRmsProp(new AveragedAdaGrad(c[0]), c[1]);
     } else if (text.startsWith("AveragedAdaGrad[") && c.length == 1) {
       return new AveragedAdaGrad(c[0]);
     }

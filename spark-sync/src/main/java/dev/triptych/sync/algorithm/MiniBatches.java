@@ -62,6 +62,6 @@ public record MiniBatches(
     stream.forEach(
         step,
         (block, rows, from, to) ->
-            objective.model().addGradient(block, rows, from, to, weights, scale, sum));
+            objective.addLossGradient(block, rows, from, to, weights, scale, sum));
   }
 }

@@ -1,0 +1,70 @@
+package dev.triptych.core.kernel;
+
+import static jdk.incubator.vector.FloatVector.broadcast;
+import static jdk.incubator.vector.FloatVector.fromArray;
+import static jdk.incubator.vector.FloatVector.zero;
+
+import jdk.incubator.vector.FloatVector;
+import jdk.incubator.vector.VectorSpecies;
+
+/** The vectorized loops of {@link FloatMatrix}; loaded only where the Vector API is. */
+final class FloatVectors {
+  private static final VectorSpecies<Float> S = FloatVector.SPECIES_MAX;
+  private static final int LANES = S.length();
+
+  private FloatVectors() {}
+
+  /** Sets the sums, which are as long as a row of the matrix, keeping them in registers. */
+  static void combine(int[] rows, double[] x, int from, int to, float[] matrix, float[] sums) {
+    int p = 0;
+    for (; p <= sums.length - 8 * LANES; p += 8 * LANES) {
+      eight(rows, x, from, to, matrix, p, sums);
+    }
+    for (; p < sums.length; p += LANES) {
+      one(rows, x, from, to, matrix, p, sums);
+    }
+  }
+
+  private static void eight(
+      int[] rows, double[] x, int from, int to, float[] matrix, int p, float[] sums) {
+    FloatVector s0 = zero(S);
+    FloatVector s1 = zero(S);
+    FloatVector s2 = zero(S);
+    FloatVector s3 = zero(S);
+    FloatVector s4 = zero(S);
+    FloatVector s5 = zero(S);
+    FloatVector s6 = zero(S);
+    FloatVector s7 = zero(S);
+    for (int k = from; k < to; k++) {
+      FloatVector factor = broadcast(S, (float) x[k]);
+      int at = rows[k] * sums.length + p;
+      s7 = factor.fma(fromArray(S, matrix, at + 7 * LANES), s7);
+      s6 = factor.fma(fromArray(S, matrix, at + 6 * LANES), s6);
+      s5 = factor.fma(fromArray(S, matrix, at + 5 * LANES), s5);
+      s4 = factor.fma(fromArray(S, matrix, at + 4 * LANES), s4);
+      s3 = factor.fma(fromArray(S, matrix, at + 3 * LANES), s3);
+      s2 = factor.fma(fromArray(S, matrix, at + 2 * LANES), s2);
+      s1 = factor.fma(fromArray(S, matrix, at + LANES), s1);
+      s0 = factor.fma(fromArray(S, matrix, at), s0);
+    }
+    s0.intoArray(sums, p);
+    s1.intoArray(sums, p + LANES);
+    s2.intoArray(sums, p + 2 * LANES);
+    s3.intoArray(sums, p + 3 * LANES);
+    s4.intoArray(sums, p + 4 * LANES);
+    s5.intoArray(sums, p + 5 * LANES);
+    s6.intoArray(sums, p + 6 * LANES);
+    s7.intoArray(sums, p + 7 * LANES);
+  }
+
+  private static void one(
+      int[] rows, double[] x, int from, int to, float[] matrix, int p, float[] sums) {
+    FloatVector s0 = zero(S);
+    for (int k = from; k < to; k++) {
+      FloatVector factor = broadcast(S, (float) x[k]);
+      int at = rows[k] * sums.length + p;
+      s0 = factor.fma(fromArray(S, matrix, at), s0);
+    }
+    s0.intoArray(sums, p);
+  }
+}
