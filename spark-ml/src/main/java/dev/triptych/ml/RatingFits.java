@@ -33,8 +33,6 @@ import dev.triptych.sync.AlternatingLeastSquares;
 import dev.triptych.sync.InitialFactors;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
@@ -128,28 +126,28 @@ public final class RatingFits implements AutoCloseable {
       byUser = matrix.cached(all.map(split::training), "training ratings by user");
       byItem = matrix.cached(byItem.map(split::trainingByItem), "training ratings by item");
     }
-    List<AlternatingLeastSquares.Result> results = new ArrayList<>();
+    InitialFactors ofUsers =
+        InitialFactors.ofUsers(matrix.users(), als.getNumUserBlocks(), als.getSeed());
+    InitialFactors ofItems =
+        InitialFactors.ofItems(matrix.items(), als.getNumItemBlocks(), als.getSeed());
+    AlternatingLeastSquares best = null;
+    AlternatingLeastSquares.Result result = null;
     for (AlternatingPlan.Candidate each : plan.candidates().value()) {
-      results.add(
-          new AlternatingLeastSquares(each.loss(), each.rank(), plan.maxIterations())
-              .train(
-                  byUser,
-                  byItem,
-                  InitialFactors.ofUsers(matrix.users(), als.getNumUserBlocks(), als.getSeed()),
-                  InitialFactors.ofItems(matrix.items(), als.getNumItemBlocks(), als.getSeed()),
-                  validation));
+      AlternatingLeastSquares solver =
+          new AlternatingLeastSquares(each.loss(), each.rank(), plan.maxIterations());
+      AlternatingLeastSquares.Result trained =
+          solver.train(byUser, byItem, ofUsers, ofItems, validation);
+      if (result == null || trained.error() < result.error()) {
+        best = solver;
+        result = trained;
+      }
     }
-    AlternatingLeastSquares.Result best =
-        Collections.min(results, Comparator.comparingDouble(AlternatingLeastSquares.Result::error));
-    if (fraction == 0) {
-      return model(best.loss(), matrix, best.users(), best.items());
+    if (best == null || result == null) {
+      throw new IllegalStateException("the plan has no model to fit");
+    } else if (fraction > 0) {
+      result = best.complete(result, all, allByItem, ofItems);
     }
-    // Otherwise a user or item whose only rating was held out would have no factors.
-    int rank = plan.candidates().value().get(results.indexOf(best)).rank();
-    float[] users = AlternatingLeastSquares.solve(all, best.loss(), rank, best.items());
-    float[] items = AlternatingLeastSquares.solve(allByItem, best.loss(), rank, users);
-    return model(
-        best.loss(), matrix, AlternatingLeastSquares.solve(all, best.loss(), rank, items), items);
+    return model(best.loss(), matrix, result.users(), result.items());
   }
 
   private Request request() {

@@ -17,6 +17,7 @@ import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
@@ -53,7 +54,7 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank, int maxIteratio
       InitialFactors ofUsers,
       InitialFactors ofItems,
       @Nullable JavaRDD<ExampleBlock> validation) {
-    double length = loss.hasBiases() ? LENGTH_WITH_BIASES : 1;
+    double length = initialLength();
     float[] users = ofUsers.draw(loss.width(rank), length);
     Result best =
         new Result(loss, users, ofItems.draw(loss.width(rank), length), Double.POSITIVE_INFINITY);
@@ -70,6 +71,35 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank, int maxIteratio
       best = error > best.error ? best : new Result(loss, users, items, error);
     }
     return best;
+  }
+
+  /**
+   * Makes one more iteration, on ratings that include the held-out ones. Otherwise a user or item
+   * whose only rating was held out would have no factors.
+   */
+  public Result complete(
+      Result trained,
+      JavaRDD<ExampleBlock> byUser,
+      JavaRDD<ExampleBlock> byItem,
+      InitialFactors ofItems) {
+    // Zero is a fixed point for an item and a user that have only each other.
+    int width = loss.width(rank);
+    float[] start = ofItems.draw(width, initialLength());
+    for (int at = 0; at < start.length; at += width) {
+      if (!isZero(trained.items, at, width)) {
+        System.arraycopy(trained.items, at, start, at, width);
+      }
+    }
+    float[] items = solve(byItem, loss, rank, solve(byUser, loss, rank, start));
+    return new Result(loss, solve(byUser, loss, rank, items), items, trained.error);
+  }
+
+  private static boolean isZero(float[] values, int from, int length) {
+    return IntStream.range(from, from + length).allMatch(j -> values[j] == 0);
+  }
+
+  private double initialLength() {
+    return loss.hasBiases() ? LENGTH_WITH_BIASES : 1;
   }
 
   /** Returns the best weights of all rows, given those of the columns; a Spark job. */

@@ -125,11 +125,17 @@ class AlsSolversIT {
   @Test
   void anItemWhoseOnlyRatingIsHeldOutStillGetsFactors() {
     Dataset<Row> rows =
-        ratings(0, 3000).withColumn("item", functions.expr("if(id < 40, 1000 + id, item)"));
+        ratings(0, 3000)
+            .withColumn("item", functions.expr("if(id < 80, 1000 + id, item)"))
+            .withColumn("user", functions.expr("if(id < 40, id, user)"));
 
-    ALSModel model = new ALS().setRank(2).setMaxIter(2).setValidationFraction(0.3).fit(rows);
+    ALSModel model =
+        new ALS().setRank(2).setRegParam(0.1).setMaxIter(2).setValidationFraction(0.3).fit(rows);
 
     assertThat(model.itemFactors().where("features[0] = 0").count()).isZero();
+    assertThat(rmse(model, rows.where("id < 40")))
+        .as("pairs without other ratings")
+        .isLessThan(0.3);
   }
 
   /** The marked ratings are the predictions of the second iteration, which is thus the best. */
