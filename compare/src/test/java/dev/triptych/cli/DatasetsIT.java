@@ -61,6 +61,10 @@ class DatasetsIT {
   void fetchTakesFilesOfAMirrorAndRefusesASpoiledOneInOneLine() throws IOException {
     Path mirrored = DatasetMirror.assumePresent("abalone/abalone.train.libsvm.gz");
     String mirror = mirrored.getParent().getParent().toUri().toString();
+    // An earlier run may have left the file in the cache.
+    Files.delete(
+        Path.of(
+            CommandLineRun.of("datasets", "fetch", "abalone", "--mirror", mirror).out().strip()));
     Path bad = Files.createDirectories(dir.resolve("bad/abalone"));
     byte[] bytes = Files.readAllBytes(mirrored);
     bytes[1000] ^= 1;
