@@ -250,8 +250,8 @@ public final class DatasetRows implements AutoCloseable {
   }
 
   /**
-   * Returns the number of features to give a linear model. Unless it starts from another model,
-   * features that never occur are left out until {@link #widened}, so no array has their length.
+   * Returns the number of features to give a model. Unless it starts from another model, features
+   * that never occur are left out until {@link #widened}, so no array has their length.
    */
   public int modelWidth(boolean hasInitialModel) {
     int numFeatures = statistics().numFeatures();

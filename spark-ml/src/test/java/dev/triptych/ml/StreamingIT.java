@@ -12,6 +12,7 @@ import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.testing.SparkSessions;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -143,8 +144,8 @@ class StreamingIT {
         SparkSessions.local2()
             .createDataFrame(
                 List.of(
-                    new LabeledPoint(0, Vectors.sparse(100_000, new int[] {0}, new double[] {1})),
-                    new LabeledPoint(1, Vectors.sparse(100_000, new int[] {1}, new double[] {1}))),
+                    new LabeledPoint(0, Vectors.zeros(100_000)),
+                    new LabeledPoint(1, Vectors.dense(new Random(1).doubles(100_000).toArray()))),
                 LabeledPoint.class);
     assertThatThrownBy(
             () -> new dev.triptych.ml.classification.FMClassifier().setFactorSize(10_000).fit(rows))

@@ -61,7 +61,7 @@ public final class MllibModels {
       return Optional.of(logisticRegression(uid, softmax, weights, softmax.numClasses()));
     }
     if (model instanceof FactorizationMachine machine) {
-      return Optional.of(factorizationMachine(uid, machine, weights));
+      return Optional.of(MachineModels.of(uid, machine, weights));
     }
     if (model instanceof MultilayerPerceptron network) {
       return Optional.of(multilayerPerceptron(uid, network, weights));
@@ -77,9 +77,15 @@ public final class MllibModels {
     return withCoefficients(model, Matrix::toDenseRowMajor, Vector::toDense);
   }
 
-  /** Returns a linear model over all features, given one over only these ascending ones. */
+  /**
+   * Returns a linear model or a factorization machine over all features, given one over only these
+   * ascending ones.
+   */
   public static org.apache.spark.ml.Model<?> widened(
       org.apache.spark.ml.Model<?> model, int[] features, int numFeatures) {
+    if (model instanceof FMClassificationModel || model instanceof FMRegressionModel) {
+      return MachineModels.widened(model, features, numFeatures);
+    }
     return withCoefficients(
         model,
         matrix -> {
@@ -157,31 +163,6 @@ public final class MllibModels {
             : Vectors.zeros(numRows),
         numClasses,
         multinomial);
-  }
-
-  /** A classifier where labels are −1 and +1, else a regression. */
-  private static org.apache.spark.ml.Model<?> factorizationMachine(
-      String uid, FactorizationMachine model, double[] weights) {
-    int numFeatures = model.numFeatures();
-    int numFactors = model.numFactors();
-    int perFeature = model.parametersPerFeature();
-    double[] linear = new double[numFeatures];
-    double[] factors = new double[numFeatures * numFactors];
-    for (int j = 0; j < numFeatures; j++) {
-      linear[j] = model.hasLinear() ? weights[j * perFeature] : 0;
-      System.arraycopy(
-          weights, (j + 1) * perFeature - numFactors, factors, j * numFactors, numFactors);
-    }
-    double intercept = model.offset() + (model.hasIntercept() ? weights[model.numPenalized()] : 0);
-    Matrix matrix = new DenseMatrix(numFeatures, numFactors, factors, true);
-    if (model.labelKind() == LabelKind.BINARY) {
-      FMClassificationModel classifier =
-          new FMClassificationModel(uid, intercept, Vectors.dense(linear), matrix);
-      return (FMClassificationModel) classifier.set(classifier.factorSize(), numFactors);
-    }
-    FMRegressionModel regression =
-        new FMRegressionModel(uid, intercept, Vectors.dense(linear), matrix);
-    return (FMRegressionModel) regression.set(regression.factorSize(), numFactors);
   }
 
   /** MLlib keeps each layer's matrix, as ours, with its biases behind it. */

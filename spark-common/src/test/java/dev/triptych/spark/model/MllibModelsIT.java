@@ -18,6 +18,7 @@ import org.apache.spark.ml.PredictionModel;
 import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.ml.classification.LogisticRegressionModel;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationModel;
+import org.apache.spark.ml.linalg.Matrix;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.ml.recommendation.ALSModel;
@@ -28,6 +29,8 @@ import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Saved, loaded by MLlib, and scored: as the model that was trained. */
 @Timeout(120)
@@ -123,5 +126,31 @@ class MllibModelsIT {
           };
       assertThat(loaded.predict(x)).as("row %d", r).isCloseTo(expected, within(1e-9));
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"100, true", "100, false", "5000000, true", "5000000, false"})
+  void aWidenedMachineScoresAsBeforeAndStaysSmall(int numFeatures, boolean hasClasses) {
+    FactorizationMachine machine =
+        new FactorizationMachine(hasClasses ? new LogisticLoss() : new SquaredLoss(), 3, 2, 0.1);
+    double[] weights = {0.5, 1, 2, -1, 0, 3, 0.25, -2, 1, 7};
+    int[] features = {0, 41, numFeatures - 1};
+
+    var wide =
+        MllibModels.widened(MllibModels.of(machine, weights).orElseThrow(), features, numFeatures);
+
+    Vector row =
+        Vectors.sparse(
+            numFeatures, new int[] {0, 5, 41, numFeatures - 1}, new double[] {1, 9, 1, 1});
+    double score =
+        hasClasses
+            ? ((FMClassificationModel) wide).predictRaw(row).apply(1)
+            : ((FMRegressionModel) wide).predict(row);
+    Matrix factors =
+        hasClasses
+            ? ((FMClassificationModel) wide).factors()
+            : ((FMRegressionModel) wide).factors();
+    assertThat(score).isEqualTo(7 + (0.5 - 1 + 0.25) + (6 + 0 + 3));
+    assertThat(factors.numActives()).isEqualTo(numFeatures == 100 ? 200 : 5);
   }
 }

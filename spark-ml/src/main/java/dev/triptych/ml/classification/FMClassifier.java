@@ -70,7 +70,7 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
     FactorizationMachine machine =
         new FactorizationMachine(
             new LogisticLoss(),
-            statistics.numFeatures(),
+            rows.modelWidth(false),
             getFactorSize(),
             getFitLinear(),
             getFitIntercept(),
@@ -81,7 +81,7 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
   }
 
   private FMClassificationModel withSummary(Dataset<?> dataset, DatasetRows rows, Fit fit) {
-    FMClassificationModel model = (FMClassificationModel) fit.mllibModel(uid());
+    FMClassificationModel model = rows.widened((FMClassificationModel) fit.mllibModel(uid()));
     var summaryModel =
         copyValues(model.copy(ParamMap.empty()), ParamMap.empty()).findSummaryModel();
     return (FMClassificationModel)

@@ -68,7 +68,7 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
     FactorizationMachine machine =
         new FactorizationMachine(
             new SquaredLoss(),
-            statistics.numFeatures(),
+            rows.modelWidth(false),
             getFactorSize(),
             getFitLinear(),
             getFitIntercept(),
@@ -80,7 +80,7 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
     }
     Objective objective = new Objective(machine, getRegParam() / 2);
     return Fit.of(this, rows, objective, start)
-        .map(fit -> (FMRegressionModel) fit.mllibModel(uid()));
+        .map(fit -> rows.widened((FMRegressionModel) fit.mllibModel(uid())));
   }
 
   @Override
