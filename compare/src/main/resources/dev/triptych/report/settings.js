@@ -47,6 +47,11 @@ function facts(id, entries) {
   }
 }
 
+/** A plan names a penalty only if it replaces the problem's λ. */
+function hasWeightDecay() {
+  return runs.every((run) => (run.plan || []).some(({ topic }) => topic === "Penalty"));
+}
+
 function drawFacts() {
   const { rows, features, nonzeros } = file.data;
   facts("data-facts", [
@@ -57,7 +62,7 @@ function drawFacts() {
     ["Test examples", file.data.testRows === undefined ? undefined : count(file.data.testRows)],
     ...Object.entries(file.data.details || {}),
     ["Problem", problem.name],
-    ["λ", number(problem.lambda)],
+    ["λ", hasWeightDecay() ? "none; the plan uses weight decay" : number(problem.lambda)],
     ["Intercept", problem.intercept ? "yes, not penalized" : "no"],
     ["Target F", problem.target],
     ["Optimum F*", problem.optimum],

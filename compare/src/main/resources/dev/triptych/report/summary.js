@@ -4,7 +4,7 @@
 function drawVerdict() {
   const data = file.data.name || "your data";
   document.title = problem.name + " on " + data + " · Triptych";
-  byId("facts").textContent = [data, count(file.data.rows) + " rows", count(file.data.features) + " features", problem.name, "λ = " + number(problem.lambda)].join("  ·  ");
+  byId("facts").textContent = [data, count(file.data.rows) + " rows", count(file.data.features) + " features", problem.name, hasWeightDecay() ? "weight decay" : "λ = " + number(problem.lambda)].join("  ·  ");
   byId("headline").append(...prose(verdict.headline));
   byId("reason").append(...prose(verdict.reason));
   byId("precision").append(...prose(verdict.precision));

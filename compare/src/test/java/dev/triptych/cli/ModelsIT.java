@@ -108,7 +108,7 @@ class ModelsIT {
     assertThat(metric(runs, "sync")).isGreaterThanOrEqualTo(0.92);
   }
 
-  /** Step size and schedule were chosen on the last 10,000 training rows (docs/benchmarks.md). */
+  /** Step size and schedule were chosen on the last 10,000 training rows. */
   @Test
   void aNetworkLearnsMnistInAllThreeModes() throws Exception {
     JsonNode runs =

@@ -7,6 +7,7 @@ import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.EarlyStopping;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
@@ -163,6 +164,10 @@ record PlanText(Plan plan) {
     if (validation != null) {
       run +=
           ", or until " + number(validation.patience()) + " epochs bring no lower validation loss";
+      if (!Standardization.isAffine(plan.transform().objective().model())
+          && validation.patience() < EarlyStopping.PLATEAU_PATIENCE) {
+        run += ", " + number(EarlyStopping.PLATEAU_PATIENCE) + " while a constant is as good";
+      }
     }
     Double target = plan.request().limits().target();
     lines.add(

@@ -15,7 +15,7 @@ public final class EarlyStopping {
   private static final double SLACK = 0.1;
 
   /** Factors can rest near their start for several epochs before they grow. */
-  private static final double PLATEAU_PATIENCE = 10;
+  public static final double PLATEAU_PATIENCE = 10;
 
   /** One validation during a run. */
   public record Check(Progress at, Validation result) {}
