@@ -12,6 +12,8 @@ from typing import Any
 
 import numpy as np
 import scipy.sparse as sp
+import snapml
+import workloads
 from implicit.cpu.als import AlternatingLeastSquares
 from scipy.sparse.linalg import lsqr
 from sklearn.neural_network import MLPClassifier
@@ -87,3 +89,13 @@ def implicit_als(user: Any, item: Any, params: dict[str, Any], seed: int) -> Sco
 def network(pixels: Any, digits: Any, test: Any, seed: int) -> Scorer:
     model = MLPClassifier((128,), max_iter=10, random_state=seed).fit(pixels.astype(np.float32), digits)
     return lambda: model.predict(test)
+
+
+def snap_ml(folder: Path, max_iter: int = 100) -> tuple[Any, float]:
+    """Reads the rows and fits a logistic regression with two threads. Returns the weights and the intercept."""
+    xs, ys = zip(*workloads.read(folder))
+    x, y = sp.vstack(xs).tocsr() if sp.issparse(xs[0]) else np.vstack(xs), np.concatenate(ys)
+    model = snapml.LogisticRegression(
+        regularizer=workloads.LAMBDA * len(y), fit_intercept=True, n_jobs=2, max_iter=max_iter
+    ).fit(x, y)
+    return np.ravel(model.coef_).astype(float), float(np.ravel(model.intercept_)[0])

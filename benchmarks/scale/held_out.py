@@ -6,18 +6,35 @@ import argparse
 import importlib
 import itertools
 import json
-import statistics
+import math
 import sys
 import tempfile
 import time
 from pathlib import Path
-from typing import Any
+from statistics import median
+from typing import Any, NamedTuple
 
 import problems
 import solvers
 
+import triptych
+
 ESTIMATORS = ["sync", "async", "gossip", "mllib"]
-PEERS = ["native", "implicit", "sklearn", "biases", "constant"]
+# The problems behind the table of docs/benchmarks.md, each with its peers.
+SUITE = {
+    "pairs": ["native"],
+    "ratings": ["native", "mllib"],
+    "plays": ["implicit", "mllib"],
+    "digits": ["sklearn"],
+    "wide": ["snapml"],
+}
+PEERS = ["native", "implicit", "sklearn", "snapml", "biases", "constant"]
+
+
+class Fit(NamedTuple):
+    seconds: float
+    metric: float
+    trace: list[Any]
 
 
 def parse(arguments: list[str]) -> argparse.Namespace:
@@ -28,11 +45,12 @@ def parse(arguments: list[str]) -> argparse.Namespace:
         epilog=epilog,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    parser.add_argument("problem", choices=problems.ALL)
-    parser.add_argument("solvers", nargs="+", choices=[*ESTIMATORS, *PEERS])
+    parser.add_argument("problem", choices=[*problems.ALL, "all"], help=f"all is {', '.join(SUITE)}")
+    parser.add_argument("solvers", nargs="+", choices=[*ESTIMATORS, *PEERS, "peers"])
     parser.add_argument("--seeds", type=int, nargs="+", default=[1], help="of the data and of the fit")
     parser.add_argument("--param", action="append", default=[], metavar="NAME=A,B", help="fits all combinations")
     parser.add_argument("--runs", type=int, default=0, help="repeats each fit, and prints the medians")
+    parser.add_argument("--target", type=float, help="prints the training seconds to this validation loss")
     parser.add_argument("--master", default="local[2]")
     parser.add_argument("--heap", default="4g", help="of the driver and of each executor")
     parser.add_argument("--conf", action="append", default=[], metavar="KEY=VALUE")
@@ -60,32 +78,50 @@ def _estimator(problem: problems.Problem, solver: str, params: dict[str, Any], s
 
 def _run(
     spark: Any, problem: problems.Problem, folder: str, solver: str, params: dict[str, Any], seed: int
-) -> tuple[float, float]:
-    """Returns the seconds and the metric of one fit."""
+) -> Fit:
     start = time.monotonic()
-    if solver in ESTIMATORS:
-        model = _estimator(problem, solver, params, seed).fit(spark.read.parquet(folder))
-        seconds, scores = time.monotonic() - start, problem.predict(model)
-    else:
+    if solver not in ESTIMATORS:
         predict = problem.peers[solver]()
-        seconds, scores = time.monotonic() - start, predict()
-    return seconds, problem.metric(scores)
+        return Fit(time.monotonic() - start, problem.metric(predict()), [])
+    model = _estimator(problem, solver, params, seed).fit(spark.read.parquet(folder))
+    seconds = time.monotonic() - start
+    has_trace = solver != "mllib" and problem.estimator != "recommendation.ALS"
+    return Fit(seconds, problem.metric(problem.predict(model)), triptych.trace(model).collect() if has_trace else [])
+
+
+def _seconds_to(target: float, trace: list[Any]) -> float:
+    return min((point.seconds for point in trace if (point.validationLoss or math.inf) <= target), default=math.inf)
+
+
+def _describe(fits: list[Fit], metric_name: str, target: float | None) -> str:
+    """Leaves the first of several fits out of the medians."""
+    warm = fits[1:] or fits
+    first = f" (first {fits[0].seconds:.1f} s)" if len(fits) > 1 else ""
+    text = f"{median(fit.seconds for fit in warm):.1f} s{first}, {metric_name} {median(fit.metric for fit in warm):.4f}"
+    ends = [fit.trace[-1] for fit in warm if fit.trace]
+    if ends:
+        text += f", {median(end.epochs for end in ends):.0f} epochs"
+        text += f" of {median(end.seconds / end.epochs for end in ends):.2f} s"
+    if ends and target is not None:
+        text += f", target after {median(_seconds_to(target, fit.trace) for fit in warm):.1f} s"
+    return text
 
 
 def main(arguments: list[str], jar: Path) -> int:
     options = parse(arguments)
     spark = solvers.session(str(jar), options)
-    for seed in options.seeds:
+    for name, seed in itertools.product(SUITE if options.problem == "all" else [options.problem], options.seeds):
         with tempfile.TemporaryDirectory() as folder:
-            problem = problems.ALL[options.problem](Path(folder), seed)
+            problem = problems.ALL[name](Path(folder), seed)
+            peers = SUITE.get(name, list(problem.peers))
+            chosen = [solver for each in options.solvers for solver in (peers if each == "peers" else [each])]
             known = [*ESTIMATORS, *problem.peers]
-            if not set(options.solvers) <= set(known):
-                print(f"{options.problem}: expected solvers among {', '.join(known)}", file=sys.stderr)
+            if not set(chosen) <= set(known):
+                print(f"{name}: expected solvers among {', '.join(known)}", file=sys.stderr)
                 return 2
-            for params, solver in itertools.product(_grid(options.param), options.solvers):
-                runs = [_run(spark, problem, folder, solver, params, seed) for _ in range(1 + options.runs)]
-                seconds, metric = map(statistics.median, zip(*runs[1:] or runs))
-                name = " ".join([solver, *(f"{key}={value}" for key, value in params.items())])
-                first = f" (first {runs[0][0]:.1f} s)" if options.runs else ""
-                print(f"seed {seed}, {name}: {seconds:.1f} s{first}, {problem.metric_name} {metric:.4f}", flush=True)
+            for params, solver in itertools.product(_grid(options.param), chosen):
+                fits = [_run(spark, problem, folder, solver, params, seed) for _ in range(1 + options.runs)]
+                label = " ".join([solver, *(f"{key}={value}" for key, value in params.items())])
+                result = _describe(fits, problem.metric_name, options.target)
+                print(f"{name}, seed {seed}, {label}: {result}", flush=True)
     return 0

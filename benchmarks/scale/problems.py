@@ -14,6 +14,7 @@ import pandas as pd
 import pyarrow.parquet as pq
 import scipy.sparse as sp
 import workloads
+from pyspark.ml.linalg import SparseMatrix
 from sklearn.datasets import load_svmlight_file
 
 NUM_FILES = 4
@@ -51,7 +52,14 @@ def _fetch(name: str) -> list[str]:
 
 
 def _machine_scores(x: Any, linear: Any, factors: Any) -> Any:
-    return x @ linear + ((x @ factors) ** 2 - x.power(2) @ factors**2).sum(1) / 2
+    return x @ linear + (((x @ factors) ** 2).sum(1) - x.power(2) @ np.einsum("jf,jf->j", factors, factors)) / 2
+
+
+def _array(matrix: Any) -> Any:
+    """PySpark's toArray loops over the rows of a sparse matrix in Python."""
+    if not isinstance(matrix, SparseMatrix):
+        return matrix.toArray()
+    return sp.csr_matrix((matrix.values, matrix.rowIndices, matrix.colPtrs), (matrix.numRows, matrix.numCols)).toarray()
 
 
 def _clicks(folder: Path, seed: int, sizes: Any, num_rows: int, scale: float) -> Problem:
@@ -69,7 +77,7 @@ def _clicks(folder: Path, seed: int, sizes: Any, num_rows: int, scale: float) ->
         {},
         "log loss",
         lambda predicted: baselines.log_loss(predicted, y[num_rows:]),
-        lambda model: model.intercept + _machine_scores(x[num_rows:], model.linear.toArray(), model.factors.toArray()),
+        lambda model: model.intercept + _machine_scores(x[num_rows:], model.linear.toArray(), _array(model.factors)),
         {
             "native": lambda: baselines.hogwild(*_read_vectors(folder, "indices"), columns[num_rows:], 8, True, seed),
             "constant": lambda: lambda: np.log(share / (1 - share)),
@@ -80,6 +88,16 @@ def _clicks(folder: Path, seed: int, sizes: Any, num_rows: int, scale: float) ->
 def pairs(folder: Path, seed: int) -> Problem:
     """500,000 clicks with pairwise effects of 16 fields."""
     return _clicks(folder, seed, np.geomspace(4, 1 << 14, 16), 500_000, 0.25)
+
+
+def rare_pairs(folder: Path, seed: int) -> Problem:
+    """200,000 such clicks with 2^24 features, most of which never occur."""
+    return _clicks(folder, seed, np.geomspace(4, 1 << 20, 16), 200_000, 0.25)
+
+
+def many_rare_pairs(folder: Path, seed: int) -> Problem:
+    """Ten times as many rows."""
+    return _clicks(folder, seed, np.geomspace(4, 1 << 20, 16), 2_000_000, 0.25)
 
 
 def few_pairs(folder: Path, seed: int) -> Problem:
@@ -242,5 +260,26 @@ def claims(folder: Path, seed: int) -> Problem:
     )
 
 
-_PROBLEMS = pairs, few_pairs, ratings, plays, movielens, text, digits, claims
+def wide(folder: Path, seed: int) -> Problem:
+    """2 million hashed clicks with 2^20 features, for logistic regression."""
+    parts = workloads.clicks(21, seed)
+    test, labels = next(parts)
+    for number, (x, y) in enumerate(parts):
+        workloads.write(x, y, folder / f"{number}.parquet")
+
+    def library() -> baselines.Scorer:
+        weights, intercept = baselines.snap_ml(folder)
+        return lambda: test @ weights + intercept
+
+    return Problem(
+        "classification.LogisticRegression",
+        {"regParam": workloads.LAMBDA, "standardization": False},
+        "log loss",
+        lambda scores: baselines.log_loss(scores, labels),
+        lambda model: test @ model.coefficients.toArray() + model.intercept,
+        {"snapml": library},
+    )
+
+
+_PROBLEMS = pairs, rare_pairs, many_rare_pairs, few_pairs, ratings, plays, movielens, text, digits, claims, wide
 ALL = {make.__name__.replace("_", "-"): make for make in _PROBLEMS}

@@ -10,6 +10,7 @@ from pathlib import Path
 from statistics import median
 
 import held_out
+import slow_host
 import solvers
 import workloads
 
@@ -34,7 +35,8 @@ def suite(real_data: str) -> list[list[str]]:
 def parse(arguments: list[str]) -> argparse.Namespace:
     epilog = (
         "benchmark-scale all LIBSVM_FILE runs every comparison on wide, dense and that real data;"
-        " benchmark-scale held-out --help lists the problems of the other models."
+        " benchmark-scale held-out --help lists the problems of the other models;"
+        " benchmark-scale slow-host fits them on four test hosts, of which one is five times slower."
     )
     parser = argparse.ArgumentParser("benchmark-scale", description=__doc__, epilog=epilog)
     parser.add_argument("data", help="clicks:ROWS, dense:ROWS or a LIBSVM file with two classes")
@@ -83,6 +85,8 @@ def measure(solver: str, folder: Path, options: argparse.Namespace) -> str:
 def main(arguments: list[str]) -> int:
     if arguments[:1] == ["held-out"]:
         return held_out.main(arguments[1:], JAR)
+    if arguments[:1] == ["slow-host"]:
+        return slow_host.main(arguments[1:], JAR)
     if len(arguments) == 2 and arguments[0] == "all":
         runs = suite(arguments[1])
         parse(runs[-1])  # Rejects a missing file before the long runs.

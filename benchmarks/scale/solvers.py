@@ -16,9 +16,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+import baselines
 import numpy as np
 import pyspark
-import scipy.sparse as sp
 import workloads
 from pyspark.ml import classification as mllib
 from pyspark.sql import SparkSession
@@ -31,7 +31,8 @@ TIMEOUT_SECONDS = 4 * 3600
 
 
 def _spark_settings(options: Namespace) -> dict[str, str]:
-    os.environ.update(SPARK_LOCAL_IP="127.0.0.1", SPARK_HOME=pyspark.__path__[0], SPARK_SCALA_VERSION="2.13")
+    os.environ.setdefault("SPARK_LOCAL_IP", "127.0.0.1")
+    os.environ.update(SPARK_HOME=pyspark.__path__[0], SPARK_SCALA_VERSION="2.13")
     return {
         "spark.master": options.master,
         "spark.driver.memory": options.heap,
@@ -133,28 +134,25 @@ def straggler(jar: str, folder: Path, options: Namespace) -> Iterator[Measuremen
 
 
 def memory_bandwidth() -> Iterator[Measurements]:
-    """Reads 1 GB sequentially with two threads, five times."""
+    """Reads 1 GB sequentially with two threads, five times; then multiplies float64 matrices with native BLAS."""
     halves = [np.ones(62_500_000, np.int64) for _ in range(2)]
+    matrix = np.ones((3000, 3000))
     with ThreadPoolExecutor(2) as threads:
         while True:
             start = time.monotonic()
             list(threads.map(np.max, halves * 5))
-            yield {"GB per s": 5 / (time.monotonic() - start)}
+            middle = time.monotonic()
+            np.matmul(matrix, matrix)
+            flops = 2 * len(matrix) ** 3 / (time.monotonic() - middle)
+            yield {"GB per s": 5 / (middle - start), "GFLOP per s": flops / 1e9}
 
 
 def snap_ml(folder: Path, options: Namespace) -> Iterator[Measurements]:
     """Times reading and fitting with two threads."""
-    import snapml
-
     while True:
         start = time.monotonic()
-        xs, ys = zip(*workloads.read(folder))
-        x, y = sp.vstack(xs).tocsr() if sp.issparse(xs[0]) else np.vstack(xs), np.concatenate(ys)
-        model = snapml.LogisticRegression(
-            regularizer=workloads.LAMBDA * len(y), fit_intercept=True, n_jobs=2, max_iter=options.max_iter
-        ).fit(x, y)
+        weights, intercept = baselines.snap_ml(folder, options.max_iter)
         seconds = time.monotonic() - start
-        weights, intercept = np.ravel(model.coef_).astype(float), float(np.ravel(model.intercept_)[0])
         yield {"seconds": seconds, "objective": workloads.objective(folder, weights, intercept)}
 
 

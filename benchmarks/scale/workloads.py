@@ -20,9 +20,9 @@ ROWS_PER_FILE = 100_000
 Part = tuple[Any, Any]  # A feature matrix, dense or CSR, and labels 0 and 1.
 
 
-def clicks(num_files: int) -> Iterator[Part]:
+def clicks(num_files: int, seed: int = 7) -> Iterator[Part]:
     """13 log-counts and 26 Zipf-distributed categories, hashed into 2^20 features."""
-    random, width, rows = np.random.default_rng(7), 1 << 20, ROWS_PER_FILE
+    random, width, rows = np.random.default_rng(seed), 1 << 20, ROWS_PER_FILE
     weights, buckets, offset = random.normal(0, 0.3, width), (width - 13) // 26, None
     for _ in range(num_files):
         ranks = (np.geomspace(4, 1e7, 26) ** random.random((rows, 26))).astype(np.int64)
