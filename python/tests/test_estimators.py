@@ -111,6 +111,14 @@ def test_the_trace_says_how_the_objective_fell(data):
 
 
 @classic_only
+def test_a_recommender_says_that_it_has_no_trace(spark):
+    model = ALS(rank=2, maxIter=1).fit(spark.createDataFrame([(0, 0, 1.0), (1, 1, 2.0)], ["user", "item", "rating"]))
+
+    with pytest.raises(TypeError, match="no training summary"):
+        triptych.trace(model)
+
+
+@classic_only
 def test_explain_gives_the_plan_that_fit_executes(data):
     logistic = LogisticRegression(mode="async", numWorkers=2, regParam=0.01)
     assert "Refinement:  synchronous L-BFGS" in logistic.explain(data)

@@ -13,6 +13,7 @@ import importlib
 import warnings
 from typing import Any, Optional
 
+from pyspark.ml.recommendation import ALSModel
 from pyspark.sql import DataFrame, SparkSession
 from pyspark.sql.utils import is_remote
 
@@ -45,9 +46,7 @@ def trace(model: object) -> DataFrame:
 
     model : what ``fit`` has returned, in this session
     """
-    spark = SparkSession.active()
-    run = spark._jvm.dev.triptych.ml.RunSummary.of(model._java_obj.summary())
-    return DataFrame(run.trace(), spark)
+    return DataFrame(_run(model).trace(), SparkSession.active())
 
 
 def plan(model: object) -> str:
@@ -55,7 +54,13 @@ def plan(model: object) -> str:
 
     model : what ``fit`` has returned, in this session
     """
-    return SparkSession.active()._jvm.dev.triptych.ml.RunSummary.of(model._java_obj.summary()).plan()
+    return _run(model).plan()
+
+
+def _run(model: Any) -> Any:
+    if isinstance(model, ALSModel):
+        raise TypeError("an ALSModel has no training summary in MLlib; the estimator's explain() returns its plan")
+    return SparkSession.active()._jvm.dev.triptych.ml.RunSummary.of(model._java_obj.summary())
 
 
 _MOVED = {
