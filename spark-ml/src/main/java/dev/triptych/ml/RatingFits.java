@@ -176,9 +176,10 @@ public final class RatingFits implements AutoCloseable {
         () ->
             given == null
                 ? null
-                : byUser
-                    .zip(matrix.byUser(given))
-                    .map(both -> RatingRows.withContext(both._1(), both._2()));
+                : matrix.byWorker(
+                    byUser
+                        .zip(matrix.byUser(given))
+                        .map(both -> RatingRows.withContext(both._1(), both._2())));
     return new ModeTraining(als, null, validation, List.of(solver))
         .solver(
             new Objective(model, 0),

@@ -139,6 +139,15 @@ public final class RatingMatrix implements AutoCloseable {
   }
 
   /**
+   * Reads a view of {@link #byUser()} in one task per worker, whose executor then caches its
+   * blocks.
+   */
+  public JavaRDD<ExampleBlock> byWorker(JavaRDD<ExampleBlock> view) {
+    int count = view.getNumPartitions();
+    return GroupedRdd.concat(view, GroupedRdd.consecutive(count, count / numWorkers));
+  }
+
+  /**
    * Assigns the blocks of {@link #byUser()} to the workers; they stay cached until {@link #close}.
    */
   public SummarizedData forWorkers(JavaRDD<ExampleBlock> byUser, Choice<Integer> workers) {

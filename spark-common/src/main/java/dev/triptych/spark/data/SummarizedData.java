@@ -149,7 +149,8 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
             summary.profile(),
             null,
             TrainingData.ROW_ORDER_BYTES * data.numStored()),
-        all.parts
+        // In one task per worker, so that its blocks are cached on one executor.
+        all.toJavaRDD()
             .filter(block -> block.label(0) < split.numUsers())
             .map(block -> RatingRows.withContext(split.training(block), split.heldOut(block))));
   }

@@ -1,0 +1,32 @@
+package dev.triptych.spark.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.testing.SparkSessions;
+import org.apache.spark.api.java.JavaRDD;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class HeldOutRatingsIT {
+  /** Their job is the first to read the blocks, and so decides which executor caches each. */
+  @Test
+  void aWorkersBlocksAreReadByOneTask() {
+    try (RatingTable table =
+            RatingTable.read(
+                SparkSessions.local2()
+                    .range(1_100_000)
+                    .selectExpr("id % 1000 AS user", "id div 1000 AS item", "1 AS rating"));
+        RatingMatrix matrix = new RatingMatrix(table, 2, 1)) {
+      JavaRDD<ExampleBlock> blocks = matrix.byUser();
+      SummarizedData.Split split =
+          matrix.forWorkers(blocks, new Choice<>(2, "")).holdOutRatings(1000, 1);
+
+      assertThat(blocks.getNumPartitions()).isEqualTo(4);
+      assertThat(split.validation().getNumPartitions()).isEqualTo(2);
+      assertThat(matrix.byWorker(blocks).getNumPartitions()).isEqualTo(2);
+    }
+  }
+}
