@@ -62,9 +62,8 @@ class DatasetsIT {
     Path mirrored = DatasetMirror.assumePresent("abalone/abalone.train.libsvm.gz");
     String mirror = mirrored.getParent().getParent().toUri().toString();
     // An earlier run may have left the file in the cache.
-    Files.delete(
-        Path.of(
-            CommandLineRun.of("datasets", "fetch", "abalone", "--mirror", mirror).out().strip()));
+    String cached = CommandLineRun.of("datasets", "fetch", "abalone", "--mirror", mirror).out();
+    Files.delete(Path.of(cached.strip().replace(" (cached)", "")));
     Path bad = Files.createDirectories(dir.resolve("bad/abalone"));
     byte[] bytes = Files.readAllBytes(mirrored);
     bytes[1000] ^= 1;
