@@ -10,10 +10,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The main job on two executor processes: servers as executor plugin, gossip between executors over
@@ -26,9 +25,18 @@ class LocalClusterIT {
 
   private final Map<String, String> changedProperties = new LinkedHashMap<>();
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void theMainJobRunsOnTwoExecutorProcesses(boolean secure) throws IOException {
+  @Test
+  @Tag("extended")
+  void theMainJobRunsOnTwoExecutorProcesses() throws IOException {
+    runMainJob(false);
+  }
+
+  @Test
+  void theMainJobRunsWithAuthenticationAndEncryption() throws IOException {
+    runMainJob(true);
+  }
+
+  private void runMainJob(boolean secure) throws IOException {
     SparkSessions.localClusterProperties(secure ? SECURITY : Map.of()).forEach(this::setProperty);
     Path out = folder.resolve("out");
     CommandLineRun run =
