@@ -12,7 +12,7 @@ record HostedWorkers(List<Worker> workers, Stragglers stragglers) {
   /** Adds what these workers compute for a sum, worker by worker, and notes their times. */
   void addParts(double[] sum, double[] shared, Workers.Round round, WorkerTimes times)
       throws Exception {
-    if (stragglers.isNone() || workers.size() == 1) {
+    if (!stragglers.isThrottled() || workers.size() == 1) {
       // Without delays to sleep through, threads would only compete for the task's one core.
       for (Worker worker : workers) {
         addPart(sum, shared, round, worker, times);

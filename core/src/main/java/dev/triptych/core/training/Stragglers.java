@@ -81,6 +81,11 @@ public record Stragglers(
     return withSlowWorkers(Map.of());
   }
 
+  /** Returns true if mini-batches or passes have a minimum duration. */
+  public boolean isThrottled() {
+    return delayNanos > 0;
+  }
+
   /** Whether any worker's mini-batch is ever prolonged. */
   public boolean isNone() {
     return delayNanos == 0 && !anySlow();

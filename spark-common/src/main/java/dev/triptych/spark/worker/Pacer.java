@@ -4,8 +4,9 @@ import dev.triptych.core.training.Stragglers;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Makes a worker's mini-batches take as long as {@link Stragglers} says, and adds up the time. One
- * worker thread only.
+ * Makes a worker's mini-batches take as long as {@link Stragglers} says, and adds up the time. A
+ * throttled worker sleeps. An unthrottled straggler keeps its core busy, because other workers
+ * would otherwise gain its CPU time. One worker thread only.
  */
 public final class Pacer {
   private final Stragglers stragglers;
@@ -25,10 +26,10 @@ public final class Pacer {
   }
 
   /**
-   * Sleeps until mini-batch {@code step}, begun at {@code startNanos} ({@link System#nanoTime}),
-   * has taken its time.
+   * Waits until mini-batch {@code step}, begun at {@code startNanos} ({@link System#nanoTime}), has
+   * taken its time.
    *
-   * @throws InterruptedException if the thread is interrupted while sleeping
+   * @throws InterruptedException if the thread is interrupted while waiting
    */
   public void finish(long step, long startNanos) throws InterruptedException {
     finish(step, 1, startNanos);
@@ -48,15 +49,19 @@ public final class Pacer {
         total += stragglers.totalNanos(worker, first + k, shareOfPass, each);
       }
       long end = startNanos + total - overslept;
-      sleepUntil(end);
+      waitUntil(end);
       overslept = Math.min(total, System.nanoTime() - end);
     }
     busyNanos += System.nanoTime() - startNanos;
   }
 
-  private static void sleepUntil(long end) throws InterruptedException {
+  private void waitUntil(long end) throws InterruptedException {
     for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
-      LockSupport.parkNanos(left);
+      if (stragglers.isThrottled()) {
+        LockSupport.parkNanos(left);
+      } else {
+        Thread.onSpinWait();
+      }
       if (Thread.interrupted()) {
         throw new InterruptedException();
       }
