@@ -15,17 +15,18 @@ import subprocess
 import sys
 import time
 from dataclasses import dataclass
-from itertools import combinations, permutations
+from itertools import combinations
 from pathlib import Path
 from statistics import median, quantiles
 from typing import Any
 
 import clusters
 import parallelism
-from driver import seconds_to_target
 
 DRIVER = Path(__file__).with_name("driver.py")
 TOLERATED_RATIO = 1.2
+MAX_DEFAULT_SECONDS = 60
+MIN_STRAGGLER_COST = 0.95
 MAX_SIMULATED_ROWS = 500_000
 SHAPES = {
     "narrow": "synthetic:clicklog,rows={},test=0",
@@ -55,7 +56,7 @@ class Configuration:
     @property
     def options(self) -> list[str]:
         data = SHAPES[self.shape].format(self.rows).split()
-        return ["--data", *data, "--workers", str(self.workers), "--no-control"]
+        return ["--data", *data, "--workers", str(self.workers), "--no-control", "--best-effort-only"]
 
     def costs(self, out: Path) -> Path:
         return out / f"costs-{self.cluster}-{self.workers}.yaml"
@@ -83,8 +84,12 @@ def read(file: Path) -> Any:
 
 def medians(folder: Path) -> dict[str, float]:
     """Returns each mode's seconds to 1% relative suboptimality on homogeneous workers."""
-    entries = read(folder / "runs.json")["verdict"]["contests"][0]["entries"]
-    return {entry["label"]: entry.get("seconds", math.inf) for entry in entries}
+    file = read(folder / "runs.json")
+    return {
+        " ".join([run["mode"], run["settings"].get("aggregation", "")]).strip(): entry.get("seconds", math.inf)
+        for entry in file["verdict"]["contests"][0]["entries"]
+        for run in [file["runs"][entry["run"]]]
+    }
 
 
 def compare_and_follow(kind: str, chosen: list[Configuration], out: Path) -> None:
@@ -148,7 +153,7 @@ def simulation(configurations: list[Configuration], out: Path) -> bool:
                 factors.append(guess / seconds)
         errors += [max(factor, 1 / factor) for factor in factors]
         ratio_errors += [max(one / other, other / one) for one, other in combinations(factors, 2)]
-        regrets.append(measured.get(min(simulated, key=simulated.__getitem__), math.inf) / min(measured.values()))
+        regrets.append(measured[min(measured, key=lambda mode: simulated.get(mode, math.inf))] / min(measured.values()))
     for name, values in {"times": errors, "ratios of two modes": ratio_errors}.items():
         spread = f"median {median(values):.2f}, 80th percentile {quantiles(values, n=5)[3]:.2f}, max {max(values):.2f}"
         print(f"error factors of {len(values)} {name}: {spread}", file=sys.stderr)
@@ -156,40 +161,43 @@ def simulation(configurations: list[Configuration], out: Path) -> bool:
     return True
 
 
-def straggler_speedups(file: Any) -> list[str]:
-    """Returns the modes whose slowest run with a straggler beat their fastest without one."""
-    target = file["verdict"]["level"]["objective"]
-    even, slowed = (
-        {each["label"]: [seconds_to_target(file["runs"][i], target) for i in each["runs"]] for each in kind["entries"]}
-        for kind in file["verdict"]["contests"]
-    )
-    return [label for label in slowed if max(slowed[label]) < min(even[label])]
+def straggler_costs(contests: list[Any]) -> list[float]:
+    """Returns each mode's median with a straggler over that without, for both questions."""
+    seconds = {
+        (contest["question"], entry["label"], contest["slowed"]): entry.get("seconds", math.inf)
+        for contest in contests
+        for entry in contest["entries"]
+    }
+    return [value / seconds[question, label, False] for (question, label, slowed), value in seconds.items() if slowed]
+
+
+def contradicts(one: Any, other: Any) -> bool:
+    """Each contest finds the other's fastest mode clearly slower than its own."""
+    return bool(one["first"][0] not in other["first"] and other["first"][0] not in one["first"])
 
 
 def stability(repeats: int, out: Path) -> bool:
-    """Two runs contradict each other if one recommends a mode that the other finds clearly slower."""
-    print("workers,run,seconds,fastest,fastest_with_straggler,faster_with_straggler")
-    passed = True
-    for workers in (4, 2):
-        ties = []
-        for repeat in range(1, repeats + 1):
-            folder = out / f"default-{workers}-{repeat}"
-            if not folder.exists():
-                command = [str(clusters.HOME / "bin" / "triptych"), "compare", "--workers", str(workers)]
-                start = time.monotonic()
-                subprocess.run([*command, "--out", str(folder)], capture_output=True, check=True, timeout=600)
-                (folder / "seconds").write_text(f"{time.monotonic() - start:.0f}")
-            file = read(folder / "runs.json")
-            first = [contest["first"] for contest in file["verdict"]["contests"]]
-            speedups = straggler_speedups(file)
-            cells = [" or ".join(labels) for labels in (*first, speedups)]
-            print(workers, repeat, (folder / "seconds").read_text(), *cells, sep=",", flush=True)
-            ties.append(first[0])
-            passed &= not speedups
-        contradictions = sum(one[0] not in other for one, other in permutations(ties, 2))
-        print(f"{workers} workers: {contradictions} contradictions", file=sys.stderr)
-        passed &= contradictions == 0
-    return passed
+    print("run,seconds,ending,least_straggler_cost,fewest_points,best_effort,straggler,same_optimizer,straggler")
+    passed, results = True, []
+    for repeat in range(1, repeats + 1):
+        folder = out / f"default-{repeat}"
+        if not folder.exists():
+            command = [str(clusters.HOME / "bin" / "triptych"), "compare", "--out", str(folder)]
+            start = time.monotonic()
+            subprocess.run(command, capture_output=True, check=True, timeout=600)
+            (folder / "seconds").write_text(f"{time.monotonic() - start:.0f}")
+        file, seconds = read(folder / "runs.json"), int((folder / "seconds").read_text())
+        contests, ending = file["verdict"]["contests"], file["protocol"]["ending"]
+        cost = min(straggler_costs(contests), default=math.nan)
+        points = min(len(run["trace"]) for run in file["runs"])
+        winners = [" or ".join(contest["first"]) for contest in contests]
+        print(repeat, seconds, ending, f"{cost:.2f}", points, *winners, sep=",", flush=True)
+        passed &= seconds <= MAX_DEFAULT_SECONDS and ending == "complete" and cost >= MIN_STRAGGLER_COST
+        results += [contest for contest in contests if contest["first"]]
+    pairs = [(one, other) for one, other in combinations(results, 2) if one["title"] == other["title"]]
+    contradictions = sum(contradicts(one, other) for one, other in pairs)
+    print(f"{contradictions} contradictions", file=sys.stderr)
+    return passed and contradictions == 0
 
 
 def main() -> int:

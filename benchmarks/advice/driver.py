@@ -39,9 +39,10 @@ def seconds_to_target(run: dict[str, Any], target: float) -> float:
 
 
 def train(spark: Any, command: str, target: float, turn: int, out: Path) -> list[float]:
-    """Runs a printed command with seeds that the comparison did not use."""
+    """Runs a printed command to the level, with seeds that the comparison did not use."""
     seeds = ["--seed", str(100 + RUNS_PER_TURN * turn), "--seeds", str(RUNS_PER_TURN)]
-    execute(spark, [*shlex.split(command)[1:], *seeds, "--no-weights", "--out", str(out)])
+    end = ["--target", repr(target), "--epochs", "200"]
+    execute(spark, [*shlex.split(command)[1:], *seeds, *end, "--no-weights", "--out", str(out)])
     file = json.loads((out / "runs.json").read_text())
     return [seconds_to_target(run, target) for run in file["runs"]]
 

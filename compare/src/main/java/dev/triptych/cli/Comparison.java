@@ -59,7 +59,8 @@ public final class Comparison {
       graph STRUCT<spectralGap: DOUBLE>,
       workers ARRAY<STRUCT<worker: INT, batches: LONG, computeSeconds: DOUBLE, waitSeconds: DOUBLE>>,
       trace ARRAY<STRUCT<seconds: DOUBLE, epochs: DOUBLE, updates: LONG, objective: DOUBLE,
-        testMetric: DOUBLE, bytes: LONG, consensusDistance: DOUBLE, maxStaleness: INT, phase: STRING>>
+        testMetric: DOUBLE, bytes: LONG, consensusDistance: DOUBLE, maxStaleness: INT, phase: STRING,
+        validationLoss: DOUBLE, validationMetric: DOUBLE>>
       """;
 
   private final SparkSession spark;
@@ -176,9 +177,9 @@ public final class Comparison {
    * on the training clock, {@code epochs}, {@code updates}, {@code objective}, {@code
    * suboptimality} (objective − optimum, where that is known), {@code testMetric}, {@code bytes}
    * sent so far, {@code consensusDistance} and {@code maxStaleness}; null where they mean nothing.
-   * The last columns are {@code conditions}, which says what was throttled or simulated, and {@code
-   * phase}: {@code warm-start}, {@code main}, {@code refinement} or {@code pruning}, or null for a
-   * run without a plan.
+   * {@code conditions} says what was throttled or simulated, and {@code phase} is {@code
+   * warm-start}, {@code main}, {@code refinement} or {@code pruning}, or null for a run without a
+   * plan. {@code validationLoss} and {@code validationMetric} are those of held-out rows.
    */
   public Dataset<Row> trace() {
     Double optimum = runs.problem().optimum();
@@ -187,7 +188,8 @@ public final class Comparison {
         """
         run, mode, point.seconds, point.epochs, point.updates, point.objective,
         point.objective - CAST(%s AS DOUBLE) AS suboptimality, point.testMetric, point.bytes,
-        point.consensusDistance, point.maxStaleness, conditions, point.phase
+        point.consensusDistance, point.maxStaleness, conditions, point.phase,
+        point.validationLoss, point.validationMetric
         """
             .formatted(optimum));
   }

@@ -46,7 +46,7 @@ final class ProblemOptions {
       names = "--validation",
       paramLabel = "SHARE|NAME:SPLIT|PATH",
       description =
-          "train: stop when the loss on these rows no longer improves, and keep the best weights. A share"
+          "Stop when the loss on these rows no longer improves, and keep the best weights; compare ranks by it. A share"
               + " such as 0.1 holds out random training rows, and 0 none (default: a few percent for fm, mf"
               + " and mlp without --epochs, otherwise none).")
   @Nullable String validation;

@@ -16,6 +16,7 @@ import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.ResultSink;
 import dev.triptych.experiment.TimeBudget;
 import dev.triptych.ml.training.ConvergencePolicy;
+import dev.triptych.report.Question;
 import dev.triptych.report.ReportFiles;
 import dev.triptych.report.Runs;
 import dev.triptych.report.RunsFile;
@@ -167,8 +168,9 @@ final class Results implements ResultSink {
     if (reportMissing || modelMissing) {
       return ExitStatus.INTERNAL_ERROR;
     }
-    boolean wanted = experiment.run().target() != null;
+    boolean wanted = experiment.run().hasTarget();
     return file.runs().stream()
+            .filter(run -> Question.of(run) != Question.SAME_OPTIMIZER)
             .anyMatch(
                 run -> run.diverged() || (wanted && !run.stopReason().equals("target-reached")))
         ? ExitStatus.STOPPED_SHORT

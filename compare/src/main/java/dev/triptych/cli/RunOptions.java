@@ -3,6 +3,8 @@ package dev.triptych.cli;
 import static dev.triptych.cli.OptionValues.requirePositive;
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.optimizer.Optimizer;
@@ -36,7 +38,7 @@ final class RunOptions {
       paramLabel = "N",
       description =
           "Logical workers, at most 100000 (default: one per task slot and at least"
-              + " ${DEFAULT-VALUE}; with --resume, the checkpoint's).")
+              + " ${DEFAULT-VALUE}, or 2 in a comparison without --epochs; with --resume, the checkpoint's).")
   int workers = DEFAULT_WORKERS;
 
   @Option(
@@ -44,7 +46,7 @@ final class RunOptions {
       paramLabel = "D",
       description =
           "compare: time limit for the whole command, such as 90s or 5m; data that is too large"
-              + " for it is sampled (default: 5m, or 85s on the default data; none with --epochs,"
+              + " for it is sampled (default: 5m, or 60s on the default data; none with --epochs,"
               + " --seeds or checkpoints).")
   @Nullable Duration budget;
 
@@ -104,9 +106,11 @@ final class RunOptions {
 
   @Option(
       names = "--target",
-      paramLabel = "F",
-      description = "Stop when the objective is at most F, and report the time to reach it.")
-  @Nullable Double target;
+      paramLabel = "F|METRIC=V",
+      description =
+          "Stop when the objective is at most F, or at a quality on validation rows: loss, auc, accuracy, rmse"
+              + " or deviance, such as auc=0.8. A comparison ranks by the time to reach it.")
+  @Nullable String target;
 
   @Option(names = "--seed", description = "Random seed (default: ${DEFAULT-VALUE}).")
   long seed = 1;
@@ -157,7 +161,7 @@ final class RunOptions {
       names = "--snapshots",
       paramLabel = "K",
       description =
-          "Approximate number of trace points (default: 60; 16 in repeated runs, 10 on large data).")
+          "Approximate number of trace points (default: 60; 10 in repeated runs and on large data).")
   @Nullable Integer snapshots;
 
   /** Null stands for auto. */
@@ -194,10 +198,12 @@ final class RunOptions {
     require(batch == null || batch >= 0, "--batch: expected 0 (all) or more, got %d", batch);
     require(
         snapshots == null || snapshots >= 4, "--snapshots: expected at least 4, got %d", snapshots);
+    Double objective = objectiveTarget();
     require(
-        target == null || Double.isFinite(target),
+        objective == null || Double.isFinite(objective),
         "--target: expected a finite number, got %s",
         target);
+    QualityTarget unusedTarget = qualityTarget();
     requirePositive("--step-size", stepSize);
     require(
         maxWait == null || !maxWait.isZero(), "--max-wait: expected a positive duration, got 0");
@@ -207,6 +213,22 @@ final class RunOptions {
     Stragglers unused = stragglers(seed);
   }
 
+  private @Nullable Double objectiveTarget() {
+    try {
+      return target == null ? null : Double.valueOf(target);
+    } catch (NumberFormatException e) {
+      return null;
+    }
+  }
+
+  private @Nullable QualityTarget qualityTarget() {
+    try {
+      return target == null || objectiveTarget() != null ? null : QualityTarget.parse(target);
+    } catch (InvalidInputException e) {
+      throw new InvalidInputException("--target: " + e.getMessage(), e);
+    }
+  }
+
   /** Returns the checked options as a value. */
   RunSpec spec(boolean followsSlots, SparkConf conf) {
     Request.StepSettings steps =
@@ -214,7 +236,16 @@ final class RunOptions {
             optimizer == null ? null : stochasticOptimizer(), stepSize, schedule, batch);
     Duration timeout = maxWait != null ? maxWait : Timeouts.defaultMaxWait(conf);
     return new RunSpec(
-        workers, followsSlots, epochs, target, steps, seed, stragglers(seed), timeout, snapshots);
+        workers,
+        followsSlots,
+        epochs,
+        objectiveTarget(),
+        qualityTarget(),
+        steps,
+        seed,
+        stragglers(seed),
+        timeout,
+        snapshots);
   }
 
   /** What steps along mini-batch gradients are taken with. */

@@ -4,6 +4,9 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.plugin.TriptychPlugin;
 import dev.triptych.core.loss.Losses;
+import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.metrics.QualityTarget;
+import dev.triptych.core.plan.Request;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Arguments;
 import dev.triptych.experiment.Experiment;
@@ -23,11 +26,15 @@ import picocli.CommandLine.Spec;
 
 /** The options that {@code train} and {@code compare} have in common. */
 final class TrainingOptions {
-  /** Large enough for computing to outweigh the start of a Spark job. */
-  static final String COMPARISON_DATA = "synthetic:clicklog,rows=300000,features=20000";
+  /** Every mode needs several passes, and L-BFGS enough iterations for a curve. */
+  static final String COMPARISON_DATA = "synthetic:clicklog,rows=30000,features=6000,nonzeros=120";
 
   private static final Duration DEFAULT_BUDGET = Duration.ofMinutes(5);
-  private static final Duration BUDGET_OF_DEFAULT_DATA = Duration.ofSeconds(85);
+  private static final Duration BUDGET_OF_DEFAULT_DATA = Duration.ofSeconds(60);
+
+  /** Their values can refer to the released default of at least four workers. */
+  private static final List<String> NEED_FOUR_WORKERS =
+      List.of("--slow-worker", "--backup-workers", "--topology");
 
   @Spec CommandSpec spec;
 
@@ -51,6 +58,13 @@ final class TrainingOptions {
       description =
           "Compare on one kind of workers: with the stragglers of --slow-worker, or else without any.")
   boolean noControl;
+
+  @Option(
+      names = "--best-effort-only",
+      fallbackValue = "true",
+      description =
+          "Compare only the modes' default plans, without the runs that share one optimizer.")
+  boolean bestEffortOnly;
 
   @Mixin final ProblemOptions problem = new ProblemOptions();
 
@@ -102,9 +116,6 @@ final class TrainingOptions {
     require(
         compares || run.budget == null,
         "--budget: applies only to compare; limit a training with --epochs or --target");
-    require(
-        problem.validation == null || (!compares && !modes.contains(Mode.MLLIB)),
-        "--validation: applies only to train in sync, async or gossip mode; --test and --holdout measure held-out quality here");
     problem.check();
     run.check();
     sync.checkParallelism(
@@ -149,26 +160,66 @@ final class TrainingOptions {
     Repetitions repetitions =
         repeats
             ? new Repetitions(
-                null, Objects.requireNonNullElse(run.budget, defaultBudget), !noControl)
+                null,
+                Objects.requireNonNullElse(run.budget, defaultBudget),
+                !noControl,
+                bestEffortOnly)
             : new Repetitions(
-                Objects.requireNonNullElse(run.seeds, 1), run.budget, compares && !noControl);
+                Objects.requireNonNullElse(run.seeds, 1),
+                run.budget,
+                compares && !noControl,
+                bestEffortOnly);
     boolean followsSlots =
         simulated == null
             && !async.hasCheckpoint
             && !CommandText.isSet(spec.commandLine(), "--workers");
+    if (followsSlots
+        && compares
+        && run.epochs == null
+        && async.checkpointDir == null
+        && async.resume == null
+        && NEED_FOUR_WORKERS.stream()
+            .noneMatch(option -> CommandText.isSet(spec.commandLine(), option))) {
+      run.workers = Request.FrontEnd.RACE.minWorkers;
+    }
     CommandText text = new CommandText(spec, conf);
-    return new Experiment(
-        modes,
-        problem.spec(data, run.seed, conf),
-        run.spec(followsSlots, conf),
-        sync.spec(gossip.localSteps),
-        async.spec(),
-        gossip.spec(),
-        compares,
-        repetitions,
-        savesModels,
-        simulated,
-        new Arguments(text.command(), text.options(data)));
+    Experiment experiment =
+        new Experiment(
+            modes,
+            problem.spec(data, run.seed, conf),
+            run.spec(followsSlots, conf),
+            sync.spec(gossip.localSteps),
+            async.spec(),
+            gossip.spec(),
+            compares,
+            repetitions,
+            savesModels,
+            simulated,
+            new Arguments(text.command(), text.options(data)));
+    checkValidation(experiment);
+    return experiment;
+  }
+
+  private void checkValidation(Experiment experiment) {
+    QualityTarget target = experiment.run().qualityTarget();
+    require(
+        (problem.validation == null && target == null) || experiment.mayValidate(),
+        "%s: not supported with mllib, in a simulation, or in a comparison with --epochs or checkpoints; --test and --holdout measure held-out quality there",
+        target == null ? "--validation" : "--target " + target);
+    if (target != null) {
+      Metric usual = Metric.usualFor(experiment.problem().model().labelKind());
+      require(
+          target.metric() == null || target.metric() == usual,
+          "--target: expected loss or %s for --problem %s, got %s",
+          QualityTarget.name(usual),
+          problem.problem,
+          target);
+      Double share = experiment.problem().validationShare();
+      require(
+          share == null || share > 0,
+          "--target %s: needs validation rows; omit --validation 0",
+          target);
+    }
   }
 
   private void requireSingleRunOfTrain() {

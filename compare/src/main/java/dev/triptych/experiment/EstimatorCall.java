@@ -7,7 +7,6 @@ import dev.triptych.async.train.Transport;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.Phase;
-import dev.triptych.core.training.TracePoint;
 import dev.triptych.sync.SyncSettings;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 record EstimatorCall(Experiment experiment, Variant variant, ExecutedPlan plan) {
   private static final List<String> WITHOUT_PARAM =
       List.of(
+          "--target",
           "--partition",
           "--scale",
           "--class-weights",
@@ -44,12 +44,8 @@ record EstimatorCall(Experiment experiment, Variant variant, ExecutedPlan plan) 
     return WITHOUT_PARAM.stream().filter(options::contains).toList();
   }
 
-  /**
-   * Returns the call, or null if no estimator trains this way.
-   *
-   * @param end how far to train; null leaves it to the estimator's convergence test
-   */
-  @Nullable String text(@Nullable TracePoint end) {
+  /** Returns the call, or null if no estimator trains this way. */
+  @Nullable String text() {
     ModelSpec model = experiment.problem().model();
     String start = objective(model);
     if (start == null
@@ -61,6 +57,7 @@ record EstimatorCall(Experiment experiment, Variant variant, ExecutedPlan plan) 
     params.put("weightCol", experiment.problem().columns().weight());
     params.put("mode", variant.mode().optionName());
     params.put("numWorkers", experiment.run().workers());
+    params.put("validationFraction", experiment.problem().validationShare());
     addModeParams(params);
     if (variant.mode() == Mode.SYNC
         && experiment.sync().algorithm() == SyncSettings.Algorithm.LBFGS) {
@@ -68,16 +65,13 @@ record EstimatorCall(Experiment experiment, Variant variant, ExecutedPlan plan) 
           Objects.requireNonNullElse(
               experiment.sync().localPasses(), Request.FrontEnd.COMPARE.localPasses);
       params.put("localPasses", plan.phases().containsValue(Phase.WARM_START) ? localPasses : null);
-      // Without an intercept, only the command line preconditions a model-parallel run.
-      boolean takesOtherSteps = variant.isModelParallel() && !model.intercept();
-      params.put("maxIter", end == null || takesOtherSteps ? null : end.updates() + 1);
     } else {
       Request.StepSettings steps = experiment.run().steps();
       params.put("optimizer", steps.optimizer() == null ? null : steps.optimizer().name());
       params.put("stepSize", steps.stepSize());
       params.put("schedule", steps.schedule() == null ? null : steps.schedule().optionName());
       params.put("batchSize", steps.batchSize());
-      params.put("epochs", end == null ? null : (long) Math.ceil(1.1 * end.epochs() + 1e-9));
+      params.put("epochs", experiment.run().epochs());
     }
     params.values().removeIf(Objects::isNull);
     return params.entrySet().stream()
@@ -92,10 +86,13 @@ record EstimatorCall(Experiment experiment, Variant variant, ExecutedPlan plan) 
       SyncSettings.Algorithm algorithm = experiment.sync().algorithm();
       params.put(
           "syncAlgorithm",
-          algorithm == SyncSettings.Algorithm.LBFGS && !experiment.problem().model().isFlexible()
+          algorithm == SyncSettings.Algorithm.LBFGS
+                  && (!experiment.problem().model().isFlexible() || experiment.mayValidate())
               ? null
               : algorithm.optionName());
-      params.put(variant.isModelParallel() ? "syncParallelism" : "aggregation", variant.way());
+      params.put(
+          variant.isModelParallel() ? "syncParallelism" : "aggregation",
+          variant.way().isEmpty() ? null : variant.way());
     } else if (variant.mode() == Mode.ASYNC) {
       Consistency.Kind kind = async.consistency().kind();
       params.put("consistency", kind == Consistency.Kind.ASP ? null : kind.optionName());

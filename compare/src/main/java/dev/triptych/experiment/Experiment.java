@@ -1,5 +1,6 @@
 package dev.triptych.experiment;
 
+import dev.triptych.async.train.Durability;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.ml.training.TrainingSession;
 import java.time.Duration;
@@ -41,6 +42,20 @@ public record Experiment(
     return compares() && run.epochs() == null;
   }
 
+  /** Returns true for a race of real runs from the start, whose modes have their default plans. */
+  boolean isPlannedRace() {
+    Durability saved = async.durability();
+    return isRace()
+        && simulated == null
+        && saved.checkpoints() == null
+        && saved.resumeFrom() == null;
+  }
+
+  /** Returns true if runs can hold out rows and prevent overfitting, which MLlib's cannot. */
+  public boolean mayValidate() {
+    return (!compares || isPlannedRace()) && !modes.contains(Mode.MLLIB);
+  }
+
   /** Returns true if runs are repeated until the ranking is settled. */
   public boolean isAdaptive() {
     return repetitions.seeds() == null;
@@ -60,7 +75,8 @@ public record Experiment(
   public Experiment withOnlyStragglers(Map<Integer, Double> factors) {
     return with(
         run.withStragglers(run.stragglers().withSlowWorkers(factors)),
-        new Repetitions(repetitions.seeds(), repetitions.budget(), false),
+        new Repetitions(
+            repetitions.seeds(), repetitions.budget(), false, repetitions.isBestEffortOnly()),
         simulated);
   }
 

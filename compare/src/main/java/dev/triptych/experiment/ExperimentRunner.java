@@ -57,7 +57,7 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
     boolean isSimulated = experiment.simulated() != null;
     LoadedProblem problem = isSimulated ? loaded.gathered(experiment.run().workers()) : loaded;
     Experiment resolved = experiment.withWorkers(problem.data().numWorkers());
-    try (TrainingSession session = problem.newSession(resolved.run().seed())) {
+    try (TrainingSession session = problem.newSession(resolved)) {
       return new Trials(this, resolved, problem, session, sink).run();
     } finally {
       if (isSimulated) {
@@ -73,7 +73,7 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
     if (variant.mode() == Mode.MLLIB) {
       return List.of(new Decision("Solver", "MLlib", Choice.SET));
     }
-    try (TrainingSession session = problem.newSession(resolved.run().seed())) {
+    try (TrainingSession session = problem.newSession(resolved)) {
       return new VariantTrainer(resolved, problem, session, ResultSink.NONE)
           .plan(variant, resolved.run().settings(), true)
           .plan()

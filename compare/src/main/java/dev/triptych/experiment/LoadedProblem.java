@@ -1,8 +1,10 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
@@ -14,6 +16,7 @@ import dev.triptych.spark.evaluate.ValidationRows;
 import dev.triptych.spark.read.InputNotes;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 
@@ -39,9 +42,25 @@ public record LoadedProblem(
     return summarized.data();
   }
 
-  TrainingSession newSession(long seed) {
-    return new TrainingSession(objective, summarized, null, seed)
-        .withValidation(input.validation());
+  TrainingSession newSession(Experiment experiment) {
+    JavaRDD<ExampleBlock> test = data().test();
+    boolean tracesTest =
+        experiment.isPlannedRace()
+            && test != null
+            && hasKnownClasses(test, input, objective.model());
+    return new TrainingSession(objective, summarized, null, experiment.run().seed())
+        .withValidation(input.validation())
+        .withTracedTest(tracesTest ? test : null);
+  }
+
+  /** Returns false if a row has no loss because training lacks its class; may run a Spark job. */
+  static boolean hasKnownClasses(JavaRDD<ExampleBlock> rows, LoadedInput input, Model model) {
+    int numClasses = input.schema().classes().size();
+    return model.labelKind() != LabelKind.CLASS
+        || rows.filter(
+                block ->
+                    IntStream.range(0, block.numRows()).anyMatch(r -> block.label(r) >= numClasses))
+            .isEmpty();
   }
 
   /** Returns the users and items of a matrix factorization, else null. */

@@ -4,7 +4,6 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelRule;
-import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
@@ -31,7 +30,6 @@ import dev.triptych.spark.table.InputSchema;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
@@ -123,6 +121,7 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
             && problem.classWeights() == null
             && problem.holdoutShare() == null
             && problem.validationShare() == null
+            && experiment.run().qualityTarget() == null
             && loader.notes().sample() == null
             && scaling.equals(named.defaultScale());
     Double optimum =
@@ -132,18 +131,10 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
 
   private static void requireKnownClasses(LoadedInput input, Model model) {
     JavaRDD<ExampleBlock> validation = input.validation();
-    int numClasses = input.schema().classes().size();
     require(
-        validation == null
-            || model.labelKind() != LabelKind.CLASS
-            || validation
-                .filter(
-                    block ->
-                        IntStream.range(0, block.numRows())
-                            .anyMatch(r -> block.label(r) >= numClasses))
-                .isEmpty(),
+        validation == null || LoadedProblem.hasKnownClasses(validation, input, model),
         "--validation: expected only the %d classes of the training data; remove the other rows",
-        numClasses);
+        input.schema().classes().size());
   }
 
   private LoadedProblem ratings() {
@@ -168,7 +159,8 @@ record ProblemLoader(Experiment experiment, InputLoader loader, NamedData named,
             problem.model().factors(),
             true,
             ratings.mean(),
-            experiment.compares() || experiment.arguments().options().containsKey("--init-scale")
+            (experiment.compares() && !experiment.mayValidate())
+                    || experiment.arguments().options().containsKey("--init-scale")
                 ? problem.model().initScale()
                 : FactorizationMachine.INITIAL_SCALE_FOR_RATINGS);
     return problem(model, input.summarized(), input, null, sizes);

@@ -41,4 +41,9 @@ public record ProblemSpec(
   public boolean isGenerated() {
     return data.startsWith(SyntheticSpec.PREFIX);
   }
+
+  /** Returns true if the user asked for validation rows. */
+  boolean hasValidation() {
+    return validationData != null || (validationShare != null && validationShare > 0);
+  }
 }

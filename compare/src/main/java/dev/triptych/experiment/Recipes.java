@@ -2,21 +2,19 @@ package dev.triptych.experiment;
 
 import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.async.train.Transport;
-import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
-import dev.triptych.report.Level;
 import dev.triptych.report.Recipe;
 import dev.triptych.sync.Aggregation;
 import java.math.BigDecimal;
-import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,13 +25,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param hasSharedData whether another process can read the data
  */
-record Recipes(
-    Experiment experiment, LoadedProblem problem, @Nullable Goal goal, boolean hasSharedData) {
+record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedData) {
   private static final Set<String> OUTPUT =
       names("out config checkpoint-dir checkpoint-every resume");
   private static final Set<String> ONLY_FOR_COMPARING =
       names(
-          "modes seeds budget no-control slow-worker pace compute-delay snapshots no-weights workers"
+          "modes seeds best-effort-only budget no-control slow-worker pace compute-delay snapshots no-weights workers"
               + " epochs aggregation parallelism transport gossip-algorithm costs network sweep compression sparsify record-order replay-order");
   private static final Set<String> SYNC =
       names("sync-algorithm backup-workers tolerance local-steps local-passes");
@@ -56,10 +53,12 @@ record Recipes(
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  /** Returns how to train like a run, up to the level of the headline. */
+  /** Returns how to train a complete model with the plan of a run. */
   Recipe of(Variant variant, TrainingRun run) {
     Map<String, String> options = optionsOf(variant);
-    if (variant.mode() == Mode.SYNC && experiment.problem().model().isFlexible()) {
+    if (variant.mode() == Mode.SYNC
+        && experiment.problem().model().isFlexible()
+        && !experiment.mayValidate()) {
       options.put(
           "--sync-algorithm", "--sync-algorithm " + experiment.sync().algorithm().optionName());
     }
@@ -69,35 +68,23 @@ record Recipes(
     switch (variant.mode()) {
       case SYNC ->
           words.add(
-              (variant.isModelParallel() ? "--parallelism " : "--aggregation ") + variant.way());
+              variant.way().isEmpty()
+                  ? ""
+                  : (variant.isModelParallel() ? "--parallelism " : "--aggregation ")
+                      + variant.way());
       case ASYNC ->
           words.add(variant.transport() == Transport.SOCKET ? "" : "--transport " + variant.way());
       case GOSSIP -> words.add("--gossip-algorithm " + variant.way());
       case MLLIB -> {}
     }
     words.add("--workers " + experiment.run().workers());
-    // The optimum of a sample says nothing about that of all rows.
-    boolean isSample = problem.notes().sample() != null;
-    Double level =
-        goal == null ? experiment.run().target() : (Double) goal.objective(Level.HEADLINE);
-    TracePoint end =
-        level == null
-            ? null
-            : run.trace().stream()
-                .filter(point -> point.objective() <= level)
-                .findFirst()
-                .orElse(null);
-    if (goal != null && !isSample && (end != null || experiment.isRace())) {
-      words.add("--target " + target(goal));
-    }
-    if (!isSample || !experiment.isRace() || experiment.run().target() != null) {
-      boolean isOpen = experiment.isRace() && level != null;
-      words.add(
-          "--epochs "
-              + plain(isOpen ? RunLimits.MAX_EPOCHS : experiment.run().settings().epochs()));
+    Double epochs = experiment.run().epochs();
+    if (epochs != null || experiment.run().hasTarget()) {
+      words.add("--epochs " + plain(Objects.requireNonNullElse(epochs, RunLimits.MAX_EPOCHS)));
     }
     if (variant.mode() == Mode.SYNC
         && !variant.isModelParallel()
+        && variant.aggregation() != null
         && variant.aggregation() != Aggregation.TREE
         && problem.objective().model().numParameters() > Experiment.MAX_COLLECTED) {
       words.add("--no-weights"); // Only tree aggregation can save such a model.
@@ -106,8 +93,7 @@ record Recipes(
     EstimatorCall estimator = new EstimatorCall(experiment, variant, run.plan());
     return new Recipe(
         hasSharedData ? String.join(" ", words) : null,
-        estimator.text(
-            isSample ? null : end == null ? run.trace().get(run.trace().size() - 1) : end),
+        estimator.text(),
         estimator.missingParams(options.keySet()));
   }
 
@@ -153,17 +139,6 @@ record Recipes(
     Map<String, String> options = new LinkedHashMap<>(experiment.arguments().options());
     Stream.of(dropped, OUTPUT, ONLY_FOR_COMPARING).forEach(options.keySet()::removeAll);
     return options;
-  }
-
-  /** Rounds the headline's level by less than a thousandth of its distance from the optimum. */
-  private static String target(Goal goal) {
-    double level = goal.objective(Level.HEADLINE);
-    int scale =
-        3 - (int) Math.floor(Math.log10(Math.max(Double.MIN_NORMAL, level - goal.optimum())));
-    return BigDecimal.valueOf(level)
-        .setScale(scale, RoundingMode.CEILING)
-        .stripTrailingZeros()
-        .toPlainString();
   }
 
   static String plain(double value) {

@@ -9,5 +9,10 @@ import org.jspecify.annotations.Nullable;
  * @param seeds runs per mode; null to repeat until the ranking is settled
  * @param budget time limit of the whole comparison, or null
  * @param hasControl whether runs with a straggler are paired with runs without one
+ * @param isBestEffortOnly whether a race omits the runs with one optimizer in all modes
  */
-public record Repetitions(@Nullable Integer seeds, @Nullable Duration budget, boolean hasControl) {}
+public record Repetitions(
+    @Nullable Integer seeds,
+    @Nullable Duration budget,
+    boolean hasControl,
+    boolean isBestEffortOnly) {}

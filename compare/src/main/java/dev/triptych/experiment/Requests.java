@@ -21,7 +21,7 @@ record Requests(Experiment experiment) {
     SyncSpec sync = experiment.sync();
     Method method =
         switch (variant.mode()) {
-          case SYNC -> Methods.sync(sync.algorithm(), variant.isModelParallel());
+          case SYNC -> Methods.sync(sync.algorithm(variant), variant.isModelParallel());
           case ASYNC ->
               Methods.async(
                   experiment.async().consistency(),
@@ -35,7 +35,7 @@ record Requests(Experiment experiment) {
             ? variant.aggregation()
             : sync.aggregation();
     return new Request(
-        frontEnd(),
+        variant.isExtra() ? Request.FrontEnd.SAME_OPTIMIZER : frontEnd(),
         method,
         workers,
         experiment.run().steps(),
@@ -46,12 +46,14 @@ record Requests(Experiment experiment) {
         sync.localPasses(),
         aggregation == null ? null : aggregation.optionName(),
         refinement(),
-        experiment.compares() || variant.mode() == Mode.MLLIB
-            ? Generalization.NONE
-            : generalization());
+        generalization());
   }
 
   private Generalization generalization() {
+    if (!experiment.mayValidate()) {
+      return Generalization.NONE;
+    }
+
     ProblemSpec problem = experiment.problem();
     Set<String> given = experiment.arguments().options().keySet();
     return new Generalization(
@@ -62,7 +64,8 @@ record Requests(Experiment experiment) {
         given.contains("--lambda") || given.contains("--elastic-net"),
         Stream.of("--sync-algorithm", "--optimizer", "--local-passes", "--tolerance")
             .anyMatch(given::contains),
-        null);
+        null,
+        experiment.run().qualityTarget());
   }
 
   private @Nullable Choice<Boolean> refinement() {
@@ -88,9 +91,10 @@ record Requests(Experiment experiment) {
         experiment.run().steps(),
         limits(maxPasses, tolerance, null),
         localPasses,
-        aggregation.optionName(),
+        // Many validation rows rule out all-reduce.
+        experiment.problem().hasValidation() ? null : aggregation.optionName(),
         null,
-        Generalization.NONE);
+        generalization());
   }
 
   private Request.Limits limits(
@@ -107,6 +111,11 @@ record Requests(Experiment experiment) {
     if (experiment.simulated() != null) {
       return Request.FrontEnd.SIMULATE;
     }
-    return experiment.compares() ? Request.FrontEnd.COMPARE : Request.FrontEnd.TRAIN;
+    if (!experiment.compares()) {
+      return Request.FrontEnd.TRAIN;
+    }
+    return experiment.run().workers() < Request.FrontEnd.COMPARE.minWorkers
+        ? Request.FrontEnd.RACE
+        : Request.FrontEnd.COMPARE;
   }
 }

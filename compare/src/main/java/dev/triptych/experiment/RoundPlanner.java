@@ -1,59 +1,67 @@
 package dev.triptych.experiment;
 
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the next round of a comparison that repeats until its ranking is settled. The ranking on
- * the real workers has priority over the one with a straggler. Reads no clock.
+ * Chooses the next round of a comparison that repeats until its rankings are settled. A round
+ * interleaves all conditions. If time is short, best effort has priority over the same optimizer,
+ * and both over the straggler. Reads no clock.
  */
 final class RoundPlanner {
-  // Rounds of all variants: the first are needed for a ranking, the others only if they are cheap.
+  // Rounds of all variants: the first are needed for a ranking, the others only if time remains.
   private static final int FULL_ROUNDS = 3;
-  private static final int CHEAP_FULL_ROUNDS = 5;
-  private static final double CHEAP_SHARE = 0.25;
-
+  private static final int MAX_FULL_ROUNDS = 5;
+  private static final int ROUNDS_OF_A_TIE = 9;
   private static final int MAX_ROUNDS = 12;
-  private static final int MAX_STRAGGLER_ROUNDS = 5;
   private static final double CONTENDING_RATIO = 2;
 
   // Guesses for runs of a kind that has not been timed yet, relative to an ordinary run.
-  private static final double STRAGGLER_COST = 2;
+  private static final double UNTIMED_COST = 1.5;
   private static final double DEEP_COST = 2.5;
 
   // Shares of the remaining time that the first and each later deep round may take.
-  private static final double FIRST_DEEP_SHARE = 0.5;
-  private static final double LATER_DEEP_SHARE = 0.15;
+  private static final double FIRST_DEEP_SHARE = 0.3;
+  private static final double LATER_DEEP_SHARE = 0.05;
 
   /**
    * A variant's place in its ranking.
    *
    * @param ratio its time over the fastest one's, or a lower bound; infinite if it cannot win
    */
-  record Rank(double ratio, boolean isSettled) {}
+  record Rank(double ratio, boolean isSettled) {
+    /** Combines the places of a variant that answers both questions. */
+    Rank and(Rank other) {
+      return new Rank(Math.min(ratio, other.ratio), isSettled && other.isSettled);
+    }
+  }
 
   private final List<Variant> main;
+  private final List<Variant> extra;
   private final List<Variant> whatIf;
   private final boolean hasLevels;
   private final Map<Variant, Double> wallSeconds = new HashMap<>();
   private final Map<Variant, Double> deepWallSeconds = new HashMap<>();
-  private int mainRounds;
-  private int whatIfRounds;
+  private int rounds;
   private int deepRounds;
+  private boolean hasCompletedFirstRound;
   private boolean isOutOfTime;
 
   /** Plans rounds of these variants; {@code hasLevels} if there is a finer level to run to. */
   RoundPlanner(List<Variant> variants, boolean hasLevels) {
     boolean hasControl =
         variants.stream().anyMatch(each -> !each.slowed() && each.mode() != Mode.MLLIB);
-    this.main = variants.stream().filter(each -> !hasControl || !each.slowed()).toList();
-    this.whatIf = variants.stream().filter(each -> hasControl && each.slowed()).toList();
+    List<Variant> ranked = only(variants, each -> !hasControl || !each.slowed());
+    this.main = only(ranked, each -> !each.isExtra());
+    this.extra = only(ranked, Variant::isExtra);
+    this.whatIf = only(variants, each -> hasControl && each.slowed());
     this.hasLevels = hasLevels;
   }
 
@@ -62,75 +70,91 @@ final class RoundPlanner {
     (isDeep ? deepWallSeconds : wallSeconds).put(variant, seconds);
   }
 
-  /** Returns true if the last call of {@link #next} had no time for a round that was needed. */
+  /** Returns true if there was no time for runs that were needed. */
   boolean isOutOfTime() {
     return isOutOfTime;
   }
 
   /** Returns the next round, or null. Variants without a rank are not run again. */
   @Nullable Round next(Map<Variant, Rank> ranks, double secondsLeft) {
-    if (mainRounds == 0) {
-      return Round.rotated(main, mainRounds++, false);
+    if (rounds == 0) {
+      return Round.rotated(main, rounds++, List.of());
     }
-    List<Variant> ofMain = needed(main, mainRounds, MAX_ROUNDS, ranks, secondsLeft);
-    List<Variant> ofWhatIf =
-        whatIfRounds == 0
-            ? whatIf.stream().filter(each -> ranks.containsKey(control(each))).toList()
-            : needed(whatIf, whatIfRounds, MAX_STRAGGLER_ROUNDS, ranks, secondsLeft);
+    List<Variant> ofMain = needed(main, ranks);
     List<Variant> contenders = contenders(ofMain, ranks);
-    double reserve =
-        cost(contenders, false) * Math.max(ofMain.isEmpty() ? 0 : 1, FULL_ROUNDS - mainRounds);
-    boolean fitsWhatIf = !ofWhatIf.isEmpty() && cost(ofWhatIf, false) + reserve <= secondsLeft;
-    if (fitsWhatIf && (ofMain.isEmpty() || (mainRounds > 1 && whatIfRounds < mainRounds))) {
-      return Round.rotated(ofWhatIf, whatIfRounds++, false);
-    }
-    if (!ofMain.isEmpty()) {
-      double share = deepRounds == 0 ? FIRST_DEEP_SHARE : LATER_DEEP_SHARE;
-      if (hasLevels && mainRounds < FULL_ROUNDS && cost(ofMain, true) <= share * secondsLeft) {
-        deepRounds++;
-        return Round.rotated(ofMain, mainRounds++, true);
-      }
-      // A full round must leave time to repeat the close ones.
-      double later = cost(contenders, false) * Math.max(0, FULL_ROUNDS - 1 - mainRounds);
-      if (cost(ofMain, false) + later <= secondsLeft) {
-        return Round.rotated(ofMain, mainRounds++, false);
-      }
-      if (cost(contenders, false) <= secondsLeft) {
-        return Round.rotated(contenders, mainRounds++, false);
+    double reserve = cost(contenders, false) * Math.max(0, FULL_ROUNDS - rounds);
+    if (!hasCompletedFirstRound) {
+      hasCompletedFirstRound = true;
+      List<Variant> slowed =
+          only(whatIf, each -> each.isExtra() || ranks.containsKey(each.withoutStraggler()));
+      List<Variant> rest =
+          ofMain.isEmpty() ? List.of() : affordable(extra, slowed, secondsLeft - reserve);
+      if (!rest.isEmpty()) {
+        return Round.rotated(rest, 0, List.of());
       }
     }
-    isOutOfTime =
-        Stream.concat(ofMain.stream(), ofWhatIf.stream())
-            .map(ranks::get)
-            .anyMatch(rank -> rank == null || !rank.isSettled);
-    return null;
+    double later = Math.max(0, reserve - cost(contenders, false));
+    if (cost(ofMain, false) + later > secondsLeft) {
+      // What remains goes to the close modes.
+      boolean fits = cost(contenders, false) <= secondsLeft;
+      isOutOfTime |= !fits || rounds < FULL_ROUNDS;
+      return fits ? Round.rotated(contenders, rounds++, List.of()) : null;
+    }
+    double share = deepRounds == 0 ? FIRST_DEEP_SHARE : LATER_DEEP_SHARE;
+    boolean isDeep = hasLevels && rounds < FULL_ROUNDS && cost(ofMain, true) <= share * secondsLeft;
+    deepRounds += isDeep ? 1 : 0;
+    List<Variant> ofExtra = needed(extra, ranks);
+    List<Variant> chosen = new ArrayList<>(ofMain);
+    chosen.addAll(
+        affordable(
+            ofExtra,
+            rounds < FULL_ROUNDS ? needed(whatIf, ranks) : List.of(),
+            secondsLeft - later - cost(ofMain, isDeep)));
+    List<Variant> all =
+        repeatable(Stream.of(main, extra, whatIf).flatMap(List::stream).toList(), ranks);
+    double settling = (ROUNDS_OF_A_TIE - rounds - 1) * cost(chosen, false);
+    if (rounds >= FULL_ROUNDS
+        && rounds < MAX_FULL_ROUNDS
+        && cost(all, false) + settling <= secondsLeft) {
+      chosen = all;
+    }
+    return chosen.isEmpty() ? null : Round.rotated(chosen, rounds++, isDeep ? ofMain : List.of());
   }
 
-  private List<Variant> needed(
-      List<Variant> variants,
-      int rounds,
-      int maxRounds,
-      Map<Variant, Rank> ranks,
-      double secondsLeft) {
-    Map<Variant, Rank> ranked = new LinkedHashMap<>();
-    variants.stream()
-        .filter(
-            each -> ranks.containsKey(each) && (each.mode() != Mode.MLLIB || variants.size() == 1))
-        .forEach(each -> ranked.put(each, ranks.get(each)));
-    if (rounds >= maxRounds
-        || ranked.values().stream().allMatch(rank -> Double.isInfinite(rank.ratio))) {
-      return List.of();
+  /** Returns whole groups in the order of their priority, as long as they fit. */
+  private List<Variant> affordable(List<Variant> ofExtra, List<Variant> slowed, double seconds) {
+    List<Variant> chosen = new ArrayList<>();
+    for (List<Variant> group :
+        List.of(ofExtra, only(slowed, each -> !each.isExtra()), only(slowed, Variant::isExtra))) {
+      if (!group.isEmpty() && cost(chosen, false) + cost(group, false) > seconds) {
+        isOutOfTime = true;
+        break;
+      }
+      chosen.addAll(group);
     }
-    boolean isCheap = cost(List.copyOf(ranked.keySet()), false) <= CHEAP_SHARE * secondsLeft;
-    if (rounds >= (isCheap ? CHEAP_FULL_ROUNDS : FULL_ROUNDS)) {
-      ranked.values().removeIf(Rank::isSettled);
-    }
-    return List.copyOf(ranked.keySet());
+    return chosen;
+  }
+
+  private List<Variant> needed(List<Variant> variants, Map<Variant, Rank> ranks) {
+    return only(
+        repeatable(variants, ranks),
+        each -> rounds < FULL_ROUNDS || (rounds < MAX_ROUNDS && !rank(each, ranks).isSettled));
+  }
+
+  /** Leaves out MLlib beside other modes, and everything if no variant can win. */
+  private static List<Variant> repeatable(List<Variant> variants, Map<Variant, Rank> ranks) {
+    List<Variant> ranked =
+        only(
+            variants,
+            each -> ranks.containsKey(each) && (each.mode() != Mode.MLLIB || variants.size() == 1));
+    return ranked.stream().allMatch(each -> Double.isInfinite(rank(each, ranks).ratio))
+        ? List.of()
+        : ranked;
   }
 
   /** Returns the two fastest variants and any others that are close. */
   private static List<Variant> contenders(List<Variant> variants, Map<Variant, Rank> ranks) {
-    ToDoubleFunction<Variant> ratio = each -> Objects.requireNonNull(ranks.get(each)).ratio;
+    ToDoubleFunction<Variant> ratio = each -> rank(each, ranks).ratio;
     double second =
         variants.stream()
             .mapToDouble(ratio)
@@ -139,22 +163,32 @@ final class RoundPlanner {
             .limit(2)
             .max()
             .orElse(1);
-    return variants.stream()
-        .filter(each -> ratio.applyAsDouble(each) <= Math.max(CONTENDING_RATIO, second))
-        .toList();
+    return only(variants, each -> ratio.applyAsDouble(each) <= Math.max(CONTENDING_RATIO, second));
   }
 
   private double cost(List<Variant> variants, boolean isDeep) {
-    double sum = 0;
-    for (Variant variant : variants) {
-      double guess = STRAGGLER_COST * wallSeconds.getOrDefault(control(variant), 0.0);
-      double ordinary = wallSeconds.getOrDefault(variant, guess);
-      sum += isDeep ? deepWallSeconds.getOrDefault(variant, DEEP_COST * ordinary) : ordinary;
-    }
-    return sum;
+    return variants.stream()
+        .mapToDouble(
+            each ->
+                isDeep ? deepWallSeconds.getOrDefault(each, DEEP_COST * cost(each)) : cost(each))
+        .sum();
   }
 
-  private static Variant control(Variant variant) {
-    return new Variant(variant.mode(), variant.way(), variant.label(), false);
+  private double cost(Variant variant) {
+    Double known = wallSeconds.get(variant);
+    if (known != null) {
+      return known;
+    } else if (whatIf.contains(variant)) {
+      return UNTIMED_COST * cost(variant.withoutStraggler());
+    }
+    return variant.isExtra() ? UNTIMED_COST * cost(main, false) / main.size() : 0;
+  }
+
+  private static Rank rank(Variant variant, Map<Variant, Rank> ranks) {
+    return Objects.requireNonNull(ranks.get(variant));
+  }
+
+  private static List<Variant> only(List<Variant> variants, Predicate<Variant> test) {
+    return variants.stream().filter(test).toList();
   }
 }

@@ -1,9 +1,12 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.report.Level;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +16,7 @@ final class RunLimits {
   static final double MAX_EPOCHS = 200;
 
   private static final double MAX_SIMULATED_EPOCHS = 30;
+  private static final double MAX_VALIDATED_EPOCHS = 100;
 
   /** How many times as long as the fastest mode the others may take. */
   private static final double PATIENCE = 10;
@@ -20,16 +24,29 @@ final class RunLimits {
   private static final double MIN_SECONDS = 1;
 
   // Each trace point costs a pass over the data.
-  private static final int SNAPSHOTS_OF_LARGE_DATA = 10;
-  private static final int SNAPSHOTS_OF_REPEATED_RUNS = 16;
+
+  private static final int FEW_SNAPSHOTS = 10;
 
   private final Experiment experiment;
   private final @Nullable Goal goal;
   private final boolean isLarge;
-  // Time of the fastest run to the headline's level, without and with stragglers.
-  private final Map<Boolean, Double> fastestSeconds = new HashMap<>();
+  private final HeldOutUse heldOut;
+  // Time of the fastest run to the headline's level, by question and straggler.
+  private final Map<List<Boolean>, Double> fastestSeconds = new HashMap<>();
 
-  RunLimits(Experiment experiment, @Nullable Goal goal, boolean isLarge) {
+  // Fewest epochs to that level, by label. Pausing before them would only cost Spark jobs.
+  private final Map<String, Double> leastEpochs = new HashMap<>();
+
+  /** What a race does with held-out rows. */
+  enum HeldOutUse {
+    NONE,
+    /** Their loss is only shown. */
+    CURVES,
+    RANKING
+  }
+
+  RunLimits(Experiment experiment, @Nullable Goal goal, boolean isLarge, HeldOutUse heldOut) {
+    this.heldOut = heldOut;
     this.experiment = experiment;
     this.goal = goal;
     this.isLarge = isLarge;
@@ -43,36 +60,57 @@ final class RunLimits {
   /** Returns the end of a run that may take {@code maxSeconds} of training time, or infinity. */
   Budget of(Variant variant, boolean isDeep, double maxSeconds) {
     Budget asked = experiment.run().settings().budget();
-    Double end = objectiveAt(isDeep ? Level.FINEST : Level.HEADLINE);
-    boolean races = experiment.isRace() && end != null;
+    boolean ranksHeldOut = heldOut == HeldOutUse.RANKING;
+    Double end = objectiveAt(isDeep || ranksHeldOut ? Level.FINEST : Level.HEADLINE);
+    boolean races = experiment.isRace() && (end != null || ranksHeldOut);
     boolean isSimulated = experiment.simulated() != null;
-    Double fastest = fastestSeconds.get(variant.slowed());
+    Double fastest = fastestSeconds.get(contest(variant));
     double seconds =
         races && fastest != null
             ? Math.min(maxSeconds, Math.max(isSimulated ? 0 : MIN_SECONDS, PATIENCE * fastest))
             : maxSeconds;
+    double maxEpochs =
+        isSimulated ? MAX_SIMULATED_EPOCHS : end == null ? MAX_VALIDATED_EPOCHS : MAX_EPOCHS;
     return new Budget(
-        races ? (isSimulated ? MAX_SIMULATED_EPOCHS : MAX_EPOCHS) : asked.epochs(),
-        races ? end : asked.target(),
-        Double.isFinite(seconds) ? (Double) seconds : null,
-        snapshots(asked));
+            races ? maxEpochs : asked.epochs(),
+            races ? end : asked.target(),
+            Double.isFinite(seconds) ? (Double) seconds : null,
+            snapshots(asked),
+            0,
+            heldOut == HeldOutUse.NONE ? Budget.Checks.NONE : Budget.Checks.TRACE)
+        .withFirstStop(leastEpochs.getOrDefault(variant.label(), 0.0));
+  }
+
+  private static List<Boolean> contest(Variant variant) {
+    return List.of(variant.isExtra(), variant.slowed());
   }
 
   private int snapshots(Budget asked) {
     if (experiment.run().snapshots() != null) {
       return asked.snapshots();
     }
-    if (isLarge && (!experiment.compares() || experiment.isRace() || experiment.budget() != null)) {
-      return SNAPSHOTS_OF_LARGE_DATA;
-    }
-    return experiment.isAdaptive() ? SNAPSHOTS_OF_REPEATED_RUNS : asked.snapshots();
+    boolean isCostly =
+        isLarge && (!experiment.compares() || experiment.isRace() || experiment.budget() != null);
+    return isCostly || experiment.isAdaptive() || heldOut != HeldOutUse.NONE
+        ? FEW_SNAPSHOTS
+        : asked.snapshots();
   }
 
   void record(Variant variant, TrainingRun run) {
     Double level = objectiveAt(Level.HEADLINE);
     Double seconds = level == null ? null : run.secondsTo(level);
+    if (heldOut == HeldOutUse.RANKING) {
+      boolean stopsEarly = level == null && !experiment.run().hasTarget();
+      boolean hasSucceeded =
+          run.stopReason() == StopReason.TARGET_REACHED
+              || (stopsEarly && run.stopReason() == StopReason.COMPLETED);
+      seconds = hasSucceeded ? (Double) run.trainSeconds() : null;
+    } else if (seconds != null && experiment.isPlannedRace()) {
+      double epochs = run.trace().get(TargetRule.firstAtOrBelow(level, run.trace())).epochs();
+      leastEpochs.merge(variant.label(), epochs, Math::min);
+    }
     if (seconds != null && variant.mode() != Mode.MLLIB) {
-      fastestSeconds.merge(variant.slowed(), seconds, Math::min);
+      fastestSeconds.merge(contest(variant), seconds, Math::min);
     }
   }
 }

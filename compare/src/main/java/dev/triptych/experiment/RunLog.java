@@ -3,6 +3,7 @@ package dev.triptych.experiment;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.Stragglers;
@@ -11,7 +12,10 @@ import dev.triptych.core.virtual.Costs;
 import dev.triptych.peer.MllibEvaluation;
 import dev.triptych.report.Contest;
 import dev.triptych.report.GraphPicture;
+import dev.triptych.report.HeldOut;
+import dev.triptych.report.Level;
 import dev.triptych.report.Protocol;
+import dev.triptych.report.Question;
 import dev.triptych.report.Runs;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.Slowdown;
@@ -38,14 +42,24 @@ final class RunLog {
   private final Experiment experiment;
   private final LoadedProblem problem;
   private final @Nullable Goal goal;
+  private final List<Variant> planned;
+  private final RunLimits.HeldOutUse heldOut;
   private final Recipes recipes;
   private final List<RunsFile.Run> runs = new ArrayList<>();
   private final List<Variant> variants = new ArrayList<>();
 
-  RunLog(Experiment experiment, LoadedProblem problem, @Nullable Goal goal, Recipes recipes) {
+  RunLog(
+      Experiment experiment,
+      LoadedProblem problem,
+      @Nullable Goal goal,
+      List<Variant> planned,
+      RunLimits.HeldOutUse heldOut,
+      Recipes recipes) {
     this.experiment = experiment;
     this.problem = goal == null ? problem : problem.withOptimum(goal.optimum());
     this.goal = goal;
+    this.planned = planned;
+    this.heldOut = heldOut;
     this.recipes = recipes;
   }
 
@@ -83,7 +97,7 @@ final class RunLog {
   private RunsFile.Run entry(
       Variant variant, TrainingRun run, @Nullable Slowdown slowdown, boolean withAllMetrics) {
     return Runs.of(
-        run,
+        withTerms(variant, run),
         experiment.run().target(),
         testMetrics(run, withAllMetrics),
         variant.mode() == Mode.GOSSIP
@@ -91,7 +105,29 @@ final class RunLog {
                 experiment.gossip().graph(experiment.run().workers(), variant.way()).mixing())
             : null,
         slowdown,
-        experiment.compares() ? recipes.of(variant, run) : null);
+        experiment.compares() && !variant.isExtra() ? recipes.of(variant, run) : null);
+  }
+
+  /** Adds the settings from which a verdict learns what to compare. */
+  private TrainingRun withTerms(Variant variant, TrainingRun run) {
+    TrainingRun result =
+        asksBothQuestions()
+            ? run.withSetting(Question.SETTING, variant.question().optionName())
+            : run;
+    if (heldOut != RunLimits.HeldOutUse.NONE) {
+      result =
+          result.withSetting(
+              HeldOut.METRIC, Metric.usualFor(problem.objective().model().labelKind()).label);
+    }
+    QualityTarget target = experiment.run().qualityTarget();
+    return heldOut == RunLimits.HeldOutUse.RANKING
+        ? result.withSetting(
+            HeldOut.RANKING, target == null ? HeldOut.NEAR_BEST : target.toString())
+        : result;
+  }
+
+  private boolean asksBothQuestions() {
+    return planned.stream().anyMatch(each -> each.question() != Question.BEST_EFFORT);
   }
 
   /** Returns the place of each variant that has run, as the verdict would give it now. */
@@ -99,12 +135,21 @@ final class RunLog {
     Map<Variant, RoundPlanner.Rank> ranks = new HashMap<>();
     for (Contest contest : Verdict.of(file(Protocol.INTERRUPTED)).contests()) {
       for (Contest.Entry entry : contest.entries()) {
-        ranks.put(
+        ranks.merge(
             variants.get(entry.runs().get(0)),
-            new RoundPlanner.Rank(contest.leastRatio(entry), entry.settled()));
+            new RoundPlanner.Rank(contest.leastRatio(entry), entry.settled()),
+            RoundPlanner.Rank::and);
       }
     }
     return ranks;
+  }
+
+  /** Returns the held-out loss that the runs so far make the level, or null if none ranks them. */
+  @Nullable Double nearBestLoss() {
+    Level level = Verdict.of(file(Protocol.INTERRUPTED)).level();
+    return level == null || level.objective() != null || experiment.run().hasTarget()
+        ? null
+        : (Double) level.value();
   }
 
   RunsFile file(String ending) {
@@ -126,12 +171,12 @@ final class RunLog {
         budget == null ? null : (Double) ((double) budget.toMillis() / 1e3),
         problem.notes().sample(),
         goal != null && goal.isApproximate(),
-        Variant.all(experiment).stream()
+        planned.stream()
             .map(Variant::label)
             .distinct()
             .filter(label -> !finished.contains(label))
             .toList(),
-        recipes.likeForLike());
+        asksBothQuestions() ? null : recipes.likeForLike());
   }
 
   private RunsFile.Environment environment() {

@@ -1,5 +1,6 @@
 package dev.triptych.experiment;
 
+import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.plan.Request;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The settings that all modes share. A null component is chosen automatically.
  *
  * @param followsSlots whether {@code workers} is only the minimum of one worker per task slot
+ * @param target an objective; at most one of the two targets is set
  * @param seed of the partitioning, and of the first run of each mode
  */
 public record RunSpec(
@@ -22,6 +24,7 @@ public record RunSpec(
     boolean followsSlots,
     @Nullable Double epochs,
     @Nullable Double target,
+    @Nullable QualityTarget qualityTarget,
     Request.StepSettings steps,
     long seed,
     Stragglers stragglers,
@@ -45,12 +48,27 @@ public record RunSpec(
         maxWait);
   }
 
+  /** Returns true if the user named an objective or a held-out quality to reach. */
+  public boolean hasTarget() {
+    return target != null || qualityTarget != null;
+  }
+
   RunSpec withWorkers(int number) {
-    return new RunSpec(number, false, epochs, target, steps, seed, stragglers, maxWait, snapshots);
+    return new RunSpec(
+        number, false, epochs, target, qualityTarget, steps, seed, stragglers, maxWait, snapshots);
   }
 
   RunSpec withStragglers(Stragglers others) {
     return new RunSpec(
-        workers, followsSlots, epochs, target, steps, seed, others, maxWait, snapshots);
+        workers,
+        followsSlots,
+        epochs,
+        target,
+        qualityTarget,
+        steps,
+        seed,
+        others,
+        maxWait,
+        snapshots);
   }
 }

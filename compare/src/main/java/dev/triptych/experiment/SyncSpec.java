@@ -31,8 +31,8 @@ public record SyncSpec(
   }
 
   /**
-   * Returns the data-parallel aggregations. A race adds all-reduce, which shows the cost of Spark
-   * jobs.
+   * Returns the data-parallel aggregations. A simulated or checkpointed race adds all-reduce, which
+   * shows the cost of Spark jobs.
    */
   List<Aggregation> aggregations(boolean isRace) {
     if (aggregation != null) {
@@ -47,10 +47,14 @@ public record SyncSpec(
     return Objects.requireNonNullElse(tolerance, SyncSettings.USUAL_TOLERANCE);
   }
 
-  SyncSettings settings(RunSettings run, Aggregation how) {
-    return new SyncSettings(run, algorithm, effectiveTolerance())
-        .with(how)
+  SyncSettings settings(RunSettings run, Variant variant) {
+    return new SyncSettings(run, algorithm(variant), effectiveTolerance())
+        .with(Objects.requireNonNullElse(variant.aggregation(), Aggregation.TREE))
         .withBackupWorkers(backupWorkers)
         .withLocalSteps(localSteps);
+  }
+
+  SyncSettings.Algorithm algorithm(Variant variant) {
+    return variant.isExtra() ? SyncSettings.Algorithm.SGD : algorithm;
   }
 }

@@ -6,6 +6,7 @@ import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.Protocol;
 import dev.triptych.report.RunsFile;
@@ -21,7 +22,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.AnalysisException;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +52,8 @@ final class Trials {
 
   private static final double SECONDS_AFTER_METRICS = 2;
   private static final double MAX_SECONDS_FOR_CANCELLED_TASKS = 5;
+  private static final String BEFORE_ANY_RUN = "before any run had finished";
+
   private static final Logger LOG = LoggerFactory.getLogger(Trials.class);
 
   private final ExperimentRunner runner;
@@ -88,14 +90,41 @@ final class Trials {
     this.session = session;
     this.sink = sink;
     this.trainer = new VariantTrainer(experiment, problem, session, sink);
-    this.variants = Variant.all(experiment);
-    this.goal = experiment.compares() && experiment.run().target() == null ? goal() : null;
+
+    this.goal = experiment.compares() && !experiment.run().hasTarget() ? goal() : null;
+    this.variants =
+        runner.prepare(
+            BEFORE_ANY_RUN, () -> Lineup.of(experiment, each -> trainer.preview(each).plan()));
+    RunLimits.HeldOutUse heldOut = runner.prepare(BEFORE_ANY_RUN, this::heldOutUse);
     this.secondsLeftAfterWarmUp = (1 - MAX_WARM_UP_SHARE) * budget.trainingSecondsLeft();
-    this.limits = new RunLimits(experiment, goal, CostModel.isLongPass(problem.data().numStored()));
+    this.limits =
+        new RunLimits(experiment, goal, CostModel.isLongPass(problem.data().numStored()), heldOut);
     this.log =
         new RunLog(
-            experiment, problem, goal, new Recipes(experiment, problem, goal, hasSharedData()));
-    this.planner = new RoundPlanner(variants, goal != null && !goal.isApproximate());
+            experiment,
+            problem,
+            goal,
+            variants,
+            heldOut,
+            new Recipes(experiment, problem, hasSharedData()));
+    boolean hasLevels =
+        goal != null && !goal.isApproximate() && heldOut != RunLimits.HeldOutUse.RANKING;
+    this.planner = new RoundPlanner(variants, hasLevels);
+  }
+
+  /** A user's objective always ranks; otherwise validation rows do, and test rows do not. */
+  private RunLimits.HeldOutUse heldOutUse() {
+    if (!experiment.isPlannedRace()) {
+      return RunLimits.HeldOutUse.NONE;
+    }
+    List<PlannedRun> plans =
+        variants.stream().filter(each -> each.mode() != Mode.MLLIB).map(trainer::preview).toList();
+    if (plans.isEmpty() || !plans.stream().allMatch(PlannedRun::hasHeldOutRows)) {
+      return RunLimits.HeldOutUse.NONE;
+    }
+    return plans.get(0).plan().validation() != null && experiment.run().target() == null
+        ? RunLimits.HeldOutUse.RANKING
+        : RunLimits.HeldOutUse.CURVES;
   }
 
   static RunStoppedException nothingFinished(TimeBudget budget, String when) {
@@ -127,7 +156,7 @@ final class Trials {
       runFixedSeeds();
     }
     if (log.isEmpty()) {
-      throw nothingFinished(budget, "before any run had finished");
+      throw nothingFinished(budget, BEFORE_ANY_RUN);
     }
     return log.file(
         budget.isStopped()
@@ -140,7 +169,7 @@ final class Trials {
     int total = seeds * variants.size();
     int done = 0;
     for (int repetition = 0; repetition < seeds; repetition++) {
-      Round round = Round.rotated(variants, repetition, true);
+      Round round = Round.rotated(variants, repetition, variants);
       for (Variant variant : round.variants()) {
         warmUp(variant, total - done);
         if (total > 1) {
@@ -157,33 +186,35 @@ final class Trials {
 
   private void runUntilSettled() {
     Round round = planner.next(Map.of(), budget.trainingSecondsLeft());
-    List<Variant> cold = Objects.requireNonNull(round).variants();
+    List<Variant> cold =
+        variants.stream()
+            .filter(each -> each.slowed() == variants.get(0).slowed() || each.mode() == Mode.MLLIB)
+            .toList();
     cold.forEach(variant -> warmUp(variant, cold.size()));
     cold.forEach(variant -> rehearse(variant, cold.size()));
     while (round != null && !budget.isStopped()) {
       runner
           .progress()
-          .announce(
-              "round %d%s: %s"
-                  .formatted(
-                      round.repetition() + 1,
-                      round.variants().get(0).slowed() ? " with a simulated straggler" : "",
-                      round.variants().stream()
-                          .map(Variant::label)
-                          .collect(Collectors.joining(", "))));
+          .announce("round %d: %d runs".formatted(round.repetition() + 1, round.variants().size()));
       int numWaiting = round.variants().size();
-      double share = log.isEmpty() ? FIRST_ROUND_SHARE : 1;
+      boolean isFirst = log.isEmpty();
+      double share = isFirst ? FIRST_ROUND_SHARE : 1;
       for (Variant variant : round.variants()) {
         // Repetitions were planned to fit; an equal share could cut a slow mode short.
         double allowed = share * budget.trainingSecondsLeft() / (log.has(variant) ? 1 : numWaiting);
         numWaiting--;
         long start = System.nanoTime();
         time(variant, round, allowed);
-        planner.record(variant, round.isDeep(), (double) (System.nanoTime() - start) / 1e9);
+        planner.record(variant, round.isDeep(variant), (double) (System.nanoTime() - start) / 1e9);
       }
       if (log.isEmpty() || budget.trainingSecondsLeft() == 0) {
         isCutShort = true;
         return;
+      }
+      // With an optimum, runs go on so that the objective can rank them too.
+      Double level = isFirst && goal == null ? log.nearBestLoss() : null;
+      if (level != null) {
+        trainer.stopAt(level);
       }
       round = planner.next(log.ranks(), budget.trainingSecondsLeft());
     }
@@ -247,9 +278,10 @@ final class Trials {
         log.has(variant)
             ? Double.POSITIVE_INFINITY
             : wallSeconds / (trainer.takesFullPasses(variant) ? 1 : EVALUATION_OVERHEAD);
-    Budget end = limits.of(variant, round.isDeep(), maxSeconds);
+    Budget end = limits.of(variant, round.isDeep(variant), maxSeconds);
     Kept earlier = kept.get(variant.label());
-    boolean keep = earlier == null || (!earlier.isDeep && round.isDeep());
+    boolean keep =
+        !variant.isExtra() && (earlier == null || (!earlier.isDeep && round.isDeep(variant)));
     try (Progress.Step step = runner.progress().begin(title(variant, round), true)) {
       TrainingRun run =
           within(
@@ -266,8 +298,8 @@ final class Trials {
               keep ? log.moveToFront(position) : position,
               run,
               trainer.sparseWeights(),
-              round.isDeep());
-      if (!experiment.isAdaptive()) {
+              round.isDeep(variant));
+      if (!experiment.isAdaptive() && !variant.isExtra()) {
         addTestMetrics(result);
       }
       sink.update(log.file(Protocol.INTERRUPTED));

@@ -3,21 +3,24 @@ package dev.triptych.experiment;
 import dev.triptych.async.train.Transport;
 import dev.triptych.core.OptionName;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
+import dev.triptych.report.Question;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.Parallelism;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One way to train that an experiment times.
  *
  * @param way value of the mode's own option: {@code --aggregation}, {@code --transport} or {@code
- *     --gossip-algorithm}
+ *     --gossip-algorithm}; empty where the planner chooses the aggregation
  * @param label such as {@code async}, {@code async-memory} or {@code gossip-extra}; also the folder
  *     of its weights
  * @param slowed whether there is a straggler
+ * @param question that its runs answer
  */
-record Variant(Mode mode, String way, String label, boolean slowed) {
+record Variant(Mode mode, String way, String label, boolean slowed, Question question) {
   /** The way of the model-parallel variant of sync mode. */
   private static final String MODEL = Parallelism.MODEL.optionName();
 
@@ -25,8 +28,30 @@ record Variant(Mode mode, String way, String label, boolean slowed) {
     return mode == Mode.SYNC && way.equals(MODEL);
   }
 
-  Aggregation aggregation() {
+  /** Returns null if the planner chooses. */
+  @Nullable Aggregation aggregation() {
+    if (way.isEmpty()) {
+      return null;
+    }
     return isModelParallel() ? Aggregation.ALL_REDUCE : OptionName.parse(Aggregation.class, way);
+  }
+
+  /** Returns true if it runs only to compare the architectures, and keeps no model. */
+  boolean isExtra() {
+    return question == Question.SAME_OPTIMIZER;
+  }
+
+  Variant withoutStraggler() {
+    return new Variant(mode, way, label, false, question);
+  }
+
+  Variant answering(Question other) {
+    return new Variant(
+        mode,
+        way,
+        other == Question.SAME_OPTIMIZER ? label + " (same optimizer)" : label,
+        slowed,
+        other);
   }
 
   Transport transport() {
@@ -37,7 +62,7 @@ record Variant(Mode mode, String way, String label, boolean slowed) {
     return slowed ? label + ", simulated straggler" : label;
   }
 
-  /** Returns all variants, mode by mode; a straggler follows its control. */
+  /** Returns all best-effort variants, mode by mode; a straggler follows its control. */
   static List<Variant> all(Experiment experiment) {
     boolean hasControl = experiment.repetitions().hasControl();
     boolean anySlow =
@@ -61,7 +86,7 @@ record Variant(Mode mode, String way, String label, boolean slowed) {
         String label = mode.optionName() + (plain ? "" : "-" + way);
         // MLlib's workers cannot be slowed down.
         for (boolean slow : mode == Mode.MLLIB ? List.of(false) : slowed) {
-          all.add(new Variant(mode, way, label, slow));
+          all.add(new Variant(mode, way, label, slow, Question.BEST_EFFORT));
         }
       }
     }
@@ -71,7 +96,9 @@ record Variant(Mode mode, String way, String label, boolean slowed) {
   private static List<String> syncWays(Experiment experiment) {
     SyncSpec sync = experiment.sync();
     List<String> ways = new ArrayList<>();
-    if (sync.has(Parallelism.DATA)) {
+    if (sync.has(Parallelism.DATA) && sync.aggregation() == null && experiment.isPlannedRace()) {
+      ways.add("");
+    } else if (sync.has(Parallelism.DATA)) {
       sync.aggregations(experiment.isRace()).forEach(each -> ways.add(each.optionName()));
     }
     if (sync.has(Parallelism.MODEL)) {

@@ -4,6 +4,7 @@ import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
 import dev.triptych.async.train.WeightsSink;
+import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
@@ -19,6 +20,7 @@ import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.peer.MllibTrainer;
+import dev.triptych.report.HeldOut;
 import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
@@ -50,7 +52,9 @@ final class VariantTrainer {
   private final ResultSink sink;
   // Of mini-batch modes, by label, from their warm-up.
   private final Map<String, Double> secondsPerEpoch = new HashMap<>();
+  private final Map<String, PlannedRun> previews = new HashMap<>();
   private @Nullable SparseWeights sparseWeights;
+  private @Nullable QualityTarget stop;
 
   VariantTrainer(
       Experiment experiment, LoadedProblem problem, TrainingSession session, ResultSink sink) {
@@ -63,8 +67,24 @@ final class VariantTrainer {
 
   /** Returns true if every step reads all rows, which also yields the objective. */
   boolean takesFullPasses(Variant variant) {
+    SyncSettings.Algorithm algorithm = experiment.sync().algorithm(variant);
+    PlannedRun planned = previews.get(variant.label());
+    boolean replacesLbfgs =
+        algorithm == SyncSettings.Algorithm.LBFGS
+            && planned != null
+            && planned.plan().lbfgs() == null;
     return variant.mode() == Mode.MLLIB
-        || (variant.mode() == Mode.SYNC && !experiment.sync().algorithm().drawsMiniBatches());
+        || (variant.mode() == Mode.SYNC && !algorithm.drawsMiniBatches() && !replacesLbfgs);
+  }
+
+  /** Returns the plan of a variant in a race; the first call prepares the data. */
+  PlannedRun preview(Variant variant) {
+    RunSettings settings = experiment.run().settings();
+    return previews.computeIfAbsent(
+        variant.label(),
+        label ->
+            plan(
+                variant, settings.with(settings.budget().withEpochs(RunLimits.MAX_EPOCHS)), false));
   }
 
   /** Runs a variant untimed, with its real steps, for about {@code seconds} at most. */
@@ -118,6 +138,11 @@ final class VariantTrainer {
             asked.seed() + repetition);
   }
 
+  /** Ends all later runs at this validation loss. */
+  void stopAt(double loss) {
+    stop = new QualityTarget(null, loss);
+  }
+
   /** Trains once; {@code keep} if the model is wanted as well as the times. */
   TrainingRun train(
       Variant variant, int repetition, Budget budget, boolean keep, ProgressListener progress) {
@@ -134,6 +159,10 @@ final class VariantTrainer {
           new MllibTrainer().train(problem.objective(), problem.data(), settings, progress));
     }
     PlannedRun planned = plan(variant, settings, keep);
+    if (stop != null) {
+      planned.stopAt(stop);
+      return timed(variant, planned, budget, progress).withSetting(HeldOut.STOP, stop.toString());
+    }
     return experiment.compares()
         ? timed(variant, planned, budget, progress)
         : planned.fit(progress, warning -> LOG.warn("{}: {}", variant.label(), warning));
@@ -160,13 +189,7 @@ final class VariantTrainer {
     }
     TrainingRun run =
         planned
-            .train(
-                new Budget(
-                    Math.max(1e-6, epochs),
-                    budget.target(),
-                    budget.maxSeconds(),
-                    budget.snapshots()),
-                progress)
+            .train(budget.withEpochs(Math.max(1e-6, epochs)), progress)
             .withSetting("epochs", String.valueOf(budget.epochs()));
     secondsPerEpoch.put(variant.label(), secondsPerEpoch(run));
     return run.stopReason() != StopReason.COMPLETED
@@ -191,7 +214,7 @@ final class VariantTrainer {
       case SYNC ->
           new TrainingMethod.Sync(
               variant.isModelParallel() ? modelParallel(keep) : trainers.sync(),
-              experiment.sync().algorithm(),
+              experiment.sync().algorithm(variant),
               0,
               run -> syncSettings(variant, run, keep));
       case ASYNC ->
@@ -234,7 +257,7 @@ final class VariantTrainer {
 
   /** Synchronous weights come to the driver when they are few, or are there anyway. */
   private SyncSettings syncSettings(Variant variant, RunSettings settings, boolean keep) {
-    SyncSettings all = experiment.sync().settings(settings, variant.aggregation());
+    SyncSettings all = experiment.sync().settings(settings, variant);
     all = withDurability(all, durability(keep));
     return checksWeights() || (keep && hasFewWeights()) ? all : all.withoutWeights();
   }
@@ -273,7 +296,8 @@ final class VariantTrainer {
     Model model = problem.objective().model();
     WeightsSink served = sink.servedWeights(variant.label());
     boolean wanted = served != null || (hasFewWeights() && problem.data().test() != null);
-    if (!checksWeights() && (!keep || !wanted)) {
+    boolean isChecked = checksWeights() || (settings.budget().checksTrace() && hasFewWeights());
+    if (!isChecked && (!keep || !wanted)) {
       return all.withWeightsTo(WeightsSink.none());
     }
     if (served == null || hasFewWeights() || !(model instanceof LinearModel)) {

@@ -5,6 +5,7 @@ import dev.triptych.report.RunsFile.Run;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * The mode that simulated runs on one kind of workers recommend.
@@ -47,7 +48,11 @@ public record Advice(List<String> first, double seconds, String reason, List<Str
             .sorted(Comparator.comparingDouble(Entry::orNever))
             .map(Entry::label)
             .toList();
-    return new Advice(close, fastest.orNever(), reason.strip(), verdict.commandLines());
+    return new Advice(
+        close,
+        fastest.orNever(),
+        reason.strip(),
+        Stream.concat(Stream.of(""), verdict.commandLines().stream()).toList());
   }
 
   /** Returns the recommendation as a sentence. */

@@ -16,8 +16,21 @@ import org.jspecify.annotations.Nullable;
  * consists of computing, communication, waiting and scheduling. Each factor is weighted by the mean
  * of the other in the two modes, so the contributions add up to the difference in time, and a cost
  * that both modes share contributes nothing.
+ *
+ * @param sharedRatio the slower mode's time over the faster one's with the same optimizer, if
+ *     measured
  */
-record Cause(Side fast, Side slow) {
+record Cause(
+    Side fast, Side slow, @Nullable Overfitting overfitting, @Nullable Double sharedRatio) {
+  /**
+   * The slower mode's lowest objective and held-out loss, and the other's objective at the level.
+   */
+  record Overfitting(double objective, double objectiveOfFast, double heldOutLoss) {}
+
+  Cause(Side fast, Side slow) {
+    this(fast, slow, null, null);
+  }
+
   /** The parts of the time, with the number of passes first. */
   enum Factor {
     PASSES("passes", Breakdown::total),
@@ -96,14 +109,20 @@ record Cause(Side fast, Side slow) {
   }
 
   /**
-   * Returns true if the difference comes from L-BFGS, which needs its own number of passes and
-   * synchronizes only once in each. It cannot be blamed for waiting or scheduling more. The
-   * settings name the optimizer of the main phase only.
+   * Returns true if the optimizer explains the difference. Where that was measured, most of the
+   * ratio must vanish with the same optimizer. Otherwise it holds only for L-BFGS, which needs its
+   * own number of passes and synchronizes only once in each, so it cannot be blamed for waiting or
+   * scheduling more.
    */
   boolean isOptimizer() {
     Factor factor = factor();
-    return factor != null
-        && fast.entry.isIn(Phase.MAIN)
+    if (factor == null || overfitting != null) {
+      return false;
+    } else if (sharedRatio != null) {
+      double ratio = slow.passes() * slow.perPass(Factor.PASSES) / fast.entry.orNever();
+      return fast.usesLbfgs() != slow.usesLbfgs() && sharedRatio * sharedRatio < ratio;
+    }
+    return fast.entry.isIn(Phase.MAIN)
         && slow.entry.isIn(Phase.MAIN)
         && fast.usesLbfgs() != slow.usesLbfgs()
         && (factor == Factor.PASSES || fast.usesLbfgs());
@@ -114,6 +133,15 @@ record Cause(Side fast, Side slow) {
     Entry other = slow.entry;
     if (other.result().startsWith("diverged")) {
       return "%s %s.".formatted(other.label(), other.result());
+    }
+    if (overfitting != null) {
+      return "%s did not get there because it overfit: its objective fell to %s, below %s's %s, but its best held-out loss was %s."
+          .formatted(
+              other.label(),
+              Words.significant(overfitting.objective, 4),
+              fast.entry.label(),
+              Words.significant(overfitting.objectiveOfFast, 4),
+              Words.significant(overfitting.heldOutLoss, 4));
     }
     String difference =
         other.seconds() == null
@@ -139,7 +167,7 @@ record Cause(Side fast, Side slow) {
               other.seconds() == null ? "over " : "",
               Words.significant(slow.passes(), 2),
               Words.significant(fast.passes(), 2),
-              optimizer(""));
+              optimizer());
     }
     return "%s, mainly because of %s (%s versus %s per pass).%s"
         .formatted(
@@ -151,21 +179,15 @@ record Cause(Side fast, Side slow) {
             },
             Words.seconds(slow.perPass(factor)),
             Words.seconds(fast.perPass(factor)),
-            optimizer(", which updates the weights only once per pass,"));
+            optimizer());
   }
 
-  private String optimizer(String property) {
-    if (!isOptimizer()) {
-      return "";
-    }
-    Run other = fast.usesLbfgs() ? slow.run : fast.run;
-    boolean isWarmStarted = (fast.usesLbfgs() ? fast.run : slow.run).has(Phase.WARM_START);
-    String name = other.settings().getOrDefault("optimizer", other.algorithm());
-    return " The optimizer decided this rather than the architecture: L-BFGS%s%s versus %s."
-        .formatted(
-            isWarmStarted ? " (after a local AdaGrad warm start)" : "",
-            property,
-            name.contains("adagrad") ? "AdaGrad" : name);
+  private String optimizer() {
+    return !isOptimizer()
+        ? ""
+        : " The optimizer decided this rather than the architecture: %s ran %s, and %s ran %s."
+            .formatted(
+                fast.entry.label(), fast.entry.method(), slow.entry.label(), slow.entry.method());
   }
 
   /** Returns a sentence for each phase but the main one in which modes reached the level. */

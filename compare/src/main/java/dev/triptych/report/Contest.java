@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The ranking of the modes at one level, on one kind of workers. A mode that is not clearly behind
  * the fastest ties with it.
  *
+ * @param question absent if the comparison did not distinguish the questions
  * @param workers such as {@code homogeneous workers}, with everything that is throttled or
  *     simulated
  * @param slowed whether there was a straggler
@@ -24,18 +25,25 @@ import org.jspecify.annotations.Nullable;
  * @param first labels of the fastest mode and those that tie with it, fastest first; empty if none
  *     reached the level
  */
-public record Contest(String workers, boolean slowed, List<Entry> entries, List<String> first) {
+public record Contest(
+    @Nullable Question question,
+    String workers,
+    boolean slowed,
+    List<Entry> entries,
+    List<String> first) {
   /**
    * The medians of one mode over its seeds.
    *
    * @param series position among the series of the file
    * @param runs positions of its runs in the file
+   * @param run position of the run with the median time or, if that missed the level, of one that
+   *     did
+   * @param method what that run executed until the level
    * @param contends false for a baseline such as MLlib's estimator, which is not ranked
    * @param seconds until the level; absent if it was not reached
    * @param passes over the data until then
    * @param passesInVain of a run that missed the level, if the median did
-   * @param phase in which the run with the median passes reached the level, or in which a run that
-   *     missed it ended; absent if the runs have no phases
+   * @param phase in which that run reached the level, or ended; absent if the runs have no phases
    * @param ratio median of its times over the fastest mode's, seed by seed
    * @param ratioRange of those ratios as text; empty for a single pair
    * @param settled whether its rank needs no more runs
@@ -47,7 +55,9 @@ public record Contest(String workers, boolean slowed, List<Entry> entries, List<
   public record Entry(
       int series,
       List<Integer> runs,
+      int run,
       String label,
+      String method,
       boolean contends,
       @Nullable Double seconds,
       @Nullable Double passes,
@@ -72,9 +82,18 @@ public record Contest(String workers, boolean slowed, List<Entry> entries, List<
   }
 
   /** Returns a heading, such as {@code Homogeneous workers}. */
+  /** Returns a heading, such as {@code Best effort} or {@code Homogeneous workers}. */
   @JsonProperty
   public String title() {
-    return slowed ? "With " + workers : Words.capitalized(workers);
+    if (question == null) {
+      return slowed ? "With " + workers : Words.capitalized(workers);
+    }
+    return question.title() + (isPlain() ? "" : ", " + where());
+  }
+
+  /** Returns true if the workers were neither slowed down nor simulated. */
+  boolean isPlain() {
+    return workers.equals(Contests.HOMOGENEOUS);
   }
 
   /** Returns the conditions as a phrase, such as {@code on homogeneous workers}. */
@@ -84,6 +103,7 @@ public record Contest(String workers, boolean slowed, List<Entry> entries, List<
 
   /** Ranks the series at the given positions. {@code cores} is null if unknown or simulated. */
   static Contest of(
+      @Nullable Question question,
       String workers,
       boolean slowed,
       Level level,
@@ -95,13 +115,11 @@ public record Contest(String workers, boolean slowed, List<Entry> entries, List<
     boolean onlyBaselines = here.stream().allMatch(s -> s.representative().isYardstick());
     Predicate<Series> contends = series -> onlyBaselines || !series.representative().isYardstick();
     ToDoubleFunction<Run> seconds = run -> level.reachedAt(run, Point::seconds);
-    ToDoubleFunction<Run> passes = run -> level.reachedAt(run, Point::epochs);
+    ToDoubleFunction<Series> medianSeconds =
+        series -> seconds.applyAsDouble(series.medianAt(level));
     Series fastest =
-        here.stream()
-            .filter(contends)
-            .min(Comparator.comparingDouble(s -> Pairing.median(s.attempts(level), seconds)))
-            .orElseThrow();
-    boolean hasWinner = Double.isFinite(Pairing.median(fastest.attempts(level), seconds));
+        here.stream().filter(contends).min(Comparator.comparingDouble(medianSeconds)).orElseThrow();
+    boolean hasWinner = Double.isFinite(medianSeconds.applyAsDouble(fastest));
     Function<Series, Pairing> pairing =
         s -> Pairing.of(s.attempts(level), fastest.attempts(level), seconds);
     boolean isLeadSettled =
@@ -116,23 +134,25 @@ public record Contest(String workers, boolean slowed, List<Entry> entries, List<
       List<Run> runs = series.attempts(level);
       boolean isRanked = hasWinner && contends.test(series);
       Pairing pairs = pairing.apply(series);
-      double median = Pairing.median(runs, seconds);
+      double median = medianSeconds.applyAsDouble(series);
       boolean reached = Double.isFinite(median);
-      Run typical = reached ? series.representative() : series.miss(level);
-      List<Run> byPasses = runs.stream().sorted(Comparator.comparingDouble(passes)).toList();
+      Run typical = reached ? series.medianAt(level) : series.miss(level);
+
       Breakdown spent = Breakdown.of(runs, cores, reached ? median : typical.trainSeconds());
       Entry entry =
           new Entry(
               positions.get(i),
               series.indices(),
+              series.indexOf(typical),
               labels.get(i),
+              MethodName.of(typical, level.traceOf(typical)),
               contends.test(series),
               reached ? (Double) median : null,
-              reached ? (Double) Pairing.median(runs, passes) : null,
+              reached ? (Double) level.reachedAt(typical, Point::epochs) : null,
               reached || typical.trace().isEmpty()
                   ? null
                   : (Double) typical.trace().get(typical.trace().size() - 1).epochs(),
-              level.phaseOf(reached ? byPasses.get(runs.size() / 2) : typical),
+              level.phaseOf(typical),
               reached && Double.isFinite(pairs.median()) ? (Double) pairs.median() : null,
               pairs.range(),
               !isRanked || (series.equals(fastest) ? isLeadSettled : pairs.isSettled()),
@@ -146,7 +166,8 @@ public record Contest(String workers, boolean slowed, List<Entry> entries, List<
       }
     }
     first.sort(Comparator.comparingDouble(Entry::orNever));
-    return new Contest(workers, slowed, entries, first.stream().map(Entry::label).toList());
+    return new Contest(
+        question, workers, slowed, entries, first.stream().map(Entry::label).toList());
   }
 
   /**

@@ -6,8 +6,12 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.ToDoubleFunction;
 
-/** The recommendation. It follows the first contest; a straggler is only a what-if. */
+/**
+ * The recommendation in one sentence. It follows the modes' own plans; a straggler is only a
+ * what-if.
+ */
 final class Headline {
   private Headline() {}
 
@@ -22,54 +26,53 @@ final class Headline {
     return Words.and(when) + ". Try a smaller --step-size.";
   }
 
-  static String of(Level level, List<Contest> contests, List<Run> runs) {
-    Contest main = Verdict.decisive(contests);
-    if (main == null) {
-      Run closest = Collections.min(runs, Comparator.comparingDouble(Run::lowestObjective));
-      return "No run %s; %s was closest with F = %s."
-          .formatted(level.words(), closest.mode(), Words.objective(closest.lowestObjective()));
+  static String of(RunsFile file, Level level, List<Contest> contests) {
+    Contest main = Contests.decisive(contests);
+    return main == null ? withoutWinner(file, level, contests.get(0)) : recommendation(level, main);
+  }
+
+  private static String withoutWinner(RunsFile file, Level level, Contest contest) {
+    ToDoubleFunction<Entry> excess =
+        entry ->
+            file.runs().get(entry.run()).trace().stream()
+                .mapToDouble(level::excess)
+                .min()
+                .orElse(Double.POSITIVE_INFINITY);
+    Entry closest = Collections.min(contest.entries(), Comparator.comparingDouble(excess));
+    double least = excess.applyAsDouble(closest);
+    if (!Double.isFinite(least)) {
+      return "No mode %s.".formatted(level.words());
     }
-    StringBuilder text = new StringBuilder(recommendation(level, main));
-    for (Contest contest : contests) {
-      if (!contest.equals(main)) {
-        text.append(' ').append(Words.capitalized(contest.where())).append(whatIf(main, contest));
-      }
-    }
-    return text.toString();
+    return "No mode %s; %s was closest with %s%s."
+        .formatted(
+            level.words(),
+            closest.label(),
+            level.objective() == null ? "" : "F = ",
+            Words.objective(
+                level.value()
+                    + (level.quantity() == Level.Quantity.HELD_OUT_SCORE ? -least : least)));
   }
 
   private static String recommendation(Level level, Contest contest) {
     String time = Objects.requireNonNull(contest.fastest()).result();
-    String where = contest.workers().equals(Verdict.HOMOGENEOUS) ? "" : " " + contest.where();
+    String where = contest.isPlain() ? "" : " " + contest.where();
     List<String> first = contest.first();
     if (contest.numContenders() == 1) {
       return "%s %s in %s%s.".formatted(first.get(0), level.words(), time, where);
     }
+    String slowest =
+        contest.entries().stream()
+            .filter(entry -> entry.label().equals(first.get(first.size() - 1)))
+            .findFirst()
+            .orElseThrow()
+            .result();
     return first.size() == 1
         ? "Use %s: it %s first, in %s%s.".formatted(first.get(0), level.words(), time, where)
-        : "Use %s: it %s in %s%s, though %s not clearly slower."
+        : "Use %s: they %s in %s%s."
             .formatted(
-                first.get(0),
+                Words.or(first),
                 level.words(),
-                time,
-                where,
-                Words.and(first.subList(1, first.size())) + (first.size() == 2 ? " was" : " were"));
-  }
-
-  private static String whatIf(Contest main, Contest other) {
-    Entry fastest = other.fastest();
-    if (fastest == null) {
-      return ", no mode reached it.";
-    }
-    if (other.numContenders() == 1) {
-      return ", %s took %s."
-          .formatted(main.numContenders() == 1 ? "it" : fastest.label(), fastest.result());
-    }
-    if (!other.first().contains(main.first().get(0))) {
-      return ", use " + Words.or(other.first()) + ".";
-    }
-    return fastest.label().equals(main.first().get(0))
-        ? ", it was also fastest."
-        : ", %s was fastest, though not clearly.".formatted(fastest.label());
+                time.equals(slowest) ? time : time + " to " + slowest,
+                where);
   }
 }

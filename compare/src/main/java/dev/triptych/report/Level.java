@@ -1,5 +1,7 @@
 package dev.triptych.report;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonValue;
 import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
 import java.util.Arrays;
@@ -8,15 +10,33 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An objective to reach. It belongs to the problem, not to a run: F* + share · (F₀ − F*), F₀ being
- * the objective at the start. Where F* is not known the lowest objective of any run stands for it.
+ * A quality to reach. An objective belongs to the problem, not to a run: F* + share · (F₀ − F*), F₀
+ * being the objective at the start. Where F* is not known the lowest objective of any run stands
+ * for it. {@link HeldOut} defines the other levels.
  *
- * @param share of the way from the start to the optimum that is left; 0 for a target that the user
- *     gave
- * @param objective F at or below which a run has reached it
+ * @param share of the way from the start to the optimum that is left; 0 for any other level
+ * @param value of the quantity, at which a run has reached it
  * @param words what a run did that reached it, such as {@code reached 1% relative suboptimality}
  */
-public record Level(double share, double objective, String words) {
+public record Level(double share, double value, String words, Quantity quantity) {
+  /** What a level measures. */
+  public enum Quantity {
+    OBJECTIVE,
+    HELD_OUT_LOSS,
+    /** AUC or accuracy. */
+    HELD_OUT_SCORE,
+    /** RMSE or deviance. */
+    HELD_OUT_ERROR;
+
+    /** Returns the field of a trace point that holds it. */
+    @JsonValue
+    public String field() {
+      return this == OBJECTIVE
+          ? "objective"
+          : this == HELD_OUT_LOSS ? "validationLoss" : "validationMetric";
+    }
+  }
+
   /** The one that a verdict speaks of. */
   public static final double HEADLINE = 0.01;
 
@@ -54,7 +74,9 @@ public record Level(double share, double objective, String words) {
   /** The target if the user gave one; else 10 %, 1 % and .1 %. */
   static List<Level> of(Way way, @Nullable Double target) {
     if (target != null) {
-      return List.of(new Level(0, target, "reached the target F ≤ " + Words.objective(target)));
+      return List.of(
+          new Level(
+              0, target, "reached the target F ≤ " + Words.objective(target), Quantity.OBJECTIVE));
     }
     String where =
         way.isKnown ? "relative suboptimality" : "suboptimality relative to the best run";
@@ -64,8 +86,15 @@ public record Level(double share, double objective, String words) {
                 new Level(
                     share,
                     objective(way.end, way.start, share),
-                    "reached %s %s".formatted(Words.percent(share), where)))
+                    "reached %s %s".formatted(Words.percent(share), where),
+                    Quantity.OBJECTIVE))
         .toList();
+  }
+
+  /** Returns F at the level, or null for a held-out quality. */
+  @JsonProperty
+  public @Nullable Double objective() {
+    return quantity == Quantity.OBJECTIVE ? (Double) value : null;
   }
 
   /** F* + share · (F₀ − F*). */
@@ -79,8 +108,8 @@ public record Level(double share, double objective, String words) {
   }
 
   /**
-   * Where on an axis a run reaches it, between two trace points on the straight line from one to
-   * the other; infinite if never. A point counts only if the next one is there too.
+   * Returns where on an axis a run reaches the level, or infinity. That is interpolated between two
+   * trace points, but never from the start, where a curve is far from straight.
    */
   double reachedAt(Run run, ToDoubleFunction<Point> axis) {
     int i = firstReaching(run.trace());
@@ -89,24 +118,47 @@ public record Level(double share, double objective, String words) {
     }
     Point before = run.trace().get(Math.max(0, i - 1));
     Point after = run.trace().get(i);
-    double fall = before.objective() - after.objective();
-    double part = fall > 0 ? Math.min(1, (before.objective() - objective) / fall) : 1;
+    double fall = excess(before) - excess(after);
+    double part =
+        i > 1 && fall > 0 && Double.isFinite(fall) ? Math.max(0, excess(before) / fall) : 1;
     double from = axis.applyAsDouble(before);
-    return from + Math.max(0, part) * (axis.applyAsDouble(after) - from);
+    return part == 1 ? axis.applyAsDouble(after) : from + part * (axis.applyAsDouble(after) - from);
+  }
+
+  /** Returns how far a point is from the level; at most 0 once it is there. */
+  double excess(Point point) {
+    Double found =
+        switch (quantity) {
+          case OBJECTIVE -> (Double) point.objective();
+          case HELD_OUT_LOSS -> point.validationLoss();
+          case HELD_OUT_SCORE, HELD_OUT_ERROR -> point.validationMetric();
+        };
+    if (found == null) {
+      return Double.POSITIVE_INFINITY;
+    }
+    return quantity == Quantity.HELD_OUT_SCORE ? value - found : found - value;
+  }
+
+  /** Returns the trace up to the point that reaches the level, or all of it. */
+  List<Point> traceOf(Run run) {
+    return run.trace().subList(0, Math.min(firstReaching(run.trace()) + 1, run.trace().size()));
   }
 
   /** Returns the phase in which a run reached the level, or else ended; null without phases. */
   @Nullable String phaseOf(Run run) {
-    List<Point> trace = run.trace();
-    int i = Math.min(firstReaching(trace), trace.size() - 1);
-    return i < 0 ? null : trace.get(i).phase();
+    List<Point> trace = traceOf(run);
+    return trace.isEmpty() ? null : trace.get(trace.size() - 1).phase();
   }
 
-  /** Returns the position of the first point that counts, or the length of the trace. */
+  /**
+   * Returns the position of the first point that counts, or the length of the trace. An objective
+   * counts only if the next one is there too, whereas a fit keeps its best held-out weights.
+   */
   private int firstReaching(List<Point> trace) {
     for (int i = 0; i < trace.size(); i++) {
-      boolean stays = i + 1 == trace.size() || trace.get(i + 1).objective() <= objective;
-      if (trace.get(i).objective() <= objective && stays) {
+      boolean stays =
+          quantity != Quantity.OBJECTIVE || i + 1 == trace.size() || excess(trace.get(i + 1)) <= 0;
+      if (excess(trace.get(i)) <= 0 && stays) {
         return i;
       }
     }

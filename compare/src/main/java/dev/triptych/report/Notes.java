@@ -18,7 +18,8 @@ final class Notes {
   private Notes() {}
 
   /** Returns the notes; {@code main} is the contest behind the recommendation, if there is one. */
-  static List<String> of(RunsFile file, List<Series> all, @Nullable Contest main) {
+  static List<String> of(
+      RunsFile file, List<Series> all, List<Level> levels, @Nullable Contest main) {
     List<String> notes = new ArrayList<>();
     List<Run> runs = all.stream().map(Series::representative).toList();
     if (file.protocol() != null) {
@@ -35,6 +36,13 @@ final class Notes {
                 + " resolve smaller ones."
             : "Times are medians of up to " + mostRuns + " runs with different seeds.");
     if (main != null) {
+      levels.stream()
+          .filter(level -> !Precision.isMeasured(all, level, main))
+          .findFirst()
+          .ifPresent(
+              level ->
+                  notes.add(
+                      "The modes were not compared at " + Words.percent(level.share()) + "."));
       main.entries().stream()
           .filter(entry -> entry.contends() && entry.seconds() == null && entry.spent().total() > 0)
           .filter(entry -> main.leastRatio(entry) < 1)
@@ -44,8 +52,15 @@ final class Notes {
                       entry.label()
                           + " was stopped before the winner's time, so it could still be faster."));
     }
-    addSharedCores(notes, file, runs);
-    addBound(notes, runs);
+    if (HeldOut.NEAR_BEST.equals(HeldOut.setting(all, HeldOut.RANKING)) && main != null) {
+      notes.add(
+          "The level is near the best held-out loss of any run, "
+              + Words.significant(HeldOut.bestLoss(all), 4)
+              + ".");
+    }
+    if (HeldOut.setting(all, HeldOut.RANKING) == null) {
+      addBound(notes, runs);
+    }
     for (Run run : runs) {
       addIncidents(notes, run);
       addBias(notes, file, run);
@@ -106,23 +121,24 @@ final class Notes {
     }
   }
 
-  private static void addSharedCores(List<String> notes, RunsFile file, List<Run> runs) {
-    Integer cores = file.environment() == null ? null : file.environment().cores();
+  /** Returns text such as {@code 4 workers on 2 cores (local[2], AMD EPYC)}, or an empty string. */
+  static String hardware(RunsFile file, List<Run> runs) {
+    RunsFile.Environment environment = file.environment();
     int workers = runs.stream().mapToInt(run -> run.workers().size()).max().orElse(0);
-    if (cores != null && workers > cores) {
-      boolean hasStraggler =
-          runs.stream()
-              .anyMatch(run -> run.slowed().hasStragglers() && run.slowed().seconds() == null);
-      notes.add(
-          "%d workers shared %d %s%s."
-              .formatted(
-                  workers,
-                  cores,
-                  cores == 1 ? "core" : "cores",
-                  hasStraggler
-                      ? ", so the others gained CPU time while a simulated straggler slept"
-                      : ""));
+    if (environment == null || environment.cores() == null || workers == 0) {
+      return "";
     }
+    String cpu = runs.get(0).versions().get("cpu");
+    return "%d %s on %d %s (%s%s)"
+        .formatted(
+            workers,
+            workers == 1 ? "worker" : "workers",
+            environment.cores(),
+            environment.cores() == 1 ? "core" : "cores",
+            environment.master(),
+            cpu == null
+                ? ""
+                : (environment.master().startsWith("local") ? ", " : ", driver: ") + cpu);
   }
 
   /** Where runs ended with their epochs, another bound might have let more of them get there. */

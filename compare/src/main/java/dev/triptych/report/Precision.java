@@ -6,6 +6,7 @@ import dev.triptych.report.RunsFile.Run;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.ToDoubleFunction;
@@ -25,15 +26,14 @@ final class Precision {
     Contest main = byLevel.get(headline);
     List<String> others = new ArrayList<>();
     int lastOther = -1;
-    String unmeasured = "";
+
     for (int k = 0; k < levels.size(); k++) {
       Contest contest = byLevel.get(k);
       Entry fastest = contest.fastest();
       Level level = levels.get(k);
-      if (contest.entries().stream()
-          .anyMatch(entry -> all.get(entry.series()).stoppedBefore(level))) {
-        unmeasured = " The modes were not compared at " + Words.percent(level.share()) + ".";
-      } else if (fastest != null && !contest.first().contains(main.first().get(0))) {
+      if (isMeasured(all, level, contest)
+          && fastest != null
+          && !contest.first().contains(main.first().get(0))) {
         others.add(
             "%s is faster to %s (%s)"
                 .formatted(
@@ -42,17 +42,37 @@ final class Precision {
       }
     }
     if (others.isEmpty()) {
-      return unmeasured.strip();
+      return "";
     }
-    return "The winner depends on the precision: %s%s.%s%s"
+    return "The winner depends on the precision: %s%s.%s"
         .formatted(
             Words.and(others),
-            main.workers().equals(Verdict.HOMOGENEOUS) ? "" : " " + main.where(),
+            main.isPlain() ? "" : " " + main.where(),
             testMetric(
                 file,
                 levels.get(Math.min(headline, lastOther)),
-                levels.get(Math.max(headline, lastOther))),
-            unmeasured);
+                levels.get(Math.max(headline, lastOther))));
+  }
+
+  /** Returns false if a mode was told to stop before the level. */
+  static boolean isMeasured(List<Series> all, Level level, Contest contest) {
+    return contest.entries().stream()
+        .noneMatch(entry -> all.get(entry.series()).stoppedBefore(level));
+  }
+
+  /** Returns a sentence if the other criterion, held-out loss or objective, has another winner. */
+  static String otherCriterion(Contest main, Level level, Contest contest) {
+    Entry fastest = contest.fastest();
+    return fastest == null || !Collections.disjoint(main.first(), contest.first())
+        ? ""
+        : "%s another winner: %s %s first, in %s."
+            .formatted(
+                level.objective() == null
+                    ? "The held-out rows name"
+                    : "The training objective names",
+                fastest.label(),
+                level.words(),
+                fastest.result());
   }
 
   /** Compares the metric within runs that passed both levels, against its standard error. */

@@ -114,16 +114,25 @@ public final class Runs {
   public static List<String> labels(List<Run> runs) {
     boolean someEven =
         runs.stream().anyMatch(run -> !run.isYardstick() && !run.slowed().hasStragglers());
+    boolean hasOwnPlans = runs.stream().anyMatch(run -> Question.of(run) == Question.BEST_EFFORT);
+    Function<Run, String> name =
+        run ->
+            name(run)
+                + (hasOwnPlans && Question.of(run) == Question.SAME_OPTIMIZER
+                    ? ", same optimizer"
+                    : "");
     List<String> labels = new ArrayList<>();
     for (Run run : runs) {
       boolean slowed = run.slowed().hasStragglers();
       List<Run> alike =
           runs.stream()
-              .filter(other -> name(other).equals(name(run)))
+              .filter(other -> name.apply(other).equals(name.apply(run)))
               .filter(other -> other.slowed().hasStragglers() == slowed)
               .toList();
       String label =
-          alike.size() == 1 ? name(run) : (name(run) + " " + distinction(run, alike)).strip();
+          alike.size() == 1
+              ? name.apply(run)
+              : (name.apply(run) + " " + distinction(run, alike)).strip();
       labels.add(slowed && someEven ? label + ", slow worker" : label);
     }
     return labels;

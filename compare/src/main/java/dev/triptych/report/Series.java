@@ -26,7 +26,8 @@ record Series(List<Integer> indices, List<Run> runs, int median) {
       Set.of(
           ("seed bytes tasks servers-lost longest-pause shards-moved missed-nodes rejoined-nodes"
                   + " checkpoints resumed target restarts membership underrepresented-workers"
-                  + " refinement decommissioned-executors")
+                  + " refinement decommissioned-executors "
+                  + HeldOut.STOP)
               .split(" "));
 
   /** The series of a file, in the order of their first runs. A seed that comes twice is no seed. */
@@ -79,6 +80,21 @@ record Series(List<Integer> indices, List<Run> runs, int median) {
     return level.share() == Level.FINEST ? deepest(runs) : runs;
   }
 
+  /** Returns the run with the median time to a level; of two in the middle, the slower. */
+  Run medianAt(Level level) {
+    List<Run> sorted =
+        attempts(level).stream()
+            .sorted(
+                Comparator.comparingDouble(run -> level.reachedAt(run, RunsFile.Point::seconds)))
+            .toList();
+    return sorted.get(sorted.size() / 2);
+  }
+
+  /** Returns the position of one of its runs in the file. */
+  int indexOf(Run run) {
+    return indices.get(runs.indexOf(run));
+  }
+
   /** Returns a run that missed a level, preferably the representative. */
   Run miss(Level level) {
     return Stream.concat(Stream.of(representative()), attempts(level).stream())
@@ -93,7 +109,7 @@ record Series(List<Integer> indices, List<Run> runs, int median) {
         .allMatch(
             run ->
                 run.stopReason().equals("target-reached")
-                    && run.lowestObjective() > level.objective());
+                    && run.trace().stream().allMatch(point -> level.excess(point) > 0));
   }
 
   /** A short name for each. */

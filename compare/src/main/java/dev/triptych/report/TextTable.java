@@ -3,10 +3,7 @@ package dev.triptych.report;
 import dev.triptych.report.Contest.Entry;
 import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.lang3.StringUtils;
@@ -14,21 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A table of finished text, for the terminal and the page. The first column names the mode. */
 public record TextTable(String caption, List<String> columns, List<List<String>> rows) {
-  /** Returns the times, with a column for each kind of workers. */
-  static TextTable ofTimes(Level level, List<Contest> contests) {
-    List<String> columns = new ArrayList<>(List.of(""));
-    Map<String, List<String>> rows = new LinkedHashMap<>();
-    for (Contest contest : contests) {
-      for (Entry entry : contest.entries()) {
-        List<String> row =
-            rows.computeIfAbsent(entry.label(), label -> new ArrayList<>(List.of(label)));
-        row.addAll(Collections.nCopies(Math.max(0, columns.size() - row.size()), ""));
-        row.add(entry.result() + (entry.spread().isEmpty() ? "" : " (" + entry.spread() + ")"));
-      }
-      columns.add(contest.title());
-    }
-    return new TextTable("Time until a mode " + level.words(), columns, List.copyOf(rows.values()));
-  }
 
   /** Returns where the time of each mode went, or null if no mode recorded it. */
   static @Nullable TextTable ofBreakdown(Contest contest, List<Run> runs) {

@@ -3,14 +3,9 @@ package dev.triptych.report;
 import dev.triptych.report.Contest.Entry;
 import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.function.IntFunction;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -18,17 +13,19 @@ import org.jspecify.annotations.Nullable;
  * Which mode to use, and why. A pure function of the runs; the terminal, {@code runs.json} and the
  * report all show it.
  *
- * @param headline the recommendation
+ * @param headline the recommendation, in one sentence
  * @param reason the largest difference between the fastest mode and a slower one; may be empty
- * @param precision other winners at other levels; may be empty
+ * @param precision other winners at other levels or by the other criterion; may be empty
  * @param way from the start to the optimum, or null if no run improved
  * @param level that headline and reason refer to, or null if no run improved
- * @param levels all that were examined
- * @param contests one for each kind of workers
+ * @param levels of the objective that were examined
+ * @param contests one for each question and kind of workers
+ * @param answers one for each contest; that of the headline's is the reason
  * @param breakdown where the time went, on the workers of the recommendation
+ * @param hardware the workers and what they ran on; may be empty
  * @param conditions what was throttled or simulated, for every chart; may be empty
  * @param notes what limits the answer
- * @param commands what to run next; the last ones reproduce the winner
+ * @param commands what to run next; the last ones train with the winner
  */
 public record Verdict(
     String headline,
@@ -38,11 +35,13 @@ public record Verdict(
     @Nullable Level level,
     List<Level> levels,
     List<Contest> contests,
+    List<String> answers,
+    @Nullable ResultTable table,
     @Nullable TextTable breakdown,
+    String hardware,
     String conditions,
     List<String> notes,
     List<Snippet> commands) {
-  static final String HOMOGENEOUS = "homogeneous workers";
 
   /** Text to copy, with its purpose. */
   public record Snippet(String title, String text) {}
@@ -51,78 +50,65 @@ public record Verdict(
   public static Verdict of(RunsFile file) {
     List<Series> all = Series.of(file.runs());
     List<Run> runs = all.stream().map(Series::representative).toList();
+    Contests rankings = new Contests(file, all);
     Level.Way way = Level.Way.of(file);
-    List<Level> levels = way == null ? List.of() : Level.of(way, file.problem().target());
-    Level level = headlineLevel(file, way, levels, all);
-    List<Contest> contests = level == null ? List.of() : contests(file, level, all);
-    Contest main = decisive(contests);
-    List<String> reasons = new ArrayList<>();
-    List<Snippet> commands = new ArrayList<>();
-    String precision = "";
-    if (main != null) {
-      for (Contest contest : contests) {
-        Cause cause = cause(main, contest, runs);
-        if (cause != null) {
-          boolean isPlain = contest.workers().equals(HOMOGENEOUS);
-          reasons.add((isPlain ? "" : Words.capitalized(contest.where()) + ", ") + cause.text());
-          String command = file.protocol() == null ? null : file.protocol().likeForLike();
-          if (cause.isOptimizer() && command != null && commands.isEmpty()) {
-            commands.add(new Snippet("Compare the architectures with one optimizer", command));
-          }
-        }
-        if (contest.equals(main)) {
-          reasons.addAll(Cause.phases(Objects.requireNonNull(level), main));
-          reasons.addAll(ModelParallelReason.of(file, main, runs, cause));
-        }
-      }
-      commands.addAll(recipe(Objects.requireNonNull(main.fastest()), runs));
-      int position = contests.indexOf(main);
-      precision =
-          Precision.of(
-              file,
-              all,
-              levels,
-              levels.indexOf(level),
-              levels.stream().map(each -> contests(file, each, all).get(position)).toList());
-    }
+    Level heldOut = HeldOut.ranking(all);
+    List<Level> levels =
+        way == null || (heldOut != null && !way.isKnown())
+            ? List.of()
+            : Level.of(way, file.problem().target());
+    Level level = heldOut != null ? heldOut : headlineLevel(rankings, way, levels);
+    List<Contest> contests = level == null ? List.of() : rankings.at(level);
+    Contest main = Contests.decisive(contests);
+    Answers answers = level == null ? null : new Answers(file, level, contests, main, runs);
     return new Verdict(
-        level == null ? Headline.withoutProgress(runs) : Headline.of(level, contests, runs),
-        String.join(" ", reasons),
-        precision,
+        level == null ? Headline.withoutProgress(runs) : Headline.of(file, level, contests),
+        main == null ? "" : Objects.requireNonNull(answers).of(main),
+        main == null
+            ? ""
+            : precision(
+                rankings, levels, Objects.requireNonNull(level), contests.indexOf(main), main),
         way,
         level,
         levels,
         contests,
+        answers == null ? List.of() : contests.stream().map(answers::of).toList(),
+        level == null ? null : ResultTable.of(file, all, level, contests),
         contests.isEmpty()
             ? null
             : TextTable.ofBreakdown(main == null ? contests.get(0) : main, runs),
+        Notes.hardware(file, runs),
         Notes.conditions(file, runs),
-        Notes.of(file, all, main),
-        commands);
+        Notes.of(file, all, levels, main),
+        main == null ? List.of() : commands(Objects.requireNonNull(answers), main));
   }
 
-  /** Returns the tables, the recommendation and its limits, for a terminal. */
+  /** Returns the table, the recommendation and its limits, for a terminal. */
   public List<String> lines() {
-    List<String> lines = new ArrayList<>();
-    if (level != null) {
-      lines.addAll(TextTable.ofTimes(level, contests).lines());
-      lines.add("");
+    List<String> lines = new ArrayList<>(List.of(headline));
+    for (int k = 0; k < contests.size(); k++) {
+      Contest contest = contests.get(k);
+      // The table has the rest.
+      if (contest.question() != Question.SAME_OPTIMIZER
+          || contest.workers().equals(contests.get(0).workers())) {
+        lines.add(answers.get(k));
+      }
     }
-    if (breakdown != null) {
-      lines.addAll(breakdown.lines());
-      lines.add("");
+    lines.add(precision);
+    lines.add((hardware.isEmpty() ? "" : hardware + ". ") + String.join(" ", notes));
+    lines.removeIf(String::isEmpty);
+    if (table != null) {
+      lines.add(0, "");
+      lines.addAll(0, table.lines());
     }
-    Stream.of(headline, reason, precision).filter(text -> !text.isEmpty()).forEach(lines::add);
-    lines.add("");
-    lines.addAll(notes);
     return lines;
   }
 
-  /** Returns the commands for a terminal, after an empty line. */
+  /** Returns the commands for a terminal. */
   public List<String> commandLines() {
-    List<String> lines = new ArrayList<>(commands.isEmpty() ? List.of() : List.of(""));
-    commands.forEach(command -> lines.addAll(List.of(command.title + ":", "  " + command.text)));
-    return lines;
+    return commands.stream()
+        .flatMap(command -> Stream.of(command.title + ":", "  " + command.text))
+        .toList();
   }
 
   /**
@@ -130,110 +116,49 @@ public record Verdict(
    * for every mode's median; they are then ranked at 10%.
    */
   private static @Nullable Level headlineLevel(
-      RunsFile file, Level.@Nullable Way way, List<Level> levels, List<Series> all) {
+      Contests rankings, Level.@Nullable Way way, List<Level> levels) {
     Level usual = Level.headline(levels);
     boolean isOutOfReach =
         way != null
             && !way.isKnown()
             && usual != null
-            && contests(file, usual, all).get(0).first().isEmpty();
+            && rankings.at(usual).get(0).first().isEmpty();
     return isOutOfReach ? levels.get(0) : usual;
   }
 
-  /** Returns the first contest that has a winner, or null. */
-  static @Nullable Contest decisive(List<Contest> contests) {
-    return contests.stream().filter(contest -> !contest.first().isEmpty()).findFirst().orElse(null);
+  private static String precision(
+      Contests rankings, List<Level> levels, Level level, int position, Contest main) {
+    boolean isObjective = level.objective() != null;
+    Level other = isObjective ? HeldOut.nearBest(rankings.all()) : Level.headline(levels);
+    return Stream.of(
+            !isObjective
+                ? ""
+                : Precision.of(
+                    rankings.file(),
+                    rankings.all(),
+                    levels,
+                    levels.indexOf(level),
+                    levels.stream().map(each -> rankings.at(each).get(position)).toList()),
+            other == null
+                ? ""
+                : Precision.otherCriterion(main, other, rankings.at(other).get(position)))
+        .filter(text -> !text.isEmpty())
+        .collect(Collectors.joining(" "));
   }
 
-  /**
-   * Homogeneous workers come first. MLlib, which cannot be slowed down, appears in each contest.
-   */
-  private static List<Contest> contests(RunsFile file, Level level, List<Series> all) {
-    IntFunction<Run> run = i -> all.get(i).representative();
-    Map<Boolean, List<Integer>> isBaseline =
-        IntStream.range(0, all.size())
-            .boxed()
-            .collect(Collectors.partitioningBy(i -> run.apply(i).isYardstick()));
-    Map<String, List<Integer>> byWorkers = new LinkedHashMap<>();
-    isBaseline.getOrDefault(false, List.of()).stream()
-        .sorted(
-            Comparator.comparing((Integer i) -> run.apply(i).slowed().hasStragglers())
-                .thenComparing(i -> run.apply(i).slowed().seconds() != null))
-        .forEach(
-            i ->
-                byWorkers
-                    .computeIfAbsent(
-                        workers(file, run.apply(i).slowed()), unused -> new ArrayList<>())
-                    .add(i));
-    if (byWorkers.isEmpty()) {
-      byWorkers.put(HOMOGENEOUS, new ArrayList<>());
-    }
-    Integer cores = file.environment() == null ? null : file.environment().cores();
-    List<Contest> contests = new ArrayList<>();
-    byWorkers.forEach(
-        (workers, series) -> {
-          series.addAll(isBaseline.getOrDefault(true, List.of()));
-          boolean slowed = run.apply(series.get(0)).slowed().hasStragglers();
-          contests.add(
-              Contest.of(workers, slowed, level, all, series, labels(file, all, series), cores));
-        });
-    return contests;
-  }
-
-  /** Plain "sync" means tree aggregation, even in a contest that a tree run is missing from. */
-  private static List<String> labels(RunsFile file, List<Series> all, List<Integer> positions) {
-    List<String> labels = new ArrayList<>(Series.labels(positions.stream().map(all::get).toList()));
-    boolean hasTree =
-        file.runs().stream().anyMatch(run -> "tree".equals(run.settings().get("aggregation")))
-            || (file.protocol() != null && file.protocol().unfinished().contains("sync"));
-    int sync = labels.indexOf("sync");
-    if (hasTree && sync >= 0) {
-      String aggregation =
-          all.get(positions.get(sync))
-              .representative()
-              .settings()
-              .getOrDefault("aggregation", "tree");
-      labels.set(sync, aggregation.equals("tree") ? "sync" : "sync " + aggregation);
-    }
-    return labels;
-  }
-
-  private static String workers(RunsFile file, Slowdown slowdown) {
-    String homogeneous = file.isSimulated() ? "simulated " + HOMOGENEOUS : HOMOGENEOUS;
-    return (slowdown.hasStragglers() ? slowdown.stragglers() : homogeneous)
-        + (slowdown.seconds() == null
-            ? ""
-            : (slowdown.hasStragglers() ? " and workers " : " ") + slowdown.throttle());
-  }
-
-  /**
-   * In the main contest, compares the winner with the nearest clearly slower entry, preferably of
-   * another mode. In any other, explains why the recommended mode lost, if it did.
-   */
-  private static @Nullable Cause cause(Contest main, Contest contest, List<Run> runs) {
-    Entry fastest = contest.fastest();
-    if (fastest == null) {
-      return null;
-    }
-    Cause.Side fast = Cause.Side.of(fastest, runs);
-    boolean isAllTied = main.first().size() == main.numContenders();
-    return contest.entries().stream()
-        .filter(entry -> entry.contends() && !contest.first().contains(entry.label()))
-        .filter(
-            entry -> contest.equals(main) || isAllTied || entry.label().equals(main.first().get(0)))
-        .map(entry -> Cause.Side.of(entry, runs))
-        .min(
-            Comparator.comparing(
-                    (Cause.Side side) -> !side.entry().label().equals(main.first().get(0)))
-                .thenComparing(side -> side.run().mode().equals(fast.run().mode()))
-                .thenComparingDouble(side -> side.entry().orNever()))
-        .map(slow -> new Cause(fast, slow))
-        .orElse(null);
-  }
-
-  private static List<Snippet> recipe(Entry winner, List<Run> runs) {
-    Recipe recipe = runs.get(winner.series()).recipe();
+  private static List<Snippet> commands(Answers answers, Contest main) {
     List<Snippet> snippets = new ArrayList<>();
+    Cause cause = answers.cause(main);
+    Protocol protocol = answers.file().protocol();
+    if (cause != null
+        && cause.isOptimizer()
+        && protocol != null
+        && protocol.likeForLike() != null) {
+      snippets.add(
+          new Snippet("Compare the architectures with one optimizer", protocol.likeForLike()));
+    }
+    Entry winner = Objects.requireNonNull(main.fastest());
+    Recipe recipe = answers.runs().get(winner.series()).recipe();
     if (recipe != null && recipe.command() != null) {
       snippets.add(new Snippet("Train with " + winner.label(), recipe.command()));
     }

@@ -43,8 +43,9 @@ const furthest = () => Math.max(...everySeries.filter((i) => shown[i]).flatMap((
 /** Where the summary compared the modes, as a line in the charts of F. */
 function levelLine(metric, low, high) {
   const level = verdict.level;
-  if (!level || metric.key === "test" || !(level.share === 0 || series.length > 1)) return [];
-  const y = metric.of({ objective: level.objective });
+  const field = metric.key === "gap" ? "objective" : metric.key;
+  if (level?.quantity !== field || !(level.share === 0 || series.length > 1)) return [];
+  const y = metric.of({ [field]: level.value });
   return y > (low ?? 0) && y < high ? [{ yAxis: y, label: { formatter: level.share === 0 ? "target" : "ranking threshold" } }] : [];
 }
 
@@ -225,17 +226,11 @@ function drawConvergence() {
 
 function drawSelector() {
   const note = () => (byId("axis-note").textContent = axis.note);
-  for (const choice of AXES) {
-    const radio = element("input", { type: "radio", name: "axis", value: choice.key });
-    radio.checked = choice === axis;
-    radio.addEventListener("change", () => {
-      axis = choice;
-      note();
-      zoom = { start: 0, end: 100 };
-      redrawAll();
-    });
-    byId("axis").append(element("label", {}, radio, element("span", {}, choice.title)));
-  }
+  segments("axis", AXES, axis, (choice) => {
+    axis = choice;
+    note();
+    zoom = { start: 0, end: 100 };
+  });
   note();
 }
 

@@ -16,6 +16,9 @@ const quantity = optimumKnown ? "F − F*" : "F − lowest F";
 const tested = runs.some((run) => run.trace.some((point) => point.testMetric !== undefined));
 const testName = tested ? nameOfTestMetric() : "";
 
+const validated = runs.some((run) => run.trace.some((point) => point.validationLoss !== undefined));
+const heldOutName = runs.map((run) => run.settings["held-out-metric"]).find(Boolean) ?? "metric";
+
 /** The final metric that the trace ends with. */
 function nameOfTestMetric() {
   for (const run of runs) {
@@ -41,7 +44,9 @@ const METRICS = [
     canLog: true,
   },
   { key: "test", title: testName === "metric" ? "Test metric" : "Test " + testName, symbol: testName, short: testName, note: "Evaluated on the test set.", of: (point) => point.testMetric, words: (y) => number(y, 4), canLog: false },
-].filter((metric) => metric.key !== "test" || tested);
+  { key: "validationLoss", title: "Held-out loss", symbol: "loss", short: "held-out loss", note: "On rows that no run trained on, without the penalty.", of: (point) => point.validationLoss, words: (y) => number(y, 4), canLog: true },
+  { key: "validationMetric", title: "Held-out " + heldOutName, symbol: heldOutName, short: "held-out " + heldOutName, note: "On the same rows.", of: (point) => point.validationMetric, words: (y) => number(y, 4), canLog: false },
+].filter(({ key }) => (key === "test" ? tested : !key.startsWith("validation") || validated));
 
 /** [x, y] of a run by ascending x; all that were measured. */
 const curve = (run, metric, key) => run.trace

@@ -27,6 +27,20 @@ function element(tag, properties = {}, ...children) {
   return node;
 }
 
+/** Radio buttons in one row; choosing one draws all charts anew. */
+function segments(id, choices, chosen, choose) {
+  byId(id).hidden = choices.length < 2;
+  for (const choice of choices) {
+    const radio = element("input", { type: "radio", name: id, value: choice.key });
+    radio.checked = choice === chosen;
+    radio.addEventListener("change", () => {
+      choose(choice);
+      redrawAll();
+    });
+    byId(id).append(element("label", {}, radio, element("span", {}, choice.title)));
+  }
+}
+
 const name = (i) => element("span", { class: "name", "data-mode": series[i].mode }, labels[i]);
 
 /** Text in which the names of series stand out. */

@@ -18,11 +18,11 @@ const fit = () => {
   redrawAll();
 };
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", redrawAll);
-byId("more").addEventListener("toggle", fit);
+const folds = ["why", "train", "stragglers", "plans", "more"].map(byId);
+for (const fold of folds) fold.addEventListener("toggle", fit);
 matchMedia("print").addEventListener("change", fit);
 addEventListener("beforeprint", () => {
-  byId("more").open = true;
-  byId("plans").open = true;
+  for (const fold of folds) fold.open = true;
   fit();
 });
 addEventListener("afterprint", fit);

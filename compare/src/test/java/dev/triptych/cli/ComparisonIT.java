@@ -44,7 +44,8 @@ class ComparisonIT {
     assertThat(gossip).hasSameSizeAs(done.file().runs().get(2).trace());
     assertThat(gossip.get(gossip.size() - 1).<Double>getAs("objective"))
         .isEqualTo(done.file().runs().get(2).finalObjective());
-    assertThat(done.trace().columns()).endsWith("conditions", "phase");
+    assertThat(done.trace().columns())
+        .endsWith("conditions", "phase", "validationLoss", "validationMetric");
     assertThat(gossip.get(0).<String>getAs("phase"))
         .isEqualTo(done.file().runs().get(2).trace().get(0).phase());
     assertThat(done.file().command()).contains("compare").contains("--seed 7");

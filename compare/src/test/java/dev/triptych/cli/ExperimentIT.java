@@ -51,7 +51,7 @@ class ExperimentIT {
 
   @ParameterizedTest
   @CsvSource({
-    "'', true, 85",
+    "'', true, 60",
     "--data=a.csv, true, 300",
     "--budget=1.5m, true, 90",
     "--epochs=3 --budget=1h, false, 3600",

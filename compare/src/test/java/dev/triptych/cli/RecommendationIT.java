@@ -47,19 +47,26 @@ class RecommendationIT {
 
   @Test
   @Tag("drill")
-  void thePrintedCommandAndParamsRepeatTheTimedSteps() {
+  void thePrintedCommandAndParamsRepeatTheTimedStepsAndConverge() {
     RunsFile compared =
         run(
             "compared",
             "compare --data "
                 + DATA
-                + " --lambda 1e-3 --modes sync,gossip --seeds 1 --no-control --pace 1ms");
+                + " --lambda 1e-3 --modes sync,gossip --seeds 1 --no-control --best-effort-only --pace 1ms");
     double level = Verdict.of(compared).level().objective();
+    double finest = Verdict.of(compared).levels().get(2).objective();
 
     for (RunsFile.Run timed : compared.runs()) {
       assertThat(timed.recipe().command()).doesNotContain("--pace");
+      String name = "trained" + compared.runs().indexOf(timed);
+      assertThat(run(name + "-whole", timed.recipe().command()).runs().get(0).finalObjective())
+          .isLessThanOrEqualTo(finest);
+      // A target gives the trace of the timed run.
       RunsFile.Run trained =
-          run("trained" + compared.runs().indexOf(timed), timed.recipe().command()).runs().get(0);
+          run(name, timed.recipe().command() + " --epochs 200 --snapshots 60 --target " + level)
+              .runs()
+              .get(0);
       RunsFile.Point end =
           trained.trace().stream()
               .filter(point -> point.objective() <= level)
@@ -72,7 +79,7 @@ class RecommendationIT {
               point -> assertThat(point.objective()).isCloseTo(end.objective(), within(1e-9)));
       assertThat(fit(timed.recipe().estimator()))
           .as(timed.recipe().estimator())
-          .isLessThanOrEqualTo(level);
+          .isLessThanOrEqualTo(finest);
     }
   }
 

@@ -2,6 +2,7 @@ package dev.triptych.experiment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.report.Question;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -10,20 +11,26 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RoundPlannerTest {
-  private static final Variant FAST = new Variant(Mode.SYNC, "tree", "sync", false);
-  private static final Variant CLOSE = new Variant(Mode.ASYNC, "socket", "async", false);
-  private static final Variant SLOW = new Variant(Mode.GOSSIP, "dpsgd", "gossip", false);
+  private static final Variant FAST =
+      new Variant(Mode.SYNC, "tree", "sync", false, Question.BEST_EFFORT);
+  private static final Variant CLOSE =
+      new Variant(Mode.ASYNC, "socket", "async", false, Question.BOTH);
+  private static final Variant SLOW =
+      new Variant(Mode.GOSSIP, "dpsgd", "gossip", false, Question.BEST_EFFORT);
+  private static final Variant SHARED = FAST.answering(Question.SAME_OPTIMIZER);
   private static final Map<String, Double> SECONDS =
-      Map.of("sync", 1.0, "async", 1.05, "gossip", 10.0);
+      Map.of("sync", 1.0, "async", 1.05, "gossip", 10.0, SHARED.label(), 3.0);
 
   private final RoundPlanner planner =
       new RoundPlanner(
-          Stream.of(FAST, CLOSE, SLOW).flatMap(each -> Stream.of(each, slowed(each))).toList(),
+          Stream.of(FAST, CLOSE, SLOW, SHARED)
+              .flatMap(each -> Stream.of(each, slowed(each)))
+              .toList(),
           true);
   private final List<Round> rounds = new ArrayList<>();
 
   private static Variant slowed(Variant variant) {
-    return new Variant(variant.mode(), variant.way(), variant.label(), true);
+    return new Variant(variant.mode(), variant.way(), variant.label(), true, variant.question());
   }
 
   /** Plays a comparison in which the close pair needs nine runs, and returns its duration. */
@@ -34,9 +41,9 @@ class RoundPlannerTest {
       rounds.add(round);
       for (Variant variant : round.variants()) {
         double ratio = SECONDS.get(variant.label());
-        double seconds = ratio * (round.isDeep() || variant.slowed() ? 2 : 1);
+        double seconds = ratio * (round.isDeep(variant) ? 2 : variant.slowed() ? 1.5 : 1);
         used += seconds;
-        planner.record(variant, round.isDeep(), seconds);
+        planner.record(variant, round.isDeep(variant), seconds);
         ranks.put(variant, new RoundPlanner.Rank(ratio, count(variant) >= (ratio > 2 ? 3 : 9)));
       }
     }
@@ -53,17 +60,29 @@ class RoundPlannerTest {
 
     assertThat(List.of(count(FAST), count(CLOSE), count(SLOW), count(slowed(SLOW))))
         .containsExactly(9L, 9L, 5L, 5L);
+    assertThat(planner.isOutOfTime()).isFalse();
     assertThat(rounds)
-        .filteredOn(Round::isDeep)
+        .map(Round::deep)
+        .filteredOn(deep -> !deep.isEmpty())
         .hasSize(2)
-        .noneMatch(round -> round.variants().get(0).slowed());
-    assertThat(
-            rounds.stream()
-                .filter(round -> !round.variants().get(0).slowed())
-                .limit(3)
-                .map(round -> round.variants().get(0)))
+        .containsOnly(List.of(FAST, CLOSE, SLOW));
+    assertThat(rounds.subList(2, 5))
         .as("each mode starts a round")
-        .containsExactly(FAST, CLOSE, SLOW);
+        .map(round -> round.variants().get(0).label())
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void aStragglerRunsNextToItsControlInAlternatingOrder() {
+    play(10_000);
+
+    for (Variant control : List.of(FAST, CLOSE, SLOW, SHARED)) {
+      assertThat(rounds.subList(2, 6))
+          .map(
+              round ->
+                  round.variants().indexOf(slowed(control)) - round.variants().indexOf(control))
+          .containsExactly(-1, 1, -1, 1);
+    }
   }
 
   @Test

@@ -16,13 +16,17 @@ class CauseTest {
   void waitingThatBothModesShareIsNotTheCause() {
     HandMade sync =
         run("sync", 1, .5, .1, .01)
+            .algorithm("lbfgs")
             .settings(Map.of("sync-algorithm", "lbfgs"))
             .timeline(1.8, 0, 1.2);
     HandMade gossip =
         run("gossip", 1, .01).settings(Map.of("optimizer", "adagrad")).timeline(.6, 0, .4);
 
     assertThat(verdict(sync, gossip).reason())
-        .contains("more passes (3 versus 1)", "The optimizer decided", "L-BFGS versus AdaGrad")
+        .contains(
+            "more passes (3 versus 1)",
+            "The optimizer decided",
+            "gossip ran AdaGrad, and sync ran L-BFGS")
         .doesNotContain("waiting");
   }
 

@@ -13,6 +13,7 @@ import dev.triptych.report.RunsFile.Timeline;
 import dev.triptych.report.RunsFile.TimelineWorker;
 import dev.triptych.report.RunsFile.Worker;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -114,6 +115,26 @@ final class HandMade {
       trace.set(i, RunsJson.MAPPER.convertValue(point, Point.class));
     }
     return this;
+  }
+
+  /**
+   * Sets the held-out loss of each point after the start, where it is 1. The AUC is 1 minus half of
+   * it.
+   */
+  HandMade heldOut(double... losses) {
+    for (int i = 0; i < trace.size(); i++) {
+      double loss = i == 0 ? 1 : losses[i - 1];
+      ObjectNode point = RunsJson.MAPPER.valueToTree(trace.get(i));
+      point.put("validationLoss", loss).put("validationMetric", 1 - loss / 2);
+      trace.set(i, RunsJson.MAPPER.convertValue(point, Point.class));
+    }
+    return setting(HeldOut.METRIC, "AUC");
+  }
+
+  HandMade setting(String name, String value) {
+    Map<String, String> more = new LinkedHashMap<>(settings);
+    more.put(name, value);
+    return settings(more);
   }
 
   HandMade plan(Decision... decisions) {

@@ -48,7 +48,7 @@ class PhaseVerdictTest {
     Verdict verdict = Verdict.of(file(lbfgs(.1, .02, .01).phases(WARM, WARM, MAIN), slowGossip()));
 
     assertThat(verdict.reason())
-        .endsWith("L-BFGS (after a local AdaGrad warm start) versus AdaGrad.");
+        .endsWith("sync ran local AdaGrad, then L-BFGS, and gossip ran AdaGrad.");
     assertThat(verdict.commands())
         .extracting(Verdict.Snippet::text)
         .containsExactly("like for like");

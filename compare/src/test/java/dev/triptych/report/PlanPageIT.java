@@ -99,7 +99,7 @@ class PlanPageIT {
     for (String chart : List.of("race0", "objective", "gap")) {
       String highlights =
           "return triptych.charts[arguments[0]].getOption().series.slice(2)"
-              + ".map(line => line.name + ' ' + line.data.map(([x]) => x)).join('; ')";
+              + ".map(line => line.name + ' ' + line.data.map(([x]) => x).filter(Number.isInteger)).join('; ')";
       assertThat(browser.script(highlights, chart)).isEqualTo("warm start 0,1,2; refinement 3,4");
       assertThat(browser.find("#chart-" + chart + " .kinds").getText())
           .isEqualTo("warm start or refinement");

@@ -39,7 +39,9 @@ class PrecisionTest {
     HandMade sync = run("sync", 2, .01, .001).stoppedAt(.001);
     HandMade early = run("gossip", 1, .01).stoppedAt(.01);
 
-    assertThat(precision(null, sync, early)).isEqualTo("The modes were not compared at 0.1%.");
+    assertThat(precision(null, sync, early)).isEmpty();
+    assertThat(Verdict.of(HandMade.file(null, 0.0, sync, early)).notes())
+        .contains("The modes were not compared at 0.1%.");
     assertThat(
             precision(
                 null,

@@ -479,6 +479,33 @@ class ReportIT {
         .isEqualTo(2);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"seconds", "epochs"})
+  void marksLieOnTheCurvesOfTheFirstScreen(String axis) throws IOException {
+    ReportFiles.write(
+        folder.resolve("marks"),
+        HandMade.file(
+            null,
+            0.0,
+            HandMade.run("sync", 1, .005).heldOut(.5),
+            HandMade.run("async", 1, .1, .003).heldOut(.6, .5),
+            HandMade.run("async", 2, .2, .05, .002).heldOut(.7, .6, .5).seed(2)));
+    open("marks", 1440);
+    browser().find("#race-axis label:has(input[value=" + axis + "])").click();
+    String lines = "return triptych.charts.race0.getOption().series.slice(0, 2).map(line => ";
+
+    assertThat(
+            browser()
+                .script(
+                    lines
+                        + "line.data.some(({value}) => String(value) === String(line.markPoint.data[0].coord)))"))
+        .isEqualTo(List.of(true, true));
+    browser().find("#race-quantity label:has(input[value=validationLoss])").click();
+    assertThat(browser().script(lines + "line.data.map(({value}) => value[1]).join())"))
+        .isEqualTo(List.of("1,0.5", "1,0.7,0.6,0.5"));
+    assertThat(browser().console()).isEmpty();
+  }
+
   @Test
   void threeModesOfEightWorkersWithFiveSeedsStayBelowFiveMegabytes() throws IOException {
     List<Run> runs = new ArrayList<>();

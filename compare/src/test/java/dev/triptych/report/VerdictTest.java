@@ -23,7 +23,7 @@ class VerdictTest {
         .isEqualTo("Use async: it reached 1% relative suboptimality first, in 2 s.");
     assertThat(verdict.contests().get(0).entries())
         .extracting(Contest.Entry::result)
-        .containsExactly("8 s", "2 s", "99 ms");
+        .containsExactly("8 s", "2 s", "100 ms");
   }
 
   /** The level is the problem's: what a run does afterwards, or another run, does not matter. */
@@ -95,11 +95,10 @@ class VerdictTest {
                 run("async", 2.5, .01).settings(SLOW).timeline(2.4, .1, 0)));
 
     assertThat(verdict.headline())
+        .isEqualTo("Use sync: it reached 1% relative suboptimality first, in 1 s.");
+    assertThat(verdict.answers().get(1))
         .isEqualTo(
-            "Use sync: it reached 1% relative suboptimality first, in 1 s. With a simulated straggler (five times slower), use async.");
-    assertThat(verdict.reason())
-        .endsWith(
-            "With a simulated straggler (five times slower), sync took two times as long as async,"
+            "With a simulated straggler (five times slower), use async. sync took two times as long as async,"
                 + " mainly because of waiting for other workers (3.9 s versus 0 s per pass).");
   }
 
@@ -115,9 +114,9 @@ class VerdictTest {
                 run("sync", 5, .01).settings(SLOW),
                 run("async", 1, .01).settings(SLOW)));
 
-    assertThat(verdict.headline())
-        .isEqualTo(
-            "Use async: it reached 1% relative suboptimality first, in 1 s. With a simulated straggler (five times slower), it was also fastest.");
+    assertThat(verdict.headline()).startsWith("Use async:");
+    assertThat(verdict.answers().get(1))
+        .isEqualTo("With a simulated straggler (five times slower), async was also fastest.");
   }
 
   @Test
@@ -144,7 +143,7 @@ class VerdictTest {
     assertThat(Verdict.of(file(null, 0.0, run("sync", 1, 90).divergedAt(7))).headline())
         .startsWith("sync diverged at update 7.");
     assertThat(Verdict.of(file(null, 0.0, run("sync", 1, .5), run("async", 1, .6))).headline())
-        .isEqualTo("No run reached 1% relative suboptimality; sync was closest with F = 0.5.");
+        .isEqualTo("No mode reached 1% relative suboptimality; sync was closest with F = 0.5.");
   }
 
   @Test
@@ -160,9 +159,8 @@ class VerdictTest {
                 run("sync", 5, .01).settings(SLOW)));
 
     assertThat(verdict.headline())
-        .startsWith("Use sync:")
-        .contains("async was not clearly slower")
-        .endsWith("use async.");
+        .isEqualTo("Use sync or async: they reached 1% relative suboptimality in 1 s to 1.4 s.");
+    assertThat(verdict.answers().get(1)).contains("slower), use async.");
   }
 
   @Test

@@ -33,8 +33,8 @@ public interface ProgressListener {
   default void began(Phase phase) {}
 
   /**
-   * Returns the validator of a run whose budget {@linkplain
-   * dev.triptych.core.training.Budget#validates validates}.
+   * Returns the validator of a run whose budget has {@linkplain
+   * dev.triptych.core.training.Budget#checks checks}.
    */
   default @Nullable Validator validator() {
     return null;

@@ -213,7 +213,8 @@ record ModeTraining(
                 weightDecay,
                 isSet("regParam"),
                 isSet("syncAlgorithm") || params.getLocalPasses() > 0,
-                isSet("maxIter") ? (Integer) params.getMaxIter() : null));
+                isSet("maxIter") ? (Integer) params.getMaxIter() : null,
+                null));
   }
 
   private boolean isSet(String name) {

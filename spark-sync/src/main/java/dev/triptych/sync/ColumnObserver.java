@@ -1,6 +1,5 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.training.EarlyStopping;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
@@ -30,18 +29,17 @@ record ColumnObserver(
     boolean isRepeated =
         !trace.isEmpty() && trace.get(trace.size() - 1).progress().updates() == updates;
     RunSettings run = plan.settings().run();
-    boolean isCheck =
-        run.budget().validates()
-            && updates > 0
-            && EarlyStopping.isDue(trace.get(trace.size() - 1).progress().epochs(), epochs);
-    if (isRepeated || (updates % plan.snapshotInterval() != 0 && !isLast && !isCheck)) {
+    boolean isDue =
+        updates > 0
+            && run.budget().isCheckDue(trace.get(trace.size() - 1).progress().epochs(), epochs);
+    if (isRepeated || (updates % plan.snapshotInterval(0) != 0 && !isLast && !isDue)) {
       return null;
     }
     double value = peers.offClock(() -> known != null ? known : worker.objective(weights.get()));
     double seconds = peers.timeline.seconds();
     Progress at = new Progress(updates, seconds, epochs, peers.bytes);
     trace.add(new TaskResult.Point(at, value));
-    if (isCheck
+    if ((isDue || (updates > 0 && run.budget().checksTrace()))
         && Double.isFinite(value)
         && peers.offClock(() -> validation.test(at, weights.get()))
         && !TargetRule.isReached(run.target(), value)) {

@@ -57,7 +57,7 @@ final class JobObserver implements Algorithm.Observer {
     this.timeline = timeline;
     this.snapshots =
         new SnapshotSchedule<>(
-            plan.snapshotInterval(), run.maxSnapshots(objective.model().numParameters()));
+            plan.snapshotInterval(0), run.maxSnapshots(objective.model().numParameters()));
     this.checkpoints = checkpoints;
     this.schedule =
         new CheckpointSchedule(
@@ -98,8 +98,11 @@ final class JobObserver implements Algorithm.Observer {
       boolean isOutOfTime = !isLast && run.isOutOfTime(timeline.seconds());
       Progress here = new Progress(updates, timeline.seconds(), epochs, workers.bytes);
       Validator validator = progress.validator();
-      boolean isCheck =
-          validator != null && updates > 0 && EarlyStopping.isDue(checkedEpochs, epochs);
+      boolean isDue =
+          run.budget().checksTrace()
+              ? value != null || snapshots.isDue(updates)
+              : EarlyStopping.isDue(checkedEpochs, epochs);
+      boolean isCheck = validator != null && updates > 0 && isDue;
       boolean isReached = keep(here, weights, value, isLast || isOutOfTime || isCheck);
       reason = TargetRule.stopReason(false, isReached, () -> isOutOfTime);
       if (validator != null && isCheck) {

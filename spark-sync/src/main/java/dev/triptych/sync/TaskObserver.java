@@ -1,7 +1,7 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.training.EarlyStopping;
+import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class TaskObserver implements Algorithm.Observer {
   private final TaskRun here;
   private final TrainingPlan plan;
-  private final long interval;
+
   private final TaskRecovery recovery;
   private long latest = -1;
   private double checkedEpochs;
@@ -32,7 +32,7 @@ final class TaskObserver implements Algorithm.Observer {
   TaskObserver(TaskRun here, @Nullable RecoveryPoint from) {
     this.here = here;
     this.plan = here.task().plan();
-    this.interval = plan.snapshotInterval();
+
     this.recovery =
         new TaskRecovery(here, from == null ? new Progress(0, 0, 0, 0) : from.progress());
     if (from != null) {
@@ -64,18 +64,16 @@ final class TaskObserver implements Algorithm.Observer {
     if (updates == latest) {
       return reason;
     }
-    boolean isCheck =
-        plan.settings().run().budget().validates()
-            && updates > 0
-            && EarlyStopping.isDue(checkedEpochs, epochs);
-    if (updates % interval != 0 && !isLast && !isCheck) {
+    Budget budget = plan.settings().run().budget();
+    boolean isDue = budget.isCheckDue(checkedEpochs, epochs);
+    if (updates % plan.snapshotInterval(updates) != 0 && !isLast && !isDue) {
       return null;
     }
     latest = updates;
     here.timeline().pause(HostClock.nanos());
     try {
       reason = evaluate(updates, epochs, weights, objective, isLast);
-      if (isCheck) {
+      if (updates > 0 && (isDue || budget.checksTrace())) {
         checkedEpochs = epochs;
         boolean stops = validate(weights);
         reason = reason == null && stops ? StopReason.COMPLETED : reason;

@@ -1,5 +1,6 @@
 package dev.triptych.core.plan;
 
+import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.WeightDecay;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param isPenaltySet whether the planner may not choose a weight decay
  * @param isAlgorithmSet whether sync mode must keep its algorithm
  * @param maxPasses MLlib's {@code maxIter}, if it is set
+ * @param target ends the run once the validation rows reach it
  */
 public record Generalization(
     boolean isFlexible,
@@ -22,13 +24,15 @@ public record Generalization(
     @Nullable WeightDecay weightDecay,
     boolean isPenaltySet,
     boolean isAlgorithmSet,
-    @Nullable Integer maxPasses) {
+    @Nullable Integer maxPasses,
+    @Nullable QualityTarget target) {
   /** Minimizes the objective as it is given, on all rows. */
   public static final Generalization NONE =
-      new Generalization(false, false, null, null, true, true, null);
+      new Generalization(false, false, null, null, true, true, null, null);
 
   /** Keeps only the validation that the user asked for. */
   public Generalization withoutSafeguards() {
-    return new Generalization(false, hasValidationRows, validationFraction, null, true, true, null);
+    return new Generalization(
+        false, hasValidationRows, validationFraction, null, true, true, null, target);
   }
 }

@@ -58,7 +58,7 @@ public record Layout(Choice<Integer> workers, Choice<Boolean> inPlace) {
     int slots = (int) Math.min(resources.numSlots(), input.numRows());
     if (request.workers() != null) {
       return request.workers();
-    } else if (minimum > 0 && resources.numSlots() <= minimum) {
+    } else if (minimum > 0 && resources.numSlots() < minimum) {
       return new Choice<>(minimum, "the command line's minimum");
     } else if (minimum > 0 && input.numRows() < (long) MIN_ROWS_PER_WORKER * resources.numSlots()) {
       return new Choice<>(minimum, "too few rows for one per task slot");

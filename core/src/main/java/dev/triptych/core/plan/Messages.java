@@ -100,7 +100,9 @@ public final class Messages {
       Resources resources) {
     Request request = safeguards.request();
     if (validation == null || validation.isOnDriver()) {
-      return aggregation(request, safeguards.smoothsSteps(), isLbfgs, work, resources);
+      boolean hasShortSteps =
+          safeguards.smoothsSteps() || request.frontEnd() == Request.FrontEnd.SAME_OPTIMIZER;
+      return aggregation(request, hasShortSteps, isLbfgs, work, resources);
     }
     String asked = Objects.requireNonNullElse(request.aggregation(), "tree");
     require(

@@ -3,6 +3,7 @@ package dev.triptych.core.plan;
 import static dev.triptych.core.plan.Choice.text;
 
 import dev.triptych.core.conditioning.Standardization;
+import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.ItemFactors;
@@ -161,7 +162,7 @@ record PlanText(Plan plan) {
               + "% of the objective remains to gain";
     }
     ValidationPlan validation = plan.validation();
-    if (validation != null) {
+    if (validation != null && Double.isFinite(validation.patience())) {
       run +=
           ", or until " + number(validation.patience()) + " epochs bring no lower validation loss";
       if (!Standardization.isAffine(plan.transform().objective().model())
@@ -169,6 +170,8 @@ record PlanText(Plan plan) {
         run += ", " + number(EarlyStopping.PLATEAU_PATIENCE) + " while a constant is as good";
       }
     }
+    QualityTarget quality = plan.request().generalization().target();
+    run += quality == null ? "" : ", or to " + quality;
     Double target = plan.request().limits().target();
     lines.add(
         main.epochs()

@@ -32,6 +32,10 @@ public record Request(
     ESTIMATOR(0, 0),
     TRAIN(4, 3),
     COMPARE(4, 3),
+    /** A comparison whose workers need not be four, so that they do not share cores. */
+    RACE(2, 3),
+    /** A comparison in which all modes take the steps of an asynchronous parameter server. */
+    SAME_OPTIMIZER(4, 3),
     SIMULATE(4, 3);
 
     /** The default number of workers is one per task slot, and at least this. */
@@ -47,7 +51,7 @@ public record Request(
 
     /** Returns true if runs share their data and start, and end where the comparison says. */
     public boolean isTimed() {
-      return this == COMPARE || this == SIMULATE;
+      return this != ESTIMATOR && this != TRAIN;
     }
   }
 
@@ -91,6 +95,13 @@ public record Request(
         aggregation,
         refinement,
         generalization);
+  }
+
+  /** Returns the algorithm for which optimizer, batch size and step size are chosen. */
+  Method stepMethod() {
+    return frontEnd == FrontEnd.SAME_OPTIMIZER
+        ? new Method(Method.Family.SERVER, method.name(), false, 1)
+        : method;
   }
 
   /** Returns the passes that the warm start may take. Explicit optimizers do not average. */

@@ -100,6 +100,7 @@ public record Safeguards(Request request, Choice<Long> heldOut, boolean isActive
       Request request, boolean isActive, long numRows, long numStored, double shareOfLargeData) {
     Generalization asked = request.generalization();
     Double fraction = asked.validationFraction();
+    boolean hasFixedEpochs = request.limits().epochs() != null && !request.frontEnd().isTimed();
     if (asked.hasValidationRows()) {
       return new Choice<>(0L, Choice.SET);
     } else if (fraction != null) {
@@ -112,9 +113,9 @@ public record Safeguards(Request request, Choice<Long> heldOut, boolean isActive
           count,
           numRows);
       return new Choice<>(count, Choice.SET);
-    } else if (!asked.isFlexible()) {
+    } else if (asked.target() == null && !asked.isFlexible()) {
       return new Choice<>(0L, "");
-    } else if (!isActive || request.limits().epochs() != null) {
+    } else if (asked.target() == null && (!isActive || hasFixedEpochs)) {
       return new Choice<>(0L, isActive ? "epochs are set" : "too few rows");
     }
     long useful = Math.min(numRows / 10, 2000 + (long) (shareOfLargeData * (double) numRows));
@@ -122,7 +123,7 @@ public record Safeguards(Request request, Choice<Long> heldOut, boolean isActive
         (long) (ValidationPlan.MAX_DEFAULT_VALUES * (double) numRows / (double) numStored);
     return new Choice<>(
         Math.min(numRows / 5, Math.max(MIN_VALIDATION_ROWS, Math.min(useful, onDriver))),
-        "this model can overfit");
+        asked.target() == null ? "this model can overfit" : "the target refers to them");
   }
 
   /** Returns true if the planner chose the algorithm of sync mode. */

@@ -56,10 +56,31 @@ public record StepPlan(
       Workload work,
       double epochs,
       boolean takesSteps) {
+    StepPlan plan = choose(safeguards, saved, work, epochs, takesSteps);
+    return safeguards.request().frontEnd() != Request.FrontEnd.SAME_OPTIMIZER
+        ? plan
+        : new StepPlan(
+            shared(plan.optimizer), shared(plan.batchSize), shared(plan.stepSize), plan.schedule);
+  }
+
+  private static <T> Choice<T> shared(Choice<T> choice) {
+    return new Choice<>(choice.value(), "the same in all modes");
+  }
+
+  private static int numInFlight(Method method, Workload work) {
+    return method.family() == Method.Family.SERVER ? work.data().numWorkers() : 1;
+  }
+
+  private static StepPlan choose(
+      Safeguards safeguards,
+      Request.StepSettings saved,
+      Workload work,
+      double epochs,
+      boolean takesSteps) {
     Request request = safeguards.request();
     Request.StepSettings set = request.steps();
-    Method.Family family = request.method().family();
-    int numInFlight = family == Method.Family.SERVER ? work.data().numWorkers() : 1;
+    Method.Family family = request.stepMethod().family();
+    int numInFlight = numInFlight(request.method(), work);
     if (work.objective().model() instanceof ItemFactors items
         && set.optimizer() == null
         && !family.takesPlainSteps()) {
@@ -73,7 +94,7 @@ public record StepPlan(
         (isAdaptive && family != Method.Family.PAIRWISE_GOSSIP) || request.maxLocalPasses() > 0;
     int largeBatch =
         isAdaptive && work.isConvex()
-            ? batchThatOutweighsMessage(request.method(), work, epochs)
+            ? batchThatOutweighsMessage(request.stepMethod(), work, epochs)
             : 0;
 
     Choice<Integer> batch =
@@ -103,7 +124,7 @@ public record StepPlan(
             saved.stepSize(),
             () ->
                 takesSteps && rule.averages()
-                    ? tunedStepSize(family, work, rule, numInFlight)
+                    ? tunedStepSize(family, work, rule, numInFlight(request.stepMethod(), work))
                     : new Choice<>(
                         stepSizeByScale(rule, work.objective(), work.data()),
                         "from the scale of the data")),
@@ -121,7 +142,7 @@ public record StepPlan(
   private static StepPlan flexible(
       Request request, Request.StepSettings saved, Workload work, double epochs, int numInFlight) {
     Request.StepSettings set = request.steps();
-    Method method = request.method();
+    Method method = request.stepMethod();
     Method.Family family = method.family();
     DataSummary data = work.data();
     Choice<Integer> batch =
@@ -134,7 +155,7 @@ public record StepPlan(
             pick(set.stepSize(), saved.stepSize(), () -> FlexibleSteps.stepSize(work)),
             request,
             work);
-    double rows = rowsPerUpdate(method, batch.value(), data);
+    double rows = rowsPerUpdate(request.method(), batch.value(), data);
     return new StepPlan(
         pick(
             null,

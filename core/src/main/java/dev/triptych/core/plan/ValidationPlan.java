@@ -5,7 +5,7 @@ package dev.triptych.core.plan;
  *
  * @param isOnDriver whether the driver holds the rows. Otherwise each check is a Spark job, for
  *     which long-running synchronous tasks leave no slot
- * @param patience of the main run, in epochs
+ * @param patience of the main run, in epochs; infinite if a target or a comparison ends it
  * @param objectiveStride the trace estimates the objective from one row in this many
  */
 public record ValidationPlan(
@@ -42,10 +42,13 @@ public record ValidationPlan(
         isImpatient && !work.isConvex() && request.limits().target() == null
             ? Math.min(MAX_STRIDE, work.data().numRows() / MIN_ESTIMATING_ROWS)
             : 1;
+    boolean hasOtherEnd =
+        !request.generalization().isFlexible()
+            && (request.frontEnd().isTimed() || request.generalization().target() != null);
     return new ValidationPlan(
         size.numRows,
         size.fitsDriver(),
-        isImpatient ? 3 : LBFGS_PATIENCE,
+        hasOtherEnd ? Double.POSITIVE_INFINITY : isImpatient ? 3 : LBFGS_PATIENCE,
         (int) Math.max(1, stride));
   }
 }

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param maxSeconds stop when the training clock shows more; null for no such bound
  * @param snapshots how many trace points to aim at
  * @param tolerance of the {@link PlateauRule} that ends async and gossip runs; 0 for none
- * @param validates whether the run pauses for the checks of {@link EarlyStopping}
+ * @param checks when the run pauses for validation
+ * @param firstStop epochs before a run with a target or a time limit first pauses to check them
  */
 public record Budget(
     double epochs,
@@ -21,8 +22,32 @@ public record Budget(
     @Nullable Double maxSeconds,
     int snapshots,
     double tolerance,
-    boolean validates)
+    Checks checks,
+    double firstStop)
     implements Serializable {
+
+  static final double EPOCHS_BETWEEN_STOPS = 0.5;
+
+  /** When a run is validated. */
+  public enum Checks {
+    NONE,
+    /** As rarely as {@link EarlyStopping} allows. */
+    EPOCHS,
+    /** At every trace point, for the curves of a comparison. */
+    TRACE
+  }
+
+  /** A budget that knows nothing about the length of the run. */
+  public Budget(
+      double epochs,
+      @Nullable Double target,
+      @Nullable Double maxSeconds,
+      int snapshots,
+      double tolerance,
+      Checks checks) {
+    this(epochs, target, maxSeconds, snapshots, tolerance, checks, EPOCHS_BETWEEN_STOPS);
+  }
+
   /** A budget without validation. */
   public Budget(
       double epochs,
@@ -30,7 +55,7 @@ public record Budget(
       @Nullable Double maxSeconds,
       int snapshots,
       double tolerance) {
-    this(epochs, target, maxSeconds, snapshots, tolerance, false);
+    this(epochs, target, maxSeconds, snapshots, tolerance, Checks.NONE);
   }
 
   /** A budget without a convergence test. */
@@ -52,6 +77,32 @@ public record Budget(
 
   /** Whether more than the epochs decides when the run ends. */
   boolean mayEndSooner() {
-    return target != null || maxSeconds != null;
+    return target != null || maxSeconds != null || checks == Checks.TRACE;
+  }
+
+  /** Returns the same budget with another number of epochs. */
+  public Budget withEpochs(double other) {
+    return new Budget(other, target, maxSeconds, snapshots, tolerance, checks, firstStop);
+  }
+
+  /** Returns the same budget with another target. */
+  public Budget withTarget(double other) {
+    return new Budget(epochs, other, maxSeconds, snapshots, tolerance, checks, firstStop);
+  }
+
+  /** Returns the same budget for a run that is known to need about this many epochs. */
+  public Budget withFirstStop(double other) {
+    return new Budget(
+        epochs, target, maxSeconds, snapshots, tolerance, checks, Math.max(firstStop, other));
+  }
+
+  /** Returns true if a run that was last validated after some epochs needs a new trace point. */
+  public boolean isCheckDue(double checkedEpochs, double doneEpochs) {
+    return checks == Checks.EPOCHS && EarlyStopping.isDue(checkedEpochs, doneEpochs);
+  }
+
+  /** Returns true if every trace point is validated. */
+  public boolean checksTrace() {
+    return checks == Checks.TRACE;
   }
 }

@@ -137,7 +137,7 @@ public record RunSettings(
    * @param total steps in all epochs
    */
   public long nextStop(long done, long total) {
-    if (budget.validates() && budget.tolerance() == 0) {
+    if (budget.checks() == Budget.Checks.EPOCHS && budget.tolerance() == 0) {
       double perEpoch = total / epochs();
       long check = Math.round(EarlyStopping.checkAfter(done / perEpoch) * perEpoch);
       return Math.min(total, Math.max(done + 1, check));
@@ -146,8 +146,10 @@ public record RunSettings(
       long perEpoch = (long) Math.ceil(total / epochs());
       return Math.min(total, (done / perEpoch + 1) * perEpoch);
     }
+    double least =
+        total / epochs() * (done == 0 ? budget.firstStop() : Budget.EPOCHS_BETWEEN_STOPS);
     return budget.mayEndSooner()
-        ? Math.min(total, done + (long) Math.max(1, Math.max(total / epochs() / 2, done / 4.0)))
+        ? Math.min(total, done + (long) Math.max(1, Math.max(least, done / 4.0)))
         : total;
   }
 
@@ -164,7 +166,8 @@ public record RunSettings(
    * @param total steps in all epochs
    */
   public long snapshotInterval(long done, long total) {
-    if (budget.validates() || (budget.tolerance() > 0 && snapshots() <= epochs())) {
+    if (budget.checks() == Budget.Checks.EPOCHS
+        || (budget.tolerance() > 0 && snapshots() <= epochs())) {
       return total; // Every stop adds a trace point.
     }
     if (!budget.mayEndSooner()) {

@@ -5,6 +5,7 @@ import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
@@ -60,6 +61,8 @@ final class Scenario {
   Double validationFraction;
   ValidationPlan.Size validationRows;
   boolean isAlgorithmSet;
+  boolean isRace;
+  QualityTarget qualityTarget;
 
   private final long numRows;
   private final int numFeatures;
@@ -175,7 +178,7 @@ final class Scenario {
         localPasses,
         aggregation,
         refinement == null ? null : new Choice<>(refinement, Choice.SET),
-        frontEnd.isTimed()
+        frontEnd.isTimed() && !isRace
             ? Generalization.NONE
             : new Generalization(
                 model instanceof FactorizationMachine || model instanceof MultilayerPerceptron,
@@ -184,7 +187,8 @@ final class Scenario {
                 null,
                 false,
                 isAlgorithmSet,
-                null));
+                null,
+                qualityTarget));
   }
 
   private DataProfile profile(ExampleBlock rows) {

@@ -33,7 +33,7 @@ class EarlyStoppingTest {
     RunSettings run =
         new RunSettings(
             1,
-            new Budget(11, null, null, 4, 0, true),
+            new Budget(11, null, null, 4, 0, Budget.Checks.EPOCHS),
             new Steps(1, StepSize.constant(1), new Sgd()),
             1,
             Stragglers.none(),

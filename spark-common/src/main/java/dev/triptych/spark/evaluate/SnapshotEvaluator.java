@@ -49,8 +49,14 @@ public final class SnapshotEvaluator {
   /** The metric of each weight vector on the given examples, in order. */
   public static double[] metrics(
       TestMetric metric, Model model, JavaRDD<ExampleBlock> blocks, List<double[]> weights) {
-    double numRows = blocks.map(block -> (double) block.numRows()).reduce(Double::sum);
-    double[] sums = sumOverBlocks(blocks, weights, (block, w) -> metric.sum(model, block, w));
+    // A last, empty vector counts the rows in the same job.
+    List<double[]> counted = Stream.concat(weights.stream(), Stream.of(new double[0])).toList();
+    double[] sums =
+        sumOverBlocks(
+            blocks,
+            counted,
+            (block, w) -> w.length == 0 ? block.numRows() : metric.sum(model, block, w));
+    double numRows = sums[weights.size()];
     double[] values = new double[weights.size()];
     for (int i = 0; i < values.length; i++) {
       values[i] = metric.value(sums[i], numRows);

@@ -3,6 +3,7 @@ package dev.triptych.spark.evaluate;
 import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.training.EarlyStopping;
@@ -36,6 +37,9 @@ public final class Validator {
   private long bestUpdates = EARLIER_PHASE;
   private double @Nullable [] bestWeights;
   private boolean isSaved = true;
+  private boolean keepsLatest;
+  private @Nullable QualityTarget target;
+  private boolean hasReachedTarget;
 
   /**
    * Creates the validator of a main run.
@@ -58,6 +62,22 @@ public final class Validator {
             : Math.pow(constant.getOrDefault(Metric.RMSE, 0.0), 2) / 2;
     this.patience = patience;
     this.checkpoints = checkpoints;
+  }
+
+  /** Returns a validator that only records: it neither ends a run nor chooses its weights. */
+  public static Validator passive(Model model, ValidationRows rows) {
+    Validator validator = new Validator(model, rows, Double.POSITIVE_INFINITY, null);
+    validator.keepsLatest = true;
+    return validator;
+  }
+
+  /** Ends the fit with the first weights that reach a target, if there is one. */
+  public synchronized void stopAt(@Nullable QualityTarget quality) {
+    target = quality;
+  }
+
+  public synchronized boolean hasReachedTarget() {
+    return hasReachedTarget;
   }
 
   /** Begins a phase whose updates count from zero. The best weights so far stay in the race. */
@@ -87,7 +107,11 @@ public final class Validator {
     checks.removeIf(check -> check.at().updates() >= at.updates());
     checks.add(new Check(at, result));
     isSaved = false;
-    if (!(result.loss() <= bestLoss)) {
+    if (hasReachedTarget) {
+      return false;
+    }
+    hasReachedTarget = target != null && target.isReached(result);
+    if (!(result.loss() <= bestLoss || keepsLatest || hasReachedTarget)) {
       return false;
     }
     bestLoss = result.loss();
@@ -95,14 +119,15 @@ public final class Validator {
     return true;
   }
 
-  /** Returns true if the loss of this phase has stopped improving. */
+  /** Returns true at the target, or if the loss of this phase has stopped improving. */
   public synchronized boolean isOver() {
-    return EarlyStopping.isOver(
-        checks,
-        Standardization.isAffine(model)
-            ? patience
-            : EarlyStopping.patience(patience, bestLoss, constantLoss),
-        hasClasses ? constantLoss : 0);
+    return hasReachedTarget
+        || EarlyStopping.isOver(
+            checks,
+            Standardization.isAffine(model)
+                ? patience
+                : EarlyStopping.patience(patience, bestLoss, constantLoss),
+            hasClasses ? constantLoss : 0);
   }
 
   /** Evaluates weights without recording them. */

@@ -187,9 +187,18 @@ final class GossipRun {
 
   /** Validates the latest mean, and returns true if more training would not help. */
   private boolean isOver() {
+    if (validator != null && run.budget().checksTrace()) {
+      return validator.isOver();
+    }
     return (validator != null
             && validator.check(trace.latest().progress(), trace.latest().weights()))
         || PlateauRule.hasConverged(trace.points(), run.budget().tolerance());
+  }
+
+  private void validateTracePoint(Snapshot mean) {
+    if (validator != null && run.budget().checksTrace() && mean.progress().updates() > 0) {
+      boolean unused = validator.check(mean.progress(), mean.weights());
+    }
   }
 
   /** Counts and evaluates a segment; true if a snapshot reaches the target. */
@@ -202,7 +211,7 @@ final class GossipRun {
       clockSeconds = Math.max(clockSeconds, secondsBefore + node.seconds);
     }
     result.sums.clear(); // frees memory for the evaluation
-    boolean reached = trace.add(snapshots);
+    boolean reached = trace.add(snapshots, this::validateTracePoint);
     if (!snapshots.isEmpty()) {
       progress.evaluated(trace.points().get(trace.points().size() - 1));
     }

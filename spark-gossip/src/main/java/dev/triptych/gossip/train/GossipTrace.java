@@ -9,6 +9,7 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The evaluated means of a run so far, up to the one that reaches the target. */
@@ -34,9 +35,10 @@ final class GossipTrace {
    * Evaluates a segment's means; those behind the one that reaches the target do not count.
    *
    * @param means in the order in which they were due
+   * @param counted receives each mean that has become a trace point
    * @return whether one reaches the target
    */
-  boolean add(List<Snapshot> means) {
+  boolean add(List<Snapshot> means, Consumer<Snapshot> counted) {
     List<Snapshot> inOrder = inOrder(means);
     if (inOrder.isEmpty()) {
       return false;
@@ -44,13 +46,11 @@ final class GossipTrace {
     int firstNew = points.size();
     points.addAll(SnapshotEvaluator.trace(objective, data, inOrder));
     int reached = TargetRule.firstAtOrBelow(target, points);
-    if (reached < 0) {
-      latest = inOrder.get(inOrder.size() - 1);
-      return false;
-    }
-    points.subList(reached + 1, points.size()).clear();
-    latest = inOrder.get(reached - firstNew);
-    return true;
+    int end = reached < 0 ? points.size() : reached + 1;
+    points.subList(end, points.size()).clear();
+    inOrder.subList(0, end - firstNew).forEach(counted);
+    latest = inOrder.get(end - firstNew - 1);
+    return reached >= 0;
   }
 
   /**

@@ -278,7 +278,7 @@ record FinalPhases(
                 given.every(),
                 given.everyEpochs(),
                 SavedPlan.words(plan, phases.data()));
-    boolean validates = isPhase && validated != null;
+    Budget.Checks checks = isPhase && validated != null ? Budget.Checks.EPOCHS : Budget.Checks.NONE;
     TrainingRun run =
         new SyncTrainer()
             .train(
@@ -286,7 +286,7 @@ record FinalPhases(
                 phases.data(),
                 new SyncSettings(
                         settings
-                            .with(new Budget(maxPasses, null, null, 4, 0, validates))
+                            .with(new Budget(maxPasses, null, null, 4, 0, checks))
                             .with(Stragglers.none()),
                         SyncSettings.Algorithm.LBFGS,
                         stop)

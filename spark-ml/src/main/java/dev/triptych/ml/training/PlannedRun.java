@@ -2,6 +2,7 @@ package dev.triptych.ml.training;
 
 import dev.triptych.core.SettingMessage;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.plan.Finish;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.training.Budget;
@@ -30,21 +31,25 @@ public final class PlannedRun {
   private final Plan plan;
   private final TrainingData data;
   private final @Nullable ValidationRows validationRows;
+  private final @Nullable ValidationRows testRows;
   private final ModeRunner mode;
   private final RunSettings settings;
   private final boolean resumesRefinement;
   private @Nullable TrainingRun fitted;
+  private @Nullable QualityTarget stop;
 
   PlannedRun(
       Plan plan,
       TrainingData data,
       @Nullable ValidationRows validationRows,
+      @Nullable ValidationRows testRows,
       ModeRunner mode,
       RunSettings settings,
       boolean resumesRefinement) {
     this.plan = plan;
     this.data = data;
     this.validationRows = validationRows;
+    this.testRows = testRows;
     this.mode = mode;
     this.settings = settings.with(plan.steps().steps());
     this.resumesRefinement = resumesRefinement;
@@ -54,12 +59,41 @@ public final class PlannedRun {
     return plan;
   }
 
-  /** Runs the mode alone and ends as {@code budget} says, as a comparison needs it. */
+  /** Returns true if {@link #train} can record the loss on validation rows or on test rows. */
+  public boolean hasHeldOutRows() {
+    return validationRows != null || testRows != null;
+  }
+
+  /** Lets {@link #train} end at a quality on the validation rows that the plan does not name. */
+  public void stopAt(QualityTarget quality) {
+    stop = quality;
+  }
+
+  /**
+   * Runs the mode alone and ends as {@code budget} says, as a comparison needs it. A budget that
+   * {@linkplain Budget#checksTrace checks the trace} needs {@linkplain #hasHeldOutRows rows}.
+   */
   public TrainingRun train(Budget budget, ProgressListener progress) {
     checkDirectory();
     UserUnits units = new UserUnits(plan.transform());
-    TrainingRun run = main(settings.with(units.convert(budget)), units.convert(progress));
-    return units.restore(run, budget.target());
+    RunSettings run = settings.with(units.convert(budget));
+    if (!budget.checksTrace()) {
+      return units.restore(main(run, units.convert(progress)), budget.target());
+    }
+    Phases phases = new Phases(plan.tracedObjective(), data);
+    ValidatedFit validated =
+        validationRows != null
+            ? ValidatedFit.begin(plan, phases, validationRows, mode, false)
+            : ValidatedFit.passive(plan, phases, Objects.requireNonNull(testRows));
+    if (stop != null) {
+      validated.validator().stopAt(stop.inUnit(plan.transform().labelUnit()));
+    }
+    TrainingRun result =
+        validated.annotate(main(run, units.convert(validated.offeredBy(progress))));
+    if (validationRows != null && result.stopReason() != StopReason.DIVERGED) {
+      result = validated.withValidatedEnd(validated.select(result));
+    }
+    return units.restore(validated.withStart(result, run.seed()), budget.target());
   }
 
   /**
@@ -80,7 +114,7 @@ public final class PlannedRun {
                     given.maxSeconds(),
                     given.snapshots(),
                     plan.main().plateauTolerance(),
-                    validationRows != null)));
+                    validationRows == null ? Budget.Checks.NONE : Budget.Checks.EPOCHS)));
     boolean resumes =
         resumesRefinement && plan.finish().refinement().value() != Finish.Refinement.NEVER;
     Phases phases = new Phases(plan.tracedObjective(), data);
@@ -101,6 +135,7 @@ public final class PlannedRun {
       result =
           result.stopReason() == StopReason.COMPLETED ? rest.after(result) : rest.afterStop(result);
     }
+    result = validated == null ? result : validated.withStopReason(result);
     fitted = result;
     return units.restore(result, given.target());
   }

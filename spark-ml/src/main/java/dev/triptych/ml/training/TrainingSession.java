@@ -33,7 +33,6 @@ import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.sync.ModelParallelTrainer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -63,9 +62,10 @@ public final class TrainingSession implements AutoCloseable {
   private final long seed;
   private final Map<List<?>, Prepared> prepared = new HashMap<>();
   private final Map<ColumnPartitions.Request, ColumnPartitions> columns = new HashMap<>();
-  private final List<ValidationRows> validationRows = new ArrayList<>();
+  private final Map<List<?>, ValidationRows> heldOut = new HashMap<>();
   private SummarizedData input;
   private @Nullable JavaRDD<ExampleBlock> givenValidation;
+  private @Nullable JavaRDD<ExampleBlock> tracedTest;
 
   private record Prepared(TrainingData data, Workload work) {}
 
@@ -101,6 +101,12 @@ public final class TrainingSession implements AutoCloseable {
   /** Supplies the validation rows of requests that have some, encoded like the training rows. */
   public TrainingSession withValidation(@Nullable JavaRDD<ExampleBlock> rows) {
     givenValidation = rows;
+    return this;
+  }
+
+  /** Supplies test rows whose loss timed runs without validation rows can record. */
+  public TrainingSession withTracedTest(@Nullable JavaRDD<ExampleBlock> rows) {
+    tracedTest = rows;
     return this;
   }
 
@@ -140,7 +146,12 @@ public final class TrainingSession implements AutoCloseable {
             split != null
                 ? split.validation()
                 : request.generalization().hasValidationRows() ? givenValidation : null,
-            variables.preparation);
+            variables.preparation,
+            numHeldOut);
+    ValidationRows test =
+        validation == null && tracedTest != null && numWeights <= CostModel.MAX_COLLECTED_WEIGHTS
+            ? load(tracedTest, variables.preparation, "test")
+            : null;
     Prepared problem = prepare(request, variables.rows, variables.preparation);
     Plan plan =
         Planner.plan(
@@ -150,7 +161,16 @@ public final class TrainingSession implements AutoCloseable {
             TaskSlots.resources(spark, TaskSlots.now(spark)),
             saved.steps(),
             validation == null ? null : validation.size());
-    return new PlannedRun(plan, problem.data, validation, mode, settings, saved.isRefinement());
+    // Long-running synchronous tasks leave no slot to evaluate rows elsewhere.
+    boolean isTraced = test != null && test.size().fitsDriver() && test.size().numRows() > 0;
+    return new PlannedRun(
+        plan,
+        problem.data,
+        validation,
+        isTraced ? test : null,
+        mode,
+        settings,
+        saved.isRefinement());
   }
 
   private record Variables(SummarizedData rows, Preparation preparation) {}
@@ -180,23 +200,31 @@ public final class TrainingSession implements AutoCloseable {
   }
 
   private @Nullable ValidationRows validationRows(
-      @Nullable JavaRDD<ExampleBlock> blocks, Preparation preparation) {
+      @Nullable JavaRDD<ExampleBlock> blocks, Preparation preparation, long numHeldOut) {
     if (blocks == null) {
       return null;
     }
-    Shared<FeatureTransform.Rows> change =
-        new Shared<>(
-            blocks.context(), preparation.transform().value().rows(), input.data().numFeatures());
-    ValidationRows rows =
-        ReadFailure.unwrapped(
-            () -> ValidationRows.load(blocks.map(block -> change.get().apply(block))));
-    validationRows.add(rows);
+    ValidationRows rows = load(blocks, preparation, numHeldOut);
     require(
         rows.size().numRows() > 0,
         "%s: no row is left for validation; hold out more rows, or use fewer %s",
         Setting.VALIDATION,
         Setting.WORKERS);
     return rows;
+  }
+
+  /** Transforms held-out rows, once for all runs with this source and transform. */
+  private ValidationRows load(
+      JavaRDD<ExampleBlock> blocks, Preparation preparation, Object source) {
+    FeatureTransform transform = preparation.transform().value();
+    return heldOut.computeIfAbsent(
+        Arrays.asList(source, transform.recipe()),
+        key -> {
+          Shared<FeatureTransform.Rows> change =
+              new Shared<>(blocks.context(), transform.rows(), input.data().numFeatures());
+          return ReadFailure.unwrapped(
+              () -> ValidationRows.load(blocks.map(block -> change.get().apply(block))));
+        });
   }
 
   private Prepared prepare(Request request, SummarizedData rows, Preparation preparation) {
@@ -206,7 +234,7 @@ public final class TrainingSession implements AutoCloseable {
         isTimed
             || (request.needsSample() && !(request.method().isLbfgs() && rows.data().isInPlace()));
     return prepared.computeIfAbsent(
-        Arrays.asList(transform.recipe(), preparation.storage(), withSample),
+        Arrays.asList(transform.recipe(), preparation.storage(), withSample, rows.data().numRows()),
         key -> {
           SummarizedData cached =
               ReadFailure.unwrapped(() -> rows.prepared(preparation, withSample, !isTimed));
@@ -301,7 +329,7 @@ public final class TrainingSession implements AutoCloseable {
         each.data.compact().unpersist(false);
       }
     }
-    validationRows.forEach(ValidationRows::close);
+    heldOut.values().forEach(ValidationRows::close);
     columns.values().forEach(ColumnPartitions::close);
   }
 }

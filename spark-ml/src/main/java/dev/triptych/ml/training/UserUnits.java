@@ -13,15 +13,7 @@ record UserUnits(FeatureTransform transform) {
   Budget convert(Budget budget) {
     Double target = budget.target();
     double unit = transform.labelUnit();
-    return target == null
-        ? budget
-        : new Budget(
-            budget.epochs(),
-            target / (unit * unit),
-            budget.maxSeconds(),
-            budget.snapshots(),
-            budget.tolerance(),
-            budget.validates());
+    return target == null ? budget : budget.withTarget(target / (unit * unit));
   }
 
   /** Wraps a listener so that it receives objectives in the user's unit. */

@@ -6,11 +6,13 @@ import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.LabelSums;
 import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.PrincipalFactors;
+import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.ValidationPlan;
 import dev.triptych.core.training.EarlyStopping;
@@ -56,6 +58,8 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
     Validator validator =
         new Validator(
             model, rows, Objects.requireNonNull(plan.validation()).patience(), checkpoints);
+    QualityTarget target = plan.request().generalization().target();
+    validator.stopAt(target == null ? null : target.inUnit(plan.transform().labelUnit()));
     if (resumesRefinement) {
       validator.begin(Phase.REFINEMENT, ValidationPlan.LBFGS_PATIENCE);
     }
@@ -70,6 +74,15 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
       checkpoints.clear();
     }
     return new ValidatedFit(phases, rows, validator, plan.transform().labelUnit());
+  }
+
+  /** Records the loss on rows that must not influence the fit, such as the test set. */
+  static ValidatedFit passive(Plan plan, Phases phases, ValidationRows rows) {
+    return new ValidatedFit(
+        phases,
+        rows,
+        Validator.passive(phases.objective().model(), rows),
+        plan.transform().labelUnit());
   }
 
   /** Returns a listener that hands the validator to a trainer. */
@@ -91,10 +104,39 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
     if (validator.resultAt(last.updates()) == null && run.weights() != null) {
       boolean unused = validator.check(last.progress(), run.collectedWeights());
     }
-    return run.withTrace(
-        run.trace().stream()
-            .map(point -> point.withValidation(validator.resultAt(point.updates())))
-            .toList());
+    return withStopReason(run)
+        .withTrace(
+            run.trace().stream()
+                .map(point -> point.withValidation(validator.resultAt(point.updates())))
+                .toList());
+  }
+
+  /** Marks a run that has reached its quality target. */
+  TrainingRun withStopReason(TrainingRun run) {
+    return !validator.hasReachedTarget() || run.stopReason() == StopReason.DIVERGED
+        ? run
+        : new TrainingRun(
+            run.description(),
+            StopReason.TARGET_REACHED,
+            null,
+            run.weights(),
+            run.trace(),
+            run.totals(),
+            run.participants());
+  }
+
+  /** Validates the initial weights too, where they fit the driver. */
+  TrainingRun withStart(TrainingRun run, long seed) {
+    int length = phases.objective().model().numParameters();
+    if (length > CostModel.MAX_COLLECTED_WEIGHTS
+        || run.trace().isEmpty()
+        || run.trace().get(0).updates() > 0) {
+      return run;
+    }
+    List<TracePoint> trace = new ArrayList<>(run.trace());
+    double[] start = phases.objective().initialWeights(seed).toArray(length);
+    trace.set(0, trace.get(0).withValidation(validator.evaluate(start)));
+    return run.withTrace(trace);
   }
 
   /** Returns the same run if it ends with the best weights, and otherwise adds them as a phase. */
@@ -194,27 +236,32 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
     }
   }
 
-  /** Validates the final weights if a later phase has changed them, and states the outcome. */
-  TrainingRun withFinalResult(TrainingRun run) {
+  /** Validates the final weights if a later phase has changed them. */
+  TrainingRun withValidatedEnd(TrainingRun run) {
     TracePoint last = Phases.last(run);
-    Validation result =
-        last.validation() == null && run.weights() != null
-            ? validator.evaluate(run.collectedWeights())
-            : last.validation();
-    if (result == null) {
+    if (last.validation() != null || run.weights() == null) {
       return run;
     }
     List<TracePoint> trace = new ArrayList<>(run.trace());
-    trace.set(trace.size() - 1, last.withValidation(result));
+    trace.set(trace.size() - 1, last.withValidation(validator.evaluate(run.collectedWeights())));
+    return run.withTrace(trace);
+  }
+
+  /** States the outcome of the final weights in the run's settings. */
+  TrainingRun withFinalResult(TrainingRun given) {
+    TrainingRun run = withValidatedEnd(given);
+    Validation result = Phases.last(run).validation();
+    if (result == null) {
+      return run;
+    }
     LabelKind labels = phases.objective().model().labelKind();
     Metric metric = Metric.usualFor(labels);
     double constant = Objects.requireNonNull(rows.labels(labels).constantMetrics().get(metric));
     Scorecard scores =
         new Scorecard(
             Map.of(metric, labelUnit * result.metric()), Map.of(metric, labelUnit * constant));
-    return run.withTrace(trace)
-        .withSetting(
-            ConvergencePolicy.VALIDATION,
-            String.format(Locale.ROOT, "%s on %,d rows", scores.text(), rows.size().numRows()));
+    return run.withSetting(
+        ConvergencePolicy.VALIDATION,
+        String.format(Locale.ROOT, "%s on %,d rows", scores.text(), rows.size().numRows()));
   }
 }

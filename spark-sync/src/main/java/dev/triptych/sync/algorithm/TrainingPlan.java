@@ -177,14 +177,14 @@ public record TrainingPlan(
     return (settings.algorithm().searchesLines() ? 32L : 8L) * Double.BYTES * numWeights;
   }
 
-  /** Updates from one trace point to the next. */
-  public long snapshotInterval() {
+  /** Updates from one trace point to the next, after {@code done} updates. */
+  public long snapshotInterval(long done) {
     if (settings.algorithm().searchesLines()) {
       return 1;
     }
     RunSettings run = settings.run();
     double epochsPerUpdate = batchesPerSum() * batches.epochsPerStep();
-    return run.snapshotInterval(0, Math.max(1, Math.round(run.epochs() / epochsPerUpdate)));
+    return run.snapshotInterval(done, Math.max(1, Math.round(run.epochs() / epochsPerUpdate)));
   }
 
   /** Mini-batches that a worker computes before it waits for others, at most. */

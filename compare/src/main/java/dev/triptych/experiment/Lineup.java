@@ -1,0 +1,76 @@
+package dev.triptych.experiment;
+
+import dev.triptych.async.train.Transport;
+import dev.triptych.core.plan.Plan;
+import dev.triptych.core.training.Steps;
+import dev.triptych.gossip.algorithm.GossipAlgorithm;
+import dev.triptych.gossip.algorithm.RoundAlgorithm;
+import dev.triptych.report.Question;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+
+/** Adds the variants with one optimizer in all modes to those with each mode's own plan. */
+final class Lineup {
+  private Lineup() {}
+
+  /** Returns all variants. One whose own plan has the shared steps answers both questions. */
+  static List<Variant> of(Experiment experiment, Function<Variant, Plan> plans) {
+    List<Variant> own = Variant.all(experiment);
+    List<String> labels =
+        experiment.modes().stream()
+            .flatMap(
+                mode ->
+                    own.stream()
+                        .filter(each -> each.mode() == mode && canShareSteps(experiment, each))
+                        .limit(1))
+            .map(Variant::label)
+            .toList();
+    if (!experiment.isPlannedRace()
+        || experiment.repetitions().isBestEffortOnly()
+        || labels.size() < 2) {
+      return own;
+    }
+    List<Variant> all = new ArrayList<>();
+    List<Variant> extra = new ArrayList<>();
+    for (Variant variant : own) {
+      Variant shared = variant.answering(Question.SAME_OPTIMIZER);
+      if (!labels.contains(variant.label())) {
+        all.add(variant);
+      } else if (updateRule(plans.apply(variant)).equals(updateRule(plans.apply(shared)))) {
+        all.add(variant.answering(Question.BOTH));
+      } else {
+        all.add(variant);
+        extra.add(shared);
+      }
+    }
+    all.addAll(extra);
+    return all;
+  }
+
+  private static boolean canShareSteps(Experiment experiment, Variant variant) {
+    return switch (variant.mode()) {
+      case SYNC -> !variant.isModelParallel();
+      case ASYNC -> variant.transport() == Transport.SOCKET;
+      case GOSSIP -> {
+        GossipAlgorithm algorithm = experiment.gossip().algorithm(variant.way());
+        // Without rounds, nodes cannot average their weights over time as the default does.
+        yield algorithm.usesOptimizer()
+            && (algorithm instanceof RoundAlgorithm
+                || experiment.run().steps().optimizer() != null);
+      }
+      case MLLIB -> false;
+    };
+  }
+
+  private static List<?> updateRule(Plan plan) {
+    Steps steps = plan.steps().steps();
+    return Arrays.asList(
+        plan.request().method(),
+        steps.optimizer().name(),
+        steps.batchSize(),
+        steps.stepSize(),
+        plan.aggregation() == null ? null : plan.aggregation().value());
+  }
+}

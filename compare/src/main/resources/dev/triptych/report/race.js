@@ -1,0 +1,144 @@
+// The large charts of the first screen: one for each contest, with the run behind each median.
+
+const { way, level: ranking } = verdict;
+/** The share of the way from the start to the optimum that is left. */
+const left = (objective) => (objective - way.end) / (way.start - way.end);
+
+const RACE_AXES = [
+  { key: "seconds", title: "Time", name: "training time (s)", of: (entry) => entry.seconds },
+  { key: "epochs", title: "Passes", name: "passes over the data", of: (entry) => entry.passes },
+];
+
+const RACE_QUANTITIES = [
+  { key: "objective", title: "Objective", name: way?.isKnown ? "relative suboptimality" : "suboptimality relative to the best run", of: left, words: percent },
+  { key: "validationLoss", title: "Held-out loss", name: "held-out loss", of: (y) => y, words: (y) => number(y, 4) },
+  { key: "validationMetric", title: "Held-out " + heldOutName, name: "held-out " + heldOutName, of: (y) => y, words: (y) => number(y, 4) },
+].filter(({ key }) => (key === "objective" ? way !== undefined : validated));
+
+let raceAxis = RACE_AXES[0];
+let raceQuantity = RACE_QUANTITIES.find(({ key }) => key === ranking?.quantity);
+
+const isRanked = () => raceQuantity.key === ranking.quantity;
+const isObjective = () => raceQuantity.key === "objective";
+
+/** Returning to the best weights takes no time, and is no part of a curve. */
+const racePoints = (entry) => runs[entry.run].trace.filter((point) => point[raceQuantity.key] !== undefined
+  && point.phase !== "best-weights" && (!isObjective() || left(point.objective) > 0));
+
+/** Where an entry reached the level: between two points, or at the first one after the start. */
+function raceMark(entry) {
+  const x = raceAxis.of(entry);
+  if (x === undefined || !isRanked()) return undefined;
+  const point = racePoints(entry).find((each) => each[raceAxis.key] === x);
+  const y = raceQuantity.of(point ? point[raceQuantity.key] : ranking.value);
+  return isObjective() && y <= 0 ? undefined : { value: [x, y], isMeasured: point !== undefined };
+}
+
+/** The measured points. The mark is a vertex too, because a logarithmic axis bends the line. */
+function raceCurve(entry) {
+  const points = racePoints(entry).map((point) => ({ value: [point[raceAxis.key], raceQuantity.of(point[raceQuantity.key])], phase: point.phase }));
+  const mark = raceMark(entry);
+  if (mark && !mark.isMeasured) {
+    const next = points.findIndex(({ value }) => value[0] > mark.value[0]);
+    points.splice(next < 0 ? points.length : next, 0, { value: mark.value, symbol: "none", phase: points[next]?.phase });
+  }
+  return points;
+}
+
+/** Charts side by side share their axes. */
+const alike = (contest) => verdict.contests.filter((other) => !hasQuestions() || other.workers === contest.workers).flatMap((other) => other.entries);
+const hasQuestions = () => verdict.contests.some((contest) => contest.question !== verdict.contests[0].question);
+
+function raceEnd(entries) {
+  const reached = Math.max(0, ...entries.map((entry) => raceAxis.of(entry) ?? 0));
+  return reached > 0 ? 1.15 * reached : Math.max(...entries.flatMap((entry) => runs[entry.run].trace.map((point) => point[raceAxis.key])));
+}
+
+/** Held-out curves differ only near their best, so the axis leaves out the steep beginning. */
+function heldOutRange(entries) {
+  const curves = entries.map((entry) => racePoints(entry).map((point) => point[raceQuantity.key])).filter((ys) => ys.length > 0);
+  if (curves.length === 0) return {};
+  const isRising = raceQuantity.key === "validationMetric" && ["AUC", "accuracy"].includes(heldOutName);
+  const [best, worst] = isRising ? [Math.max, Math.min] : [Math.min, Math.max];
+  const bests = curves.map((ys) => best(...ys)).concat(isRanked() ? [ranking.value] : []);
+  const top = best(...bests);
+  const span = worst(0.25 * (worst(...curves.map(([y]) => y)) - top), 1.5 * (worst(...bests) - top));
+  const ends = [top - 0.05 * span, top + span];
+  return span === 0 ? { scale: true } : { min: Math.min(...ends), max: Math.max(...ends) };
+}
+
+function raceYAxis(contest) {
+  const axisLabel = { formatter: raceQuantity.words, showMinLabel: false, showMaxLabel: isObjective() };
+  const lowest = isObjective() && isRanked() && left(ranking.value) > 0 ? Math.min(0.02, left(ranking.value) / 5) : 3e-4;
+  const marks = alike(contest).map(raceMark).filter(Boolean).map(({ value }) => value[1] / 1.5);
+  return { name: raceQuantity.name, axisLabel, splitLine: { show: false }, ...(isObjective() ? { type: "log", min: Math.min(lowest, ...marks), max: 1 } : heldOutRange(alike(contest))) };
+}
+
+const racePhases = (contest) => extraPhases(contest.entries.map((entry) => runs[entry.run])).filter((phase) => phase !== "best-weights");
+const lineName = (entry) => entry.label + ": " + entry.method;
+
+function raceOption(contest, width) {
+  const t = theme();
+  // On the page the caption names the phases, since a phone has no room for them here.
+  const names = contest.entries.map(lineName).concat(width === PICTURE_WIDTH ? phaseLegend(t, racePhases(contest)) : []);
+  const legendRows = Math.min(names.length, Math.ceil((1.35 * names.reduce((sum, text) => sum + 34 + 6.5 * text.length, 0)) / Math.max(width, 200)));
+  return {
+    animation: false,
+    grid: { ...plainGrid, bottom: 34 + 20 * legendRows },
+    // Curves often end at the same point, where labels would overlap.
+    legend: { data: names, bottom: 3, padding: [2, 0], itemWidth: 16, itemHeight: 8, itemGap: 8, selectedMode: false, textStyle: { color: t.ink } },
+    tooltip: { ...tooltipStyle(t), trigger: "axis", axisPointer: { lineStyle: { color: t.muted } } },
+    xAxis: acrossAxis(t, { type: "value", name: raceAxis.name, min: 0, max: raceEnd(alike(contest)), splitLine: { show: false }, axisLabel: { formatter: (x) => number(x, 3), showMaxLabel: false } }),
+    yAxis: valueAxis(t, { min: null, max: null, ...raceYAxis(contest) }),
+    series: contest.entries.map((entry, k) => {
+      const data = raceCurve(entry);
+      const mark = raceMark(entry);
+      const sameMode = contest.entries.slice(0, k).filter((other) => series[other.series].mode === series[entry.series].mode).length;
+      return {
+        name: lineName(entry),
+        type: "line",
+        symbol: symbol(entry.series),
+        symbolSize: 6,
+        showAllSymbol: true,
+        clip: true,
+        data,
+        tooltip: { valueFormatter: (y, point) => raceQuantity.words(y) + phaseNote(data[point]?.phase) },
+        lineStyle: { width: contest.first.includes(entry.label) ? 3 : 1.75, type: DASHES[sameMode % DASHES.length], color: colour(entry.series) },
+        itemStyle: { color: colour(entry.series) },
+        markPoint: { symbol: "circle", symbolSize: 12, itemStyle: { color: t.card, borderColor: colour(entry.series), borderWidth: 2.5 }, label: { show: false }, data: mark ? [{ coord: mark.value }] : [] },
+        markLine: { silent: true, symbol: "none", precision: -1, animation: false, lineStyle: { color: t.muted, type: [3, 4], width: 1 }, label: { show: false }, data: k === 0 && isRanked() ? [{ yAxis: raceQuantity.of(ranking.value) }] : [] },
+      };
+    }).concat(contest.entries.flatMap((entry) => phaseHighlights(entry.series, runs[entry.run], raceAxis.key, raceCurve(entry).map(({ value }) => value))
+      .filter((line) => line.name !== phaseName("best-weights")))),
+  };
+}
+
+const raceTable = (contest) => ({
+  columns: ["run", "seconds", "left", "epochs", "validationLoss", "validationMetric"],
+  rows: contest.entries.flatMap((entry) => runs[entry.run].trace.map((point) => [entry.label, point.seconds, way && left(point.objective), point.epochs, point.validationLoss, point.validationMetric])),
+});
+
+const QUESTIONS = {
+  "best-effort": "Each mode with its own default plan.",
+  "same-optimizer": "One optimizer, batch size and step size, so only the architecture differs.",
+  both: "One optimizer, batch size and step size, so only the architecture differs.",
+};
+
+/** With two questions, the charts of other workers than the first are folded away. */
+function drawRaces() {
+  if (!raceQuantity) return;
+  segments("race-quantity", RACE_QUANTITIES, raceQuantity, (choice) => (raceQuantity = choice));
+  segments("race-axis", RACE_AXES, raceAxis, (choice) => (raceAxis = choice));
+  verdict.contests.forEach((contest, k) => {
+    const isFolded = hasQuestions() && contest.workers !== verdict.contests[0].workers;
+    if (isFolded) byId("stragglers").hidden = false;
+    chart("race" + k, byId(isFolded ? "straggler-race" : "race"), {
+      title: contest.title,
+      conditions: "",
+      note: QUESTIONS[contest.question] ?? "",
+      option: (width) => raceOption(contest, width),
+      phases: racePhases(contest),
+      table: () => raceTable(contest),
+    });
+  });
+}
