@@ -125,6 +125,7 @@ const QUESTIONS = {
 };
 
 /** With two questions, the charts of other workers than the first are folded away. */
+// oxlint-disable-next-line no-unused-vars -- start.js calls it
 function drawRaces() {
   if (!raceQuantity) return;
   segments("race-quantity", RACE_QUANTITIES, raceQuantity, (choice) => (raceQuantity = choice));
