@@ -31,6 +31,15 @@ record Round(List<Variant> variants, int repetition, List<Variant> deep) {
         deep);
   }
 
+  /** Returns text such as {@code round 1: sync, async, gossip}. */
+  String inWords() {
+    return "round %d%s: %s"
+        .formatted(
+            repetition + 1,
+            variants.stream().anyMatch(Variant::slowed) ? ", including a simulated straggler" : "",
+            String.join(", ", variants.stream().map(Variant::label).distinct().toList()));
+  }
+
   boolean isDeep(Variant variant) {
     return deep.contains(variant);
   }

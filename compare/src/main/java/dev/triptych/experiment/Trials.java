@@ -193,9 +193,7 @@ final class Trials {
     cold.forEach(variant -> warmUp(variant, cold.size()));
     cold.forEach(variant -> rehearse(variant, cold.size()));
     while (round != null && !budget.isStopped()) {
-      runner
-          .progress()
-          .announce("round %d: %d runs".formatted(round.repetition() + 1, round.variants().size()));
+      runner.progress().announce(round.inWords());
       int numWaiting = round.variants().size();
       boolean isFirst = log.isEmpty();
       double share = isFirst ? FIRST_ROUND_SHARE : 1;
