@@ -9,6 +9,7 @@ import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.ResultSink;
 import dev.triptych.report.Advice;
+import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -29,7 +30,7 @@ final class AdviseCommand extends Subcommand {
   private record Candidate(Experiment experiment, LoadedProblem loaded, Advice advice) {}
 
   @Override
-  public Integer call() {
+  public Integer call() throws IOException {
     if (options.helpAll) {
       return printUsage();
     }
@@ -44,6 +45,7 @@ final class AdviseCommand extends Subcommand {
       LoadedProblem loaded = ConsoleProgress.load(runner, asked);
       out().println(loaded.inWords());
       print(loaded.notes());
+      asked = simulation.costsFor(this).apply(runner, asked, loaded);
       Candidate best = simulate(runner, asked, loaded);
       String enough = "";
       // A straggler or a graph that the user chose may need all workers.

@@ -1,15 +1,36 @@
 package dev.triptych.cli;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.cli.output.Text;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.virtual.Calibration;
+import dev.triptych.core.virtual.Calibration.Correction;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.core.virtual.Scatter;
+import dev.triptych.sync.Aggregation;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /** {@code costs.yaml}: what things take on a cluster, for people to read and change. */
 final class CostsFile {
   static final String NAME = "costs.yaml";
+  private static final String CALIBRATION = "calibration";
+  private static final String WEIGHTS = "weights";
+
+  private static final List<String> PLANS =
+      Stream.concat(
+              Arrays.stream(Aggregation.values()).map(each -> Calibration.sync(each.optionName())),
+              Stream.of(Calibration.MODEL_PARALLEL, Calibration.ASYNC, Calibration.GOSSIP))
+          .toList();
 
   private CostsFile() {}
 
@@ -36,9 +57,42 @@ final class CostsFile {
           new Costs.Network(
               number(root, "network", "latency"),
               number(root, "network", "bandwidth"),
-              (int) number(root, "network", "workersPerHost")));
+              (int) number(root, "network", "workersPerHost")),
+          root.has(CALIBRATION) ? calibration(root) : null);
     } catch (InvalidInputException e) {
       throw new InvalidInputException(file + ": " + e.getMessage(), e);
+    }
+  }
+
+  private static Calibration calibration(JsonNode root) {
+    long numWeights = (long) number(root, CALIBRATION, WEIGHTS);
+    JsonNode section = root.path(CALIBRATION);
+    Map<String, Correction> plans = new HashMap<>();
+    for (Map.Entry<String, JsonNode> field : section.properties()) {
+      String plan = field.getKey();
+      if (!plan.equals(WEIGHTS)) {
+        require(
+            PLANS.contains(plan),
+            "%s: expected %s or one of %s, got \"%s\"",
+            CALIBRATION,
+            WEIGHTS,
+            String.join(", ", PLANS),
+            plan);
+        plans.put(plan, correction(section, plan));
+      }
+    }
+    return new Calibration(numWeights, plans);
+  }
+
+  private static Correction correction(JsonNode section, String plan) {
+    double[] values =
+        Stream.of("gradient", "messages", "step", "start")
+            .mapToDouble(field -> number(section, plan, field))
+            .toArray();
+    try {
+      return new Correction(values[0], values[1], values[2], values[3]);
+    } catch (InvalidInputException e) {
+      throw new InvalidInputException(plan + "." + e.getMessage(), e);
     }
   }
 
@@ -62,7 +116,7 @@ final class CostsFile {
     Costs.Software software = costs.software();
     Costs.Network network = costs.network();
     return Text.text(
-        """
+            """
         # Cluster cost model, in seconds, for bin/triptych simulate --costs.
         # Measured on %s. You can edit these values.
         compute:
@@ -81,18 +135,47 @@ final class CostsFile {
           bandwidth: %.2e # bytes per second, in each direction
           workersPerHost: %d
         """,
-        where,
-        compute.batch(),
-        compute.value(),
-        compute.scatter(),
-        software.job(),
-        software.hop(),
-        software.push(),
-        software.apply(),
-        software.gossip(),
-        software.value(),
-        network.latency(),
-        network.bandwidth(),
-        network.workersPerHost());
+            where,
+            compute.batch(),
+            compute.value(),
+            compute.scatter(),
+            software.job(),
+            software.hop(),
+            software.push(),
+            software.apply(),
+            software.gossip(),
+            software.value(),
+            network.latency(),
+            network.bandwidth(),
+            network.workersPerHost())
+        + (costs.calibration() == null ? "" : text(costs.calibration()));
+  }
+
+  private static String text(Calibration calibration) {
+    StringBuilder text =
+        new StringBuilder(
+            Text.text(
+                """
+                # From real runs of one problem. gradient and messages are factors on compute and
+                # software; step and start are further seconds per step and per run.
+                calibration:
+                  weights: %d       # applies only to a model of this size
+                """,
+                calibration.numWeights()));
+    calibration
+        .plans()
+        .forEach(
+            (plan, each) ->
+                text.append(
+                    Text.text(
+                        "  %s: {gradient: %.2e, messages: %.2e, step: %.2e, start: %.2e}\n",
+                        plan, each.gradient(), each.messages(), each.step(), each.start())));
+    return text.toString();
+  }
+
+  /** Adds the file to a command's results. */
+  static void write(ResultFolder folder, Costs costs, String where) throws IOException {
+    Files.writeString(folder.local().resolve(NAME), text(costs, where));
+    folder.publish();
   }
 }

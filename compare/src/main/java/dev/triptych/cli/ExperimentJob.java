@@ -16,12 +16,13 @@ import java.io.IOException;
 import java.time.Duration;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs one experiment for a command: opens Spark, fills the output folder and prints the result.
  */
 record ExperimentJob(Subcommand command, TrainingOptions options, Experiment experiment) {
-  // The end of a budget is kept for saving the models and calibrating the simulator.
+  // The end of a budget is kept for saving the models and costs the simulator.
   private static final double RESERVE_SHARE = 0.16;
   private static final double MIN_RESERVE_SECONDS = 6;
   private static final double MAX_RESERVE_SECONDS = 25;
@@ -29,6 +30,11 @@ record ExperimentJob(Subcommand command, TrainingOptions options, Experiment exp
 
   /** Returns the exit status. */
   int run() throws IOException {
+    return run(null);
+  }
+
+  /** Returns the exit status; a simulation passes how to get its costs. */
+  int run(@Nullable SimulationCosts costs) throws IOException {
     TimeBudget budget = new TimeBudget(experiment.budget(), reserveSeconds(), Triptych.startup());
     try (CtrlC unused = experiment.compares() ? new CtrlC(() -> stop(budget)) : null;
         ResultFolder folder = ResultFolder.claim(options.out, options.spark.settings.conf());
@@ -48,7 +54,14 @@ record ExperimentJob(Subcommand command, TrainingOptions options, Experiment exp
                   "Live: "
                       + TrainingTab.attach(spark.sparkContext().ui().get(), progress.liveRuns()));
         }
-        return train(runner, loaded, new Results(folder, command.err(), experiment, loaded));
+        Experiment ready = costs == null ? experiment : costs.apply(runner, experiment, loaded);
+        int status =
+            new ExperimentJob(command, options, ready)
+                .train(runner, loaded, new Results(folder, command.err(), ready, loaded));
+        if (ready.simulated() != null) {
+          CostsFile.write(folder, ready.simulated(), spark.sparkContext().master());
+        }
+        return status;
       } finally {
         if (!session.isOwn()) {
           loaded.data().unpersist();
@@ -94,7 +107,7 @@ record ExperimentJob(Subcommand command, TrainingOptions options, Experiment exp
         && experiment.simulated() == null
         && loaded.data().numWorkers() > 1
         && !runner.budget().isStopped()) {
-      results.addCosts(runner.budget());
+      results.addCosts(file, runner.budget());
     }
     return runner.budget().isStopped() ? ExitStatus.INTERRUPTED : results.status(file);
   }

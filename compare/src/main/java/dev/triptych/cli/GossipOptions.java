@@ -28,7 +28,7 @@ final class GossipOptions {
       names = "--topology",
       paramLabel = "NAME|FILE",
       description = TOPOLOGIES + " (default: ${DEFAULT-VALUE}).")
-  String topology = "exponential";
+  String topology = GossipSpec.DEFAULT_TOPOLOGY;
 
   @Option(
       names = "--mixing",

@@ -57,7 +57,7 @@ final class MeasureCommand extends Subcommand {
       Costs costs = Measurement.costs(context, hosts, SECONDS);
       target.write(CostsFile.text(costs, context.master()));
       out().println("Cost model written to " + UrlPasswords.hidden(out) + ".");
-      if (costs.network().equals(Measurement.USUAL.network())) {
+      if (!Measurement.hasNetwork(costs)) {
         out().println("No network between hosts was found; using default network costs.");
       }
     }

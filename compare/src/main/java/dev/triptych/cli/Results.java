@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import static dev.triptych.cli.output.Text.text;
 
 import dev.triptych.async.train.WeightsSink;
+import dev.triptych.cli.measure.Calibrator;
 import dev.triptych.cli.measure.Measurement;
 import dev.triptych.cli.measure.NetworkProbe;
 import dev.triptych.cli.output.ModelFiles;
@@ -23,7 +24,6 @@ import dev.triptych.report.RunsFile;
 import dev.triptych.report.Verdict;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apache.commons.lang3.exception.ExceptionUtils;
@@ -133,7 +133,7 @@ final class Results implements ResultSink {
   }
 
   /** Writes {@code costs.yaml} beside the report, if it can be measured in the remaining time. */
-  void addCosts(TimeBudget budget) {
+  void addCosts(RunsFile file, TimeBudget budget) {
     SparkContext spark = problem.data().blocks().context();
     double margin = Math.max(0, SHUTDOWN_SECONDS - TOLERATED_OVERRUN * budget.totalSeconds());
     try {
@@ -146,8 +146,8 @@ final class Results implements ResultSink {
                       JavaSparkContext.fromSparkContext(spark),
                       NetworkProbe.hosts(problem.data().blocks()),
                       0));
-      Files.writeString(out.local().resolve(CostsFile.NAME), CostsFile.text(costs, spark.master()));
-      out.publish();
+      Calibrator calibrator = new Calibrator(file, problem.objective().model(), costs, true);
+      CostsFile.write(out, costs.calibrated(calibrator.calibration()), spark.master());
     } catch (TimeBudget.Expired e) {
       complain("no time was left for " + CostsFile.NAME + "; the measure command writes it");
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.

@@ -26,11 +26,12 @@ final class SimulateCommand extends Subcommand {
     Experiment experiment =
         simulation.experiment(options, simulation.sweep == null ? null : "--sweep");
     return simulation.sweep == null
-        ? new ExperimentJob(this, options, experiment).run()
+        ? new ExperimentJob(this, options, experiment).run(simulation.costsFor(this))
         : sweep(experiment, simulation.sweep);
   }
 
-  private int sweep(Experiment base, Sweep sweep) throws IOException {
+  private int sweep(Experiment given, Sweep sweep) throws IOException {
+    Experiment base = given;
     try (ResultFolder folder = ResultFolder.claim(options.out, options.spark.settings.conf());
         SparkOptions.Session session = options.openSpark()) {
       ExperimentRunner runner = ConsoleProgress.unlimited(session.spark());
@@ -47,6 +48,9 @@ final class SimulateCommand extends Subcommand {
         }
         if (report == null) {
           print(loaded.notes());
+          base = simulation.costsFor(this).apply(runner, base, loaded);
+          experiment = sweep.axis().apply(base, value);
+
           String workers =
               sweep.axis() == Sweep.Axis.WORKERS ? "" : "; " + base.run().workers() + " workers";
           report = new SweepReport(loaded.inWords() + workers, sweep.axis().words);
@@ -58,7 +62,10 @@ final class SimulateCommand extends Subcommand {
       out().println(done.inWords());
       out().println();
       String page = done.write(folder.local()).getFileName().toString();
-      folder.publish();
+      CostsFile.write(
+          folder,
+          Objects.requireNonNull(base.simulated()),
+          session.spark().sparkContext().master());
       out().println("Picture: " + folder.shown(page));
     }
     return ExitStatus.OK;

@@ -11,6 +11,7 @@ import dev.triptych.experiment.Mode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,14 @@ final class SimulationOptions {
           "Cost model written by compare or measure (default: a built-in model of a 2-core"
               + " machine).")
   @Nullable Path costs;
+
+  @Option(
+      names = "--calibrate",
+      negatable = true,
+      description =
+          "Fit the costs to the problem with up to 30 s of real runs (default: unless --costs is"
+              + " given).")
+  @Nullable Boolean calibrate;
 
   @Option(
       names = "--network",
@@ -68,11 +77,15 @@ final class SimulationOptions {
             + " servers and is not saved");
     require(
         withoutTarget == null || options.run.target == null,
-        "--target: not supported by %s, which uses 1%% relative suboptimality",
+        "--target: not supported by %s, which uses the default level",
         withoutTarget);
     Costs all = costs == null ? Measurement.USUAL : CostsFile.read(costs);
     return options.experiment(
         network == null ? all : all.with(network(network, all.network().workersPerHost())));
+  }
+
+  SimulationCosts costsFor(Subcommand command) {
+    return new SimulationCosts(command, Objects.requireNonNullElse(calibrate, costs == null));
   }
 
   private static Costs.Network network(String text, int workersPerHost) {

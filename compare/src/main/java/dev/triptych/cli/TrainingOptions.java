@@ -204,7 +204,7 @@ final class TrainingOptions {
     QualityTarget target = experiment.run().qualityTarget();
     require(
         (problem.validation == null && target == null) || experiment.mayValidate(),
-        "%s: not supported with mllib, in a simulation, or in a comparison with --epochs or checkpoints; --test and --holdout measure held-out quality there",
+        "%s: not supported with mllib, or in a comparison with --epochs or checkpoints; --test and --holdout measure held-out quality there",
         target == null ? "--validation" : "--target " + target);
     if (target != null) {
       Metric usual = Metric.usualFor(experiment.problem().model().labelKind());

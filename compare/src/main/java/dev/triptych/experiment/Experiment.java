@@ -1,6 +1,7 @@
 package dev.triptych.experiment;
 
 import dev.triptych.async.train.Durability;
+import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.ml.training.TrainingSession;
 import java.time.Duration;
@@ -42,11 +43,17 @@ public record Experiment(
     return compares() && run.epochs() == null;
   }
 
-  /** Returns true for a race of real runs from the start, whose modes have their default plans. */
+  /**
+   * Returns true for a race from the start, whose modes have their default plans. A simulation is
+   * one only if held-out rows rank it.
+   */
   boolean isPlannedRace() {
     Durability saved = async.durability();
     return isRace()
-        && simulated == null
+        && (simulated == null
+            || problem.model().isFlexible()
+            || problem.hasValidation()
+            || run.qualityTarget() != null)
         && saved.checkpoints() == null
         && saved.resumeFrom() == null;
   }
@@ -84,6 +91,27 @@ public record Experiment(
   public Experiment withNetwork(UnaryOperator<Costs.Network> change) {
     Costs costs = Objects.requireNonNull(simulated, "not a simulation");
     return with(run, repetitions, costs.with(change.apply(costs.network())));
+  }
+
+  /** Returns the same simulation with other costs. */
+  public Experiment withCosts(Costs costs) {
+    return with(run, repetitions, costs);
+  }
+
+  /** Returns real, undelayed runs of a simulation's plans on a few workers. */
+  public Experiment real(int workers, Duration limit) {
+    return new Experiment(
+        modes,
+        problem,
+        run.withWorkers(workers).withStragglers(Stragglers.none()),
+        sync,
+        async,
+        gossip.withDefaultGraph(),
+        true,
+        new Repetitions(isRace() ? null : (Integer) 1, limit, false, true),
+        false,
+        null,
+        arguments);
   }
 
   private Experiment with(RunSpec newRun, Repetitions newRepetitions, @Nullable Costs costs) {

@@ -55,7 +55,10 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
    */
   public RunsFile run(Experiment experiment, LoadedProblem loaded, ResultSink sink) {
     boolean isSimulated = experiment.simulated() != null;
-    LoadedProblem problem = isSimulated ? loaded.gathered(experiment.run().workers()) : loaded;
+    LoadedProblem problem =
+        isSimulated
+            ? loaded.gathered(experiment.run().workers(), experiment.mayValidate())
+            : loaded;
     Experiment resolved = experiment.withWorkers(problem.data().numWorkers());
     try (TrainingSession session = problem.newSession(resolved)) {
       return new Trials(this, resolved, problem, session, sink).run();

@@ -26,6 +26,8 @@ public record GossipSpec(
     int localSteps,
     @Nullable Integer globalAverageEvery,
     boolean allowDisconnected) {
+  public static final String DEFAULT_TOPOLOGY = "exponential";
+
   public GossipSpec {
     algorithms = List.copyOf(algorithms);
   }
@@ -36,6 +38,12 @@ public record GossipSpec(
       GossipGraph graph = graph(numNodes, algorithm.name());
       TrainingConditions.checkGraph(algorithm, graph.topology(), graph.mixing(), allowDisconnected);
     }
+  }
+
+  /** Returns the same algorithms on a graph that exists for any number of nodes. */
+  GossipSpec withDefaultGraph() {
+    return new GossipSpec(
+        algorithms, DEFAULT_TOPOLOGY, null, localSteps, globalAverageEvery, false);
   }
 
   GossipAlgorithm algorithm(String name) {

@@ -28,6 +28,7 @@ final class Lineup {
             .map(Variant::label)
             .toList();
     if (!experiment.isPlannedRace()
+        || experiment.simulated() != null
         || experiment.repetitions().isBestEffortOnly()
         || labels.size() < 2) {
       return own;

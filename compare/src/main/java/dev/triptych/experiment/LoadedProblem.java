@@ -83,9 +83,9 @@ public record LoadedProblem(
   }
 
   /** The same for a simulation with so many workers. */
-  LoadedProblem gathered(int numWorkers) {
+  LoadedProblem gathered(int numWorkers, boolean mayHoldOut) {
     return new LoadedProblem(
-        objective, summarized.gathered(numWorkers), input, notes, problem, facts);
+        objective, summarized.gathered(numWorkers, mayHoldOut), input, notes, problem, facts);
   }
 
   /** The same, its optimum known. */

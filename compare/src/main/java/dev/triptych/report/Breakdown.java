@@ -19,7 +19,8 @@ public record Breakdown(double computing, double communicating, double waiting, 
     return sum.scaledTo(seconds);
   }
 
-  private static Breakdown of(Run run, @Nullable Integer cores) {
+  /** Returns the seconds of one run on so many cores, if that is known. */
+  public static Breakdown of(Run run, @Nullable Integer cores) {
     List<Breakdown> workers =
         run.timeline() == null
             ? run.workers().stream()

@@ -17,6 +17,7 @@ public final class SweepReport {
   private final String axis;
   private final List<Double> values = new ArrayList<>();
   private final Map<String, List<@Nullable Double>> seconds = new LinkedHashMap<>();
+  private String level = "1% relative suboptimality";
 
   /**
    * @param title data and cluster
@@ -30,7 +31,11 @@ public final class SweepReport {
   /** Adds what the runs did at the next value; a mode that did not get there has no seconds. */
   public void add(double value, RunsFile file) {
     values.add(value);
-    for (Contest contest : Verdict.of(file).contests()) {
+    Verdict verdict = Verdict.of(file);
+    if (verdict.level() != null && verdict.level().objective() == null) {
+      level = "a held-out loss near the best";
+    }
+    for (Contest contest : verdict.contests()) {
       for (Entry entry : contest.entries()) {
         List<@Nullable Double> line =
             seconds.computeIfAbsent(entry.label(), k -> new ArrayList<>());
@@ -45,8 +50,7 @@ public final class SweepReport {
   /** A table: a line for each mode, a column for each value. */
   public String inWords() {
     int width = seconds.keySet().stream().mapToInt(String::length).max().orElse(0) + 2;
-    StringBuilder text =
-        new StringBuilder("Simulated seconds to 1% relative suboptimality, by " + axis + "\n");
+    StringBuilder text = new StringBuilder("Simulated seconds to " + level + ", by " + axis + "\n");
     text.append(" ".repeat(width));
     values.forEach(value -> text.append("%10s".formatted(number(value))));
     seconds.forEach(
@@ -71,7 +75,7 @@ public final class SweepReport {
     Files.writeString(folder.resolve("sweep.csv"), csv);
     Path page = folder.resolve("sweep.html");
     Map<String, Object> data =
-        Map.of("title", title, "axis", axis, "values", values, "seconds", seconds);
+        Map.of("title", title, "level", level, "axis", axis, "values", values, "seconds", seconds);
     Files.writeString(page, ReportHtml.page("sweep.html", ReportHtml.json(data)));
     return page;
   }

@@ -64,6 +64,7 @@ class LargeRunStepsIT {
     CommandLineRun result =
         CommandLineRun.of(
             "simulate",
+            "--no-calibrate",
             "--data=synthetic:clicklog,rows=32000,features=120,nonzeros=14",
             "--modes=async",
             "--workers=1000",

@@ -71,7 +71,7 @@ class ParallelismIT {
   @Tag("drill")
   void theSimulatedWinnerFollowsTheShapeOfTheDataAndTheReportSaysWhy() {
     String options =
-        "--modes sync --no-control --workers 4 --network 100Mbit,0.1ms --data synthetic:clicklog,";
+        "--no-calibrate --modes sync --no-control --workers 4 --network 100Mbit,0.1ms --data synthetic:clicklog,";
 
     CommandLineRun wide =
         run("simulate", "data,model", options + "rows=500,features=50000", "wide");

@@ -126,7 +126,7 @@ class RaceIT {
           train --target best                     | --target: expected an objective, or loss, auc
           train --target auc=0.7 --validation 0   | needs validation rows
           compare --target auc=0.7 --epochs 2     | --target auc=0.7: not supported with mllib
-          simulate --target auc=0.7               | --target auc=0.7: not supported with mllib
+          simulate --target auc=0.7 --epochs 2    | --target auc=0.7: not supported with mllib
           """)
   void anUnusableMetricIsRefusedInOneLine(String command, String expected) {
     CommandLineRun run = execute(command);

@@ -119,7 +119,7 @@ class RecommendationIT {
     List<Recipe> recipes =
         run(
                 "options",
-                "simulate --data "
+                "simulate --no-calibrate --data "
                     + DATA
                     + " --config "
                     + config

@@ -30,7 +30,9 @@ class SimulateCommandIT {
   @Tag("drill")
   @Test
   void theSameSeedGivesTheSameRunsAndTheReportSaysThatNothingWasMeasured() throws IOException {
-    String[] command = {"simulate", "--workers", "20", "--network", "1Gbit,2ms", "--seed", "3"};
+    String[] command = {
+      "simulate", "--no-calibrate", "--workers", "20", "--network", "1Gbit,2ms", "--seed", "3"
+    };
     JsonNode first = runs(command, "first");
     JsonNode second = runs(command, "second");
     assertThat(first.get("runs").size()).isEqualTo(8);
@@ -59,7 +61,14 @@ class SimulateCommandIT {
     Path out = folder.resolve("sweep");
     CommandLineRun run =
         CommandLineRun.of(
-            on("simulate"), "--sweep", "slowness=1,10", "--workers", "4", "--out", out + "");
+            on("simulate"),
+            "--no-calibrate",
+            "--sweep",
+            "slowness=1,10",
+            "--workers",
+            "4",
+            "--out",
+            out + "");
     assertThat(run.status()).as(run.err()).isZero();
     assertThat(run.out())
         .contains("Simulated seconds to 1% relative suboptimality, by straggler slowdown factor");
@@ -84,7 +93,7 @@ class SimulateCommandIT {
   @Test
   @Tag("drill")
   void adviceNamesAModeAndWhatWouldChangeIt() {
-    CommandLineRun run = CommandLineRun.of(on("advise"), "--workers", "8");
+    CommandLineRun run = CommandLineRun.of(on("advise"), "--no-calibrate", "--workers", "8");
     assertThat(run.status()).as(run.err()).isZero();
     assertThat(run.out())
         .containsPattern("(?m)^Use (sync|async|gossip)")
@@ -117,6 +126,7 @@ class SimulateCommandIT {
     CommandLineRun simulated =
         CommandLineRun.of(on("simulate"), with(options, virtual + "", "--costs", costs));
     assertThat(simulated.status()).as(simulated.err()).isZero();
+    assertThat(simulated.out()).contains("Costs: calibrated on real runs of gossip, sync-");
     JsonNode again = CommandLineRun.runs(virtual).get("runs");
     for (JsonNode run : CommandLineRun.runs(real).get("runs")) {
       JsonNode same = again.get(run.get("mode").asText().equals("sync") ? 0 : 1);

@@ -51,6 +51,7 @@ class ChartLabelsIT {
     CommandLineRun run =
         CommandLineRun.of(
             "simulate",
+            "--no-calibrate",
             "--data=synthetic:clicklog,rows=4000,features=100",
             "--out=" + folder.resolve("default"));
     assertThat(run.status()).as(run.err()).isZero();

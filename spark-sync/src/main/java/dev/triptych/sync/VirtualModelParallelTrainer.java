@@ -11,6 +11,7 @@ import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.core.virtual.VirtualCluster;
 import dev.triptych.spark.ProgressListener;
@@ -47,7 +48,9 @@ public record VirtualModelParallelTrainer(Costs costs) implements Trainer<SyncSe
             (double) (columns.load(w) + data.numRows()) * objective.model().parametersPerFeature());
     Peers peers =
         new Peers(
-            new VirtualCluster(costs, run.stragglers(), values.length, 1, run.seed()), values);
+            new VirtualCluster(
+                costs, Calibration.MODEL_PARALLEL, run.stragglers(), values.length, 1, run.seed()),
+            values);
     ColumnPlan.Slice slice =
         ColumnPlan.Slice.of(objective, objective.initialWeights(run.seed()), all.features(), 0);
     TaskResult result = new TaskResult(values.length);

@@ -4,6 +4,7 @@ import dev.triptych.core.minimizer.Preconditioned;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.core.virtual.VirtualCluster;
 import dev.triptych.spark.ProgressListener;
@@ -24,7 +25,13 @@ public record VirtualSyncTrainer(Costs costs) implements Trainer<SyncSettings> {
     RunSettings run = settings.run();
     TrainingPlan plan = TrainingPlan.of(objective, data, settings);
     VirtualCluster cluster =
-        new VirtualCluster(costs, run.stragglers(), run.numWorkers(), 1, run.seed());
+        new VirtualCluster(
+            costs,
+            Calibration.sync(settings.aggregation().optionName()),
+            run.stragglers(),
+            run.numWorkers(),
+            1,
+            run.seed());
     // A look at all features.
     long preparation =
         plan.coordinates() instanceof Preconditioned ? cluster.job(0, 2 * data.numFeatures()) : 0;

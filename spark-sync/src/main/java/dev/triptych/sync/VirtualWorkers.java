@@ -55,7 +55,7 @@ final class VirtualWorkers extends CountedWorkers {
                 ? cluster.job(shared.length, round.length())
                 : cluster.allReduce(round.length()));
     timeline.addJob(times, began, now);
-    schedulingNanos += inJobs ? VirtualCluster.nanos(cluster.costs().software().job()) : 0;
+    schedulingNanos += inJobs ? VirtualCluster.nanos(cluster.software().job()) : 0;
     sumNanos += now - began;
     batches += round.numBatches();
     bytes +=

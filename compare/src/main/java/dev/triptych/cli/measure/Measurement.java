@@ -1,5 +1,6 @@
 package dev.triptych.cli.measure;
 
+
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.AsyncTrainer;
@@ -37,6 +38,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.jspecify.annotations.Nullable;
 
@@ -91,10 +93,25 @@ public final class Measurement {
       throws IOException {
     int numWorkers = hosts.size();
     Costs.@Nullable Network found = NetworkProbe.run(spark, hosts);
-    Costs.Network none = new Costs.Network(0, Double.MAX_VALUE, numWorkers);
+    Costs.Network none = noNetwork(numWorkers);
     return new Measurement(spark, numWorkers, minSeconds, found == null ? none : found)
         .costs()
         .with(found == null ? USUAL.network() : found);
+  }
+
+  /** Returns the measured network between these hosts, or the usual one if there is none. */
+  public static Costs.Network network(JavaSparkContext spark, List<String> hosts)
+      throws IOException {
+    return Objects.requireNonNullElse(NetworkProbe.run(spark, hosts), USUAL.network());
+  }
+
+  /** Returns false if the costs were measured on a single host. */
+  public static boolean hasNetwork(Costs costs) {
+    return !costs.network().equals(USUAL.network());
+  }
+
+  static Costs.Network noNetwork(int numWorkers) {
+    return new Costs.Network(0, Double.MAX_VALUE, numWorkers);
   }
 
   private Costs costs() {

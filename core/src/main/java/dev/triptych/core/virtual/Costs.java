@@ -3,12 +3,18 @@ package dev.triptych.core.virtual;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What things take on a cluster: seconds, and bytes a second. The command {@code measure} finds it
  * out and writes it down; people may change it.
  */
-public record Costs(Compute compute, Software software, Network network) {
+public record Costs(
+    Compute compute, Software software, Network network, @Nullable Calibration calibration) {
+  /** Creates costs that are not calibrated on any problem. */
+  public Costs(Compute compute, Software software, Network network) {
+    this(compute, software, network, null);
+  }
 
   /**
    * What a mini-batch takes: batch + value · v, where v counts the stored values of its examples,
@@ -51,6 +57,16 @@ public record Costs(Compute compute, Software software, Network network) {
       requireTime("software.gossip", gossip);
       requireTime("software.value", value);
     }
+
+    Software times(double factor) {
+      return new Software(
+          factor * job,
+          factor * hop,
+          factor * push,
+          factor * apply,
+          factor * gossip,
+          factor * value);
+    }
   }
 
   /**
@@ -77,10 +93,15 @@ public record Costs(Compute compute, Software software, Network network) {
 
   /** The same cluster with another network. */
   public Costs with(Network other) {
-    return new Costs(compute, software, other);
+    return new Costs(compute, software, other, calibration);
   }
 
-  private static void requireTime(String field, double seconds) {
+  /** Returns the same cluster with another calibration, or none. */
+  public Costs calibrated(@Nullable Calibration other) {
+    return new Costs(compute, software, network, other);
+  }
+
+  static void requireTime(String field, double seconds) {
     require(
         seconds >= 0 && seconds < Double.POSITIVE_INFINITY,
         "%s: expected seconds, not negative, got %s",

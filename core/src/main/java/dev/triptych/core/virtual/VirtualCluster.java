@@ -1,6 +1,7 @@
 package dev.triptych.core.virtual;
 
 import dev.triptych.core.training.Stragglers;
+import dev.triptych.core.virtual.Calibration.Correction;
 
 /**
  * Says when things are done on a cluster that is not there: each worker computes by itself, worker
@@ -17,6 +18,9 @@ public final class VirtualCluster {
   public static final int JOB_MESSAGES = 14;
 
   private final Costs costs;
+  private final Correction correction;
+  private final Costs.Software software;
+  private final boolean[] hasStarted;
   private final Stragglers stragglers;
   private final long seed;
   private final int numWorkers;
@@ -26,13 +30,20 @@ public final class VirtualCluster {
   private final long[] receiving;
 
   /**
+   * @param plan whose {@link Calibration} applies, if the costs have one
    * @param stragglers who is slowed down besides
    * @param numServers hosts without workers, at least the driver's
    * @param seed of what varies
    */
   public VirtualCluster(
-      Costs costs, Stragglers stragglers, int numWorkers, int numServers, long seed) {
+      Costs costs, String plan, Stragglers stragglers, int numWorkers, int numServers, long seed) {
     this.costs = costs;
+    this.correction =
+        costs.calibration() == null
+            ? Correction.NONE
+            : costs.calibration().plans().getOrDefault(plan, Correction.NONE);
+    this.software = costs.software().times(correction.messages());
+    this.hasStarted = new boolean[numWorkers];
     this.stragglers = stragglers;
     this.seed = seed;
     this.numWorkers = numWorkers;
@@ -41,13 +52,13 @@ public final class VirtualCluster {
     this.receiving = new long[numHosts + numServers];
   }
 
-  /** What it costs here. */
-  public Costs costs() {
-    return costs;
+  /** Returns the costs of the plan's messages. */
+  public Costs.Software software() {
+    return software;
   }
 
   /**
-   * How long some mini-batches of a worker take, one after the other.
+   * Returns how long one step of a worker takes, with {@code count} mini-batches.
    *
    * @param first number of the first
    * @param share examples of one of them / examples of the worker
@@ -55,8 +66,9 @@ public final class VirtualCluster {
    */
   public long computing(int worker, long first, int count, double share, double numValues) {
     Costs.Compute each = costs.compute();
-    double seconds = each.batch() + each.value() * numValues;
-    long total = 0;
+    double seconds = correction.gradient() * (each.batch() + each.value() * numValues);
+    long total = nanos(correction.step() + (hasStarted[worker] ? 0 : correction.start()));
+    hasStarted[worker] = true;
     for (long step = first; step < first + count; step++) {
       long usual = nanos(seconds * each.scatter().factor(seed, worker, step));
       total += stragglers.totalNanos(worker, step, share, usual);
@@ -105,10 +117,10 @@ public final class VirtualCluster {
     Costs.Network network = costs.network();
     double bytes = Double.BYTES * ((double) numShared + (double) length * numWorkers);
     return nanos(
-        costs.software().job()
+        software.job()
             + JOB_MESSAGES * network.latency()
             + bytes / network.bandwidth()
-            + costs.software().value() * ((double) numShared + (double) length * numWorkers));
+            + software.value() * ((double) numShared + (double) length * numWorkers));
   }
 
   /**
@@ -121,8 +133,8 @@ public final class VirtualCluster {
     double values = (double) length / numWorkers;
     double perHost = Double.BYTES * Math.ceil((double) numWorkers / numHosts);
     double hop =
-        costs.software().hop()
-            + values * costs.software().value()
+        software.hop()
+            + values * software.value()
             + (numHosts == 1 ? 0 : network.latency() + perHost * values / network.bandwidth());
     return nanos(numHops * hop);
   }

@@ -22,6 +22,7 @@ import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.ShardLoad;
 import dev.triptych.core.training.TracePoint;
+import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.core.virtual.VirtualCluster;
 import dev.triptych.core.virtual.VirtualTime;
@@ -70,7 +71,8 @@ final class VirtualParameters implements Parameters {
     this.run = settings.run();
     int numShards = settings.placement().shards();
     this.cluster =
-        new VirtualCluster(costs, run.stragglers(), run.numWorkers(), numShards, run.seed());
+        new VirtualCluster(
+            costs, Calibration.ASYNC, run.stragglers(), run.numWorkers(), numShards, run.seed());
     this.partition = new RangePartition(objective.model().numParameters(), numShards);
     this.client = new DriverClient(this::askAtOnce, partition);
     this.busyUntil = new long[numShards];
@@ -246,14 +248,14 @@ final class VirtualParameters implements Parameters {
   }
 
   private void send(int from, int to, ByteBuffer bytes, Runnable arrived) {
-    Costs.Software software = cluster.costs().software();
+    Costs.Software software = cluster.software();
     long sent = time.now() + VirtualCluster.nanos((software.push() - software.apply()) / 2);
     time.at(cluster.arrival(from, to, bytes.remaining(), sent), arrived);
   }
 
   /** Takes a message when those before it are done. */
   private void serve(int shard, ByteBuffer bytes, Consumer<Answer> reply) {
-    Costs.Software software = cluster.costs().software();
+    Costs.Software software = cluster.software();
     int numBytes = bytes.remaining();
     double seconds = software.apply() + software.value() * numBytes / Double.BYTES;
     busyUntil[shard] = Math.max(time.now(), busyUntil[shard]) + VirtualCluster.nanos(seconds);

@@ -91,8 +91,13 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
 
   /** Returns the same rows for this many simulated workers, whose shares need a new sample. */
   public SummarizedData gathered(int numWorkers) {
+    return gathered(numWorkers, false);
+  }
+
+  /** As above; {@link #holdOut} needs a partition for each worker. */
+  public SummarizedData gathered(int numWorkers, boolean mayHoldOut) {
     return of(
-        data.gathered(numWorkers),
+        mayHoldOut ? data.gathered(numWorkers, numWorkers) : data.gathered(numWorkers),
         Layout.given(numWorkers, false, "simulated"),
         summary.profile(),
         null,

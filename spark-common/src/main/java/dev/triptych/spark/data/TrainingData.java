@@ -186,8 +186,11 @@ public record TrainingData(
    * @throws InvalidInputException if there are fewer examples than workers
    */
   public TrainingData gathered(int numWorkers) {
+    return gathered(numWorkers, Math.min(numWorkers, blocks.context().defaultParallelism()));
+  }
+
+  TrainingData gathered(int numWorkers, int numPartitions) {
     JavaSparkContext spark = JavaSparkContext.fromSparkContext(blocks.context());
-    int numPartitions = Math.min(numWorkers, spark.defaultParallelism());
     List<ExampleBlock> all = collectByWorker();
     if (all.size() != numWorkers) {
       all = dealt(ExampleBlock.concat(all), numWorkers);

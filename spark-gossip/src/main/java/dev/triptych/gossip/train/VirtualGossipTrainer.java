@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.core.virtual.VirtualCluster;
 import dev.triptych.spark.ProgressListener;
@@ -27,7 +28,8 @@ public record VirtualGossipTrainer(Costs costs) implements Trainer<GossipSetting
         "--checkpoint-dir, --resume: a simulation is not saved");
     RunSettings run = settings.run();
     VirtualCluster cluster =
-        new VirtualCluster(costs, run.stragglers(), run.numWorkers(), 1, run.seed());
+        new VirtualCluster(
+            costs, Calibration.GOSSIP, run.stragglers(), run.numWorkers(), 1, run.seed());
     return new GossipRun(
             objective, data, settings, progress, new VirtualNodes(data.collectByWorker(), cluster))
         .run();

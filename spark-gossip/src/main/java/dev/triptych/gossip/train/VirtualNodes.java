@@ -120,8 +120,8 @@ final class VirtualNodes implements Nodes {
     final void send(int to, long numBytes, Runnable arrived) {
       tally.bytesSent += numBytes;
       double software =
-          all.cluster.costs().software().gossip()
-              + all.cluster.costs().software().value() * numBytes / Double.BYTES;
+          all.cluster.software().gossip()
+              + all.cluster.software().value() * numBytes / Double.BYTES;
       long sent = now() + VirtualCluster.nanos(software);
       all.time.at(all.cluster.arrival(number, to, numBytes, sent), arrived);
     }
