@@ -13,6 +13,8 @@ import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.ResultSink;
 import dev.triptych.experiment.TimeBudget;
+import dev.triptych.report.Contest;
+import dev.triptych.report.Question;
 import dev.triptych.report.ReportFiles;
 import dev.triptych.report.ReportHtml;
 import dev.triptych.report.Runs;
@@ -31,7 +33,9 @@ import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Encoders;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.RowFactory;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.types.StructType;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -61,6 +65,12 @@ public final class Comparison {
       trace ARRAY<STRUCT<seconds: DOUBLE, epochs: DOUBLE, updates: LONG, objective: DOUBLE,
         testMetric: DOUBLE, bytes: LONG, consensusDistance: DOUBLE, maxStaleness: INT, phase: STRING,
         validationLoss: DOUBLE, validationMetric: DOUBLE>>
+      """;
+
+  private static final String RANKING_SCHEMA =
+      """
+      question STRING, straggler BOOLEAN, mode STRING, optimizer STRING, seconds DOUBLE,
+      passes DOUBLE, fastest BOOLEAN, conditions STRING
       """;
 
   private final SparkSession spark;
@@ -170,6 +180,33 @@ public final class Comparison {
   /** Which mode to use, in a sentence. */
   public String headline() {
     return Verdict.of(runs).headline();
+  }
+
+  /**
+   * The times behind the headline, one row per question, kind of workers and mode: {@code question}
+   * ({@code best-effort}, {@code same-optimizer} or {@code both}; null if none was asked), whether
+   * there was a {@code straggler}, {@code mode} (its label in the report), {@code optimizer}, the
+   * median {@code seconds} and {@code passes} until the level (null if it was not reached), whether
+   * it is the {@code fastest} or ties with it, and {@code conditions}, which describes the workers.
+   */
+  public Dataset<Row> ranking() {
+    List<Row> rows = new ArrayList<>();
+    for (Contest contest : Verdict.of(runs).contests()) {
+      Question question = contest.question();
+      for (Contest.Entry entry : contest.entries()) {
+        rows.add(
+            RowFactory.create(
+                question == null ? null : question.optionName(),
+                contest.slowed(),
+                entry.label(),
+                entry.method(),
+                entry.seconds(),
+                entry.passes(),
+                contest.first().contains(entry.label()),
+                contest.workers()));
+      }
+    }
+    return spark.createDataFrame(rows, StructType.fromDDL(RANKING_SCHEMA));
   }
 
   /**

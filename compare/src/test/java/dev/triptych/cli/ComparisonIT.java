@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.report.Contest;
 import dev.triptych.report.ReportFiles;
+import dev.triptych.report.Verdict;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -56,6 +58,32 @@ class ComparisonIT {
     assertThat(unescaped(done.reportFrame(600)))
         .isEqualTo(Files.readString(out.resolve("report.html")));
     assertThat(done.reportFrame(600).lines()).hasSize(1);
+  }
+
+  @Test
+  void theRankingHasTheTimesAndTheWinnersOfTheVerdict() {
+    Comparison done =
+        Comparison.run(
+            SparkSessions.local2(),
+            DATA + " --modes sync,async --workers 2 --epochs 3 --target 0.6 --slow-worker 1:2x");
+
+    List<Row> rows = done.ranking().collectAsList();
+
+    assertThat(rows)
+        .extracting(row -> row.getAs("mode") + " " + row.getAs("straggler"))
+        .containsExactly("sync false", "async false", "sync true", "async true");
+    for (Row row : rows.subList(0, 2)) {
+      String mode = row.getAs("mode");
+      assertThat(row.<Boolean>getAs("fastest")).isEqualTo(done.headline().contains(" " + mode));
+      assertThat(row.<Double>getAs("passes")).isBetween(0.0, 4.0);
+    }
+    assertThat(rows)
+        .extracting(row -> row.<Double>getAs("seconds"))
+        .containsExactlyElementsOf(
+            Verdict.of(done.file()).contests().stream()
+                .flatMap(contest -> contest.entries().stream())
+                .map(Contest.Entry::seconds)
+                .toList());
   }
 
   @Test
