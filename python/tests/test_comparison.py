@@ -1,3 +1,5 @@
+import sys
+
 import pytest
 from pyspark.errors import IllegalArgumentException
 
@@ -18,6 +20,22 @@ def test_a_comparison_of_a_data_frame_has_runs_a_sentence_and_a_report(found, tm
     assert "<iframe" in found._repr_html_()
     found.save(tmp_path)
     assert {"report.html", "runs.json", "trace.csv"} <= {file.name for file in tmp_path.iterdir()}
+
+
+@classic_only
+def test_a_comparison_ranks_its_modes(found):
+    assert list(found.ranking["mode"]) == ["sync", "async", "gossip"]
+    assert not found.ranking["straggler"].any()
+
+
+@classic_only
+def test_a_comparison_prints_as_the_report_only_in_zeppelin(found, monkeypatch):
+    assert str(found) == repr(found) == found.summary
+
+    monkeypatch.setattr(sys.modules["__main__"], "__zeppelin__", object(), raising=False)
+
+    assert str(found) == repr(found) == f"\n%html {found._repr_html_()}\n%text "
+    assert f"{found}" == found.summary
 
 
 @classic_only

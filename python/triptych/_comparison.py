@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import json
 import os
+import sys
 import tempfile
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Union
@@ -26,6 +27,16 @@ class Comparison:
     def headline(self) -> str:
         """Which mode to use, in a sentence."""
         return self._done.headline()
+
+    @property
+    def summary(self) -> str:
+        """What the command prints: a table of times, which mode to use, and why."""
+        return self._done.toString()
+
+    @property
+    def ranking(self) -> pandas.DataFrame:
+        """One row for each question, kind of workers and mode: median seconds and passes, fastest, ..."""
+        return self._frame(self._done.ranking())
 
     @property
     def runs(self) -> pandas.DataFrame:
@@ -69,10 +80,21 @@ class Comparison:
         return DataFrame(table, self._spark).toPandas()
 
     def __repr__(self) -> str:
-        return self._done.toString()
+        if not _is_in_zeppelin():
+            return self.summary
+        # Zeppelin's plain interpreter and z.show only print; a line that starts with %html switches the display.
+        return f"\n%html {self._repr_html_()}\n%text "
+
+    def __format__(self, spec: str) -> str:
+        return format(self.summary, spec)
 
     def _repr_html_(self) -> str:
         return self._done.reportFrame(900)
+
+
+def _is_in_zeppelin() -> bool:
+    """Both of Zeppelin's Python interpreters, with IPython and without, put their context into the main module."""
+    return hasattr(sys.modules.get("__main__"), "__zeppelin__")
 
 
 def compare(data: Union[DataFrame, str], **options: Any) -> Comparison:
