@@ -15,6 +15,7 @@
     <!-- The newest ones on Maven Central. -->
     <zeppelin.interpreter.version>0.10.1</zeppelin.interpreter.version>
     <zeppelin.server.version>0.10.0</zeppelin.server.version>
+    <commonmark.version>0.24.0</commonmark.version>
   </properties>
 
   <dependencies>
@@ -42,6 +43,12 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.commonmark</groupId>
+      <artifactId>commonmark</artifactId>
+      <version>${commonmark.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -148,6 +155,26 @@
                   <groupId>org.slf4j</groupId>
                   <artifactId>slf4j-api</artifactId>
                   <version>2.0.16</version>
+                </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
+          <!-- The scripts that run %spark.pyspark. Maven cannot resolve those of 0.12, whose parent POM is unpublished. -->
+          <execution>
+            <id>zeppelin-python</id>
+            <phase>generate-test-resources</phase>
+            <goals>
+              <goal>unpack</goal>
+            </goals>
+            <configuration>
+              <skip>${maven.test.skip}</skip>
+              <outputDirectory>${project.build.directory}/zeppelin-python</outputDirectory>
+              <includes>python/*.py</includes>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>org.apache.zeppelin</groupId>
+                  <artifactId>zeppelin-python</artifactId>
+                  <version>${zeppelin.interpreter.version}</version>
                 </artifactItem>
               </artifactItems>
             </configuration>

@@ -15,6 +15,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.zeppelin.interpreter.InterpreterResult;
+import org.apache.zeppelin.interpreter.InterpreterResultMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +44,7 @@ record Note(String name, String id, List<Paragraph> paragraphs) {
           "info");
 
   private static final Set<String> PARAGRAPH_KEYS =
-      Set.of("title", "text", "id", "user", "config", "settings", "status");
+      Set.of("title", "text", "id", "user", "config", "settings", "status", "results");
 
   private static final Pattern MAGIC =
       Pattern.compile("\\A\\s*%([\\w.]+)(?:\\([^)\\n]*\\))?[ \\t]*\\n?(.*)\\z", Pattern.DOTALL);
@@ -91,7 +94,42 @@ record Note(String name, String id, List<Paragraph> paragraphs) {
       throw new BrokenNoteException(where, "expected a magic such as %spark in the first line");
     }
     return new Paragraph(
-        where, matcher.group(1), matcher.group(2), chart(where, node.path("config")));
+        where,
+        node.path("title").asText(),
+        matcher.group(1),
+        matcher.group(2),
+        chart(where, node.path("config")),
+        results(where, node));
+  }
+
+  private static List<InterpreterResultMessage> results(String where, JsonNode paragraph) {
+    if (!paragraph.has("results")) {
+      return List.of();
+    }
+    JsonNode results = paragraph.get("results");
+    if (!text(where, results, "code").equals("SUCCESS")
+        || !text(where, paragraph, "status").equals("FINISHED")) {
+      throw new BrokenNoteException(where, "saved results need code SUCCESS and status FINISHED");
+    }
+    List<InterpreterResultMessage> messages = new ArrayList<>();
+    for (JsonNode message : array(where, results, "msg")) {
+      messages.add(
+          new InterpreterResultMessage(
+              InterpreterResult.Type.valueOf(text(where, message, "type")),
+              text(where, message, "data")));
+    }
+    return List.copyOf(messages);
+  }
+
+  /** Returns the notes of this module. */
+  static List<Path> files() throws IOException {
+    try (Stream<Path> files = Files.list(Path.of(""))) {
+      return files.filter(file -> file.toString().endsWith(".zpln")).sorted().toList();
+    }
+  }
+
+  boolean uses(String magic) {
+    return paragraphs.stream().anyMatch(paragraph -> paragraph.magic().equals(magic));
   }
 
   private static @Nullable Chart chart(String where, JsonNode config) {

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * mode.
  */
 final class NoteRunner {
-  private static final Set<String> MAGICS = Set.of("spark", "spark.sql", "spark.conf", "md");
+  private static final Set<String> MAGICS =
+      Set.of("spark", "spark.pyspark", "spark.sql", "spark.conf", "md");
 
   private static final Set<String> ZEPPELIN_SETTINGS =
       Set.of("SPARK_HOME", "zeppelin.spark.enableSupportedVersionCheck");
@@ -60,7 +61,7 @@ final class NoteRunner {
    * @throws BrokenNoteException at the first paragraph that fails, or does not show what it claims
    */
   List<Shown> run(Note note) throws Exception {
-    try (ScalaShell shell = open()) {
+    try (ScalaShell shell = note.uses("spark") ? open() : null) {
       return run(note, shell);
     }
   }
@@ -80,7 +81,7 @@ final class NoteRunner {
   }
 
   /** Runs a note to its end, in an interpreter where others may have run before. */
-  List<Shown> run(Note note, ScalaShell shell) throws Exception {
+  List<Shown> run(Note note, @Nullable ScalaShell shell) throws Exception {
     for (Paragraph paragraph : note.paragraphs()) {
       if (!MAGICS.contains(paragraph.magic())) {
         throw new BrokenNoteException(
@@ -89,15 +90,18 @@ final class NoteRunner {
       }
     }
     List<Shown> shown = new ArrayList<>();
-    for (Paragraph paragraph : note.paragraphs()) {
-      Shown result = new Shown(paragraph, run(note, paragraph, shell));
-      Claims.check(result);
-      shown.add(result);
+    try (PythonShell python = note.uses("spark.pyspark") ? new PythonShell(spark, z) : null) {
+      for (Paragraph paragraph : note.paragraphs()) {
+        Shown result = new Shown(paragraph, run(note, paragraph, shell, python));
+        Claims.check(result);
+        shown.add(result);
+      }
     }
     return shown;
   }
 
-  private List<InterpreterResultMessage> run(Note note, Paragraph paragraph, ScalaShell shell)
+  private List<InterpreterResultMessage> run(
+      Note note, Paragraph paragraph, @Nullable ScalaShell shell, @Nullable PythonShell python)
       throws Exception {
     InterpreterOutput out = new InterpreterOutput();
     InterpreterContext context =
@@ -115,26 +119,34 @@ final class NoteRunner {
       String error =
           switch (paragraph.magic()) {
             case "spark" -> shell.run(paragraph.code(), out) ? null : text(out);
+            case "spark.pyspark" -> python.run(paragraph.code(), out);
             case "spark.sql" -> sql(paragraph.code(), shell, out);
             case "spark.conf" -> settings(paragraph.code());
-            default -> paragraph.code().isBlank() ? "no text" : null;
+            default -> markdown(paragraph.code(), out);
           };
       if (error != null) {
         throw new BrokenNoteException(paragraph.where(), error);
       }
       out.flush();
-      return out.toInterpreterResultMessage();
+      return out.toInterpreterResultMessage().stream()
+          .filter(message -> !message.getData().isBlank())
+          .toList();
     } finally {
       InterpreterContext.remove();
     }
   }
 
-  private @Nullable String sql(String query, ScalaShell shell, InterpreterOutput out)
+  private static @Nullable String markdown(String text, InterpreterOutput out) throws IOException {
+    out.write(("%html " + Markdown.html(text)).getBytes(StandardCharsets.UTF_8));
+    return text.isBlank() ? "no text" : null;
+  }
+
+  private @Nullable String sql(String query, @Nullable ScalaShell shell, InterpreterOutput out)
       throws IOException {
     Thread thread = Thread.currentThread();
     ClassLoader loader = thread.getContextClassLoader();
     // As Zeppelin: tables may be of classes that an earlier paragraph defined.
-    thread.setContextClassLoader(shell.classLoader());
+    thread.setContextClassLoader(shell == null ? loader : shell.classLoader());
     try {
       out.write(z.showData(spark.sql(query.strip())));
       return null;

@@ -2,7 +2,7 @@ package dev.triptych.notebooks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.fail;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -11,9 +11,9 @@ import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -31,6 +31,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("extended")
 class NotesIT {
   private static final String ID = "2TESTNOTE";
+
+  /** Whether a note whose prose holds is overwritten with its new results. */
+  private static final boolean SAVES = Boolean.getBoolean("notes.save");
 
   private static SparkSession spark;
   private static NoteRunner runner;
@@ -53,44 +56,65 @@ class NotesIT {
     spark.stop();
   }
 
-  static List<Path> notes() throws IOException {
-    try (Stream<Path> files = Files.list(Path.of(""))) {
-      return files.filter(file -> file.toString().endsWith(".zpln")).sorted().toList();
-    }
-  }
-
-  @Test
-  void theQuickStartRunsAndShowsWhatItClaims() throws Exception {
-    for (Path file : notes()) {
-      if (file.toString().startsWith("Quick start")) {
-        everyParagraphRunsAndShowsWhatItClaims(file);
-        return;
-      }
-    }
-    fail("no note is called Quick start");
-  }
-
   @ParameterizedTest
-  @MethodSource("notes")
-  void everyParagraphRunsAndShowsWhatItClaims(Path file) throws Exception {
+  @MethodSource("dev.triptych.notebooks.Note#files")
+  void everyParagraphRunsAndTheProseHolds(Path file) throws Exception {
     Note note = Note.read(file);
-    assertThat(note.paragraphs())
-        .extracting(Paragraph::magic)
-        .contains("md", "spark", "spark.conf");
-    assertThat(runner.run(note)).hasSameSizeAs(note.paragraphs());
+    assertThat(note.paragraphs()).extracting(Paragraph::magic).contains("md", "spark.conf");
+    if (note.uses("spark.pyspark") && !SAVES) {
+      assumeTrue(PythonShell.isAvailable(), PythonShell.REQUIREMENT);
+    }
+    Path fresh = Files.createDirectories(Path.of("target", "notes")).resolve(file);
+
+    SavedResults.write(file, runner.run(note), fresh);
+
+    SavedResults.check(Note.read(fresh));
+    Findings.check(Note.read(fresh));
+    if (SAVES) {
+      Files.copy(fresh, file, StandardCopyOption.REPLACE_EXISTING);
+    }
   }
 
   @Test
-  void zeppelinsServerReadsEveryNoteAndItsMagics() throws Exception {
-    ZeppelinServer.Answer answer = ZeppelinServer.read(folder, notes());
+  void pythonShowsAComparisonAsTheReportAndFormatsItAsText() throws Exception {
+    assumeTrue(PythonShell.isAvailable(), PythonShell.REQUIREMENT);
+    String python = "%spark.pyspark\n";
+    Path note =
+        note(
+            python
+                + "import triptych\ndone = triptych.compare('synthetic:clicklog,rows=200,features=20', modes='sync', epochs=1)",
+            python + "done",
+            python + "z.show(done)",
+            python + "print('before', done)\nprint('after')",
+            python + "print(f'{done}')");
+
+    List<NoteRunner.Shown> shown = runner.run(Note.read(note), shell);
+
+    assertThat(shown.subList(1, 5))
+        .map(each -> each.messages().stream().map(message -> message.getType().name()).toList())
+        .containsExactly(
+            List.of("HTML"), List.of("HTML"), List.of("TEXT", "HTML", "TEXT"), List.of("TEXT"));
+    assertThat(shown.get(2).messages().get(0).getData()).startsWith("<iframe");
+    assertThat(shown.get(4).messages().get(0).getData()).contains("One run per mode");
+    assertThatThrownBy(() -> runner.run(Note.read(note(python + "1 / 0")), shell))
+        .hasMessageContaining("paragraph 1: Fail to execute line 1")
+        .hasMessageContaining("ZeroDivisionError");
+  }
+
+  @Test
+  void zeppelinsServerReadsEveryNoteWithItsMagicsAndResults() throws Exception {
+    ZeppelinServer.Answer answer = ZeppelinServer.read(folder, Note.files());
 
     assertThat(answer.status()).as(answer.error()).isZero();
-    assertThat(answer.lines()).hasSize(4);
-    for (Path file : notes()) {
+    assertThat(answer.lines()).hasSameSizeAs(Note.files());
+    for (Path file : Note.files()) {
       Note note = Note.read(file);
       StringBuilder line = new StringBuilder(note.name());
       for (Paragraph paragraph : note.paragraphs()) {
         line.append(" %").append(paragraph.magic());
+        if (!paragraph.results().isEmpty()) {
+          line.append(':').append(paragraph.results().size());
+        }
         if (paragraph.magic().equals("spark.conf")) {
           assertThat(NoteRunner.settings(paragraph.code())).as(paragraph.where()).isNull();
         }

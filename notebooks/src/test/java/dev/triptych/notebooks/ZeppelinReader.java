@@ -5,8 +5,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Reads notes as Zeppelin's server does, with its own {@code Note.fromJson}, and prints their names
- * and magics. Runs in a JVM of its own that has the server's class path; hence reflection.
+ * Reads notes as Zeppelin's server does, with its own {@code Note.fromJson}, and prints their
+ * names, magics and numbers of saved results. Runs in a JVM of its own that has the server's class
+ * path; hence reflection.
  */
 final class ZeppelinReader {
   private ZeppelinReader() {}
@@ -24,6 +25,14 @@ final class ZeppelinReader {
       for (Object paragraph : (List<?>) noteClass.getMethod("getParagraphs").invoke(note)) {
         Object magic = paragraph.getClass().getMethod("getIntpText").invoke(paragraph);
         line.append(" %").append(magic);
+        Object result = paragraph.getClass().getMethod("getReturn").invoke(paragraph);
+        List<?> messages =
+            result == null
+                ? List.of()
+                : (List<?>) result.getClass().getMethod("message").invoke(result);
+        if (!messages.isEmpty()) {
+          line.append(':').append(messages.size());
+        }
       }
       System.out.println(line);
     }
