@@ -6,7 +6,6 @@ import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.report.Level;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -31,11 +30,18 @@ final class RunLimits {
   private final @Nullable Goal goal;
   private final boolean isLarge;
   private final HeldOutUse heldOut;
-  // Time of the fastest run to the headline's level, by question and straggler.
-  private final Map<List<Boolean>, Double> fastestSeconds = new HashMap<>();
+  // Time of the fastest run to the headline's level.
+  private final Map<Field, Double> fastestSeconds = new HashMap<>();
 
   // Fewest epochs to that level, by label. Pausing before them would only cost Spark jobs.
   private final Map<String, Double> leastEpochs = new HashMap<>();
+
+  /** The variants that compete with each other. */
+  private record Field(boolean isExtra, boolean slowed) {
+    static Field of(Variant variant) {
+      return new Field(variant.isExtra(), variant.slowed());
+    }
+  }
 
   /** What a race does with held-out rows. */
   enum HeldOutUse {
@@ -64,7 +70,7 @@ final class RunLimits {
     Double end = objectiveAt(isDeep || ranksHeldOut ? Level.FINEST : Level.HEADLINE);
     boolean races = experiment.isRace() && (end != null || ranksHeldOut);
     boolean isSimulated = experiment.simulated() != null;
-    Double fastest = fastestSeconds.get(contest(variant));
+    Double fastest = fastestSeconds.get(Field.of(variant));
     double seconds =
         races && fastest != null
             ? Math.min(maxSeconds, Math.max(isSimulated ? 0 : MIN_SECONDS, PATIENCE * fastest))
@@ -79,10 +85,6 @@ final class RunLimits {
             0,
             heldOut == HeldOutUse.NONE ? Budget.Checks.NONE : Budget.Checks.TRACE)
         .withFirstStop(leastEpochs.getOrDefault(variant.label(), 0.0));
-  }
-
-  private static List<Boolean> contest(Variant variant) {
-    return List.of(variant.isExtra(), variant.slowed());
   }
 
   private int snapshots(Budget asked) {
@@ -110,7 +112,7 @@ final class RunLimits {
       leastEpochs.merge(variant.label(), epochs, Math::min);
     }
     if (seconds != null && variant.mode() != Mode.MLLIB) {
-      fastestSeconds.merge(contest(variant), seconds, Math::min);
+      fastestSeconds.merge(Field.of(variant), seconds, Math::min);
     }
   }
 }

@@ -81,7 +81,6 @@ public record Contest(
     }
   }
 
-  /** Returns a heading, such as {@code Homogeneous workers}. */
   /** Returns a heading, such as {@code Best effort} or {@code Homogeneous workers}. */
   @JsonProperty
   public String title() {

@@ -2,7 +2,6 @@ package dev.triptych.report;
 
 import dev.triptych.report.Contest.Entry;
 import dev.triptych.report.RunsFile.Run;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -32,13 +31,12 @@ final class Headline {
   }
 
   private static String withoutWinner(RunsFile file, Level level, Contest contest) {
-    ToDoubleFunction<Entry> excess =
-        entry ->
-            file.runs().get(entry.run()).trace().stream()
-                .mapToDouble(level::excess)
-                .min()
-                .orElse(Double.POSITIVE_INFINITY);
-    Entry closest = Collections.min(contest.entries(), Comparator.comparingDouble(excess));
+    ToDoubleFunction<Entry> excess = entry -> finalExcess(level, file.runs().get(entry.run()));
+    Entry closest =
+        contest.entries().stream()
+            .filter(Entry::contends)
+            .min(Comparator.comparingDouble(excess))
+            .orElseThrow();
     double least = excess.applyAsDouble(closest);
     if (!Double.isFinite(least)) {
       return "No mode %s.".formatted(level.words());
@@ -51,6 +49,15 @@ final class Headline {
             Words.objective(
                 level.value()
                     + (level.quantity() == Level.Quantity.HELD_OUT_SCORE ? -least : least)));
+  }
+
+  /** A run ends with its last weights or, if held-out rows rank it, with the best ones. */
+  private static double finalExcess(Level level, Run run) {
+    return run.trace().stream()
+        .skip(level.objective() == null ? 0 : Math.max(0, run.trace().size() - 1))
+        .mapToDouble(level::excess)
+        .min()
+        .orElse(Double.POSITIVE_INFINITY);
   }
 
   private static String recommendation(Level level, Contest contest) {

@@ -147,6 +147,15 @@ class VerdictTest {
   }
 
   @Test
+  void theClosestModeIsTheOneWithTheBestFinalObjective() {
+    Verdict verdict =
+        Verdict.of(
+            file(null, 0.0, run("sync", 1, .6, .5), run("async", 1, .3, .7), run("mllib", 1, .2)));
+
+    assertThat(verdict.headline()).endsWith("sync was closest with F = 0.5.");
+  }
+
+  @Test
   void aStragglerDoesNotBreakATieOnTheRealWorkers() {
     Verdict verdict =
         Verdict.of(
