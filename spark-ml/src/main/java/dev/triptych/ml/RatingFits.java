@@ -136,7 +136,12 @@ public final class RatingFits implements AutoCloseable {
       AlternatingLeastSquares solver =
           new AlternatingLeastSquares(each.loss(), each.rank(), plan.maxIterations());
       AlternatingLeastSquares.Result trained =
-          solver.train(byUser, byItem, ofUsers, ofItems, validation);
+          solver.train(
+              matrix.byWorker(byUser),
+              matrix.byWorker(byItem),
+              ofUsers,
+              ofItems,
+              validation == null ? null : matrix.byWorker(validation));
       if (result == null || trained.error() < result.error()) {
         best = solver;
         result = trained;
@@ -145,7 +150,7 @@ public final class RatingFits implements AutoCloseable {
     if (best == null || result == null) {
       throw new IllegalStateException("the plan has no model to fit");
     } else if (fraction > 0) {
-      result = best.complete(result, all, allByItem, ofItems);
+      result = best.complete(result, matrix.byWorker(all), matrix.byWorker(allByItem), ofItems);
     }
     return model(best.loss(), matrix, result.users(), result.items());
   }
@@ -196,7 +201,8 @@ public final class RatingFits implements AutoCloseable {
               return model(
                   trained,
                   matrix,
-                  AlternatingLeastSquares.solve(byUser, trained, als.getRank(), items),
+                  AlternatingLeastSquares.solve(
+                      matrix.byWorker(byUser), trained, als.getRank(), items),
                   items);
             });
   }

@@ -139,12 +139,12 @@ public final class RatingMatrix implements AutoCloseable {
   }
 
   /**
-   * Reads a view of {@link #byUser()} in one task per worker, whose executor then caches its
-   * blocks.
+   * Reads a view of {@link #byUser()} or {@link #byItem()} in one task per worker, whose executor
+   * then caches its blocks.
    */
   public JavaRDD<ExampleBlock> byWorker(JavaRDD<ExampleBlock> view) {
     int count = view.getNumPartitions();
-    return GroupedRdd.concat(view, GroupedRdd.consecutive(count, count / numWorkers));
+    return GroupedRdd.concat(view, GroupedRdd.consecutive(count, Math.max(1, count / numWorkers)));
   }
 
   /**
