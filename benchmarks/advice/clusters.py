@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import importlib
+import json
 import os
 import subprocess
 import sys
@@ -17,8 +18,7 @@ import pyspark
 HOME = Path(__file__).resolve().parents[2]
 JAR = HOME / "compare" / "target" / "triptych.jar"
 SPARK = Path(pyspark.__file__).parent
-BITS_PER_SECOND = 100e6
-LATENCY_SECONDS = 0.005
+DRIVER = Path(__file__).with_name("driver.py")
 MASTERS = {"local": "local[2]", "local-cluster": "local-cluster[2,1,2048]"}
 TIMEOUT_SECONDS = 3600
 
@@ -48,27 +48,31 @@ class Cluster:
     def triptych(self, arguments: list[str], log: Path) -> float:
         return self.run(["--class", "dev.triptych.cli.Triptych", str(JAR), *arguments], log)
 
-    def script(self, path: Path, arguments: list[str], log: Path) -> float:
-        return self.run(["--jars", str(JAR), str(path), *arguments], log)
+    def commands(self, steps: dict[Path, list[str]], log: Path) -> None:
+        """Runs the unfinished commands in one driver, so that later ones find compiled code."""
+        left = [[*words, "--out", str(out)] for out, words in unfinished(steps).items()]
+        if left:
+            self.run(["--driver-memory", "6g", "--jars", str(JAR), str(DRIVER), json.dumps(left)], log)
+
+
+def unfinished(steps: dict[Path, list[str]]) -> dict[Path, list[str]]:
+    """Returns the commands whose output folder has no result yet."""
+    return {out: words for out, words in steps.items() if not (out / "runs.json").exists()}
 
 
 @contextmanager
 def start(kind: str) -> Iterator[Cluster]:
-    """Opens a cluster; the kind ``network`` needs root and iproute2."""
-    if kind in MASTERS:
-        options = ["--driver-memory", "4g", "--executor-memory", "2g", "--conf", "spark.locality.wait=0"]
-        loopback = ["--conf", "spark.driver.host=127.0.0.1", "--conf", "spark.ui.enabled=false"]
-        yield Cluster([str(SPARK / "bin" / "spark-submit"), "--master", MASTERS[kind], *options, *loopback])
-        return
-    with on_hosts(BITS_PER_SECOND, LATENCY_SECONDS) as cluster:
-        yield cluster
+    """Opens ``local`` or ``local-cluster``."""
+    options = ["--driver-memory", "4g", "--executor-memory", "2g", "--conf", "spark.locality.wait=0"]
+    loopback = ["--conf", "spark.driver.host=127.0.0.1", "--conf", "spark.ui.enabled=false"]
+    yield Cluster([str(SPARK / "bin" / "spark-submit"), "--master", MASTERS[kind], *options, *loopback])
 
 
 @contextmanager
-def on_hosts(bits_per_second: float, latency_seconds: float, executor_memory: str = "1g") -> Iterator[Cluster]:
-    """Opens a cluster of four test hosts with one executor each."""
+def on_hosts(bits_per_second: float, latency_seconds: float, num_hosts: int, executor_memory: str) -> Iterator[Cluster]:
+    """Opens a cluster of test hosts with one task slot each; needs root and iproute2."""
     sys.path.insert(0, str(HOME / "system-tests" / "cluster"))
     hosts = importlib.import_module("network_hosts")
     os.environ["SPARK_HOME"] = str(SPARK)
-    with hosts.Cluster(SPARK, bits_per_second, latency_seconds, worker_memory=executor_memory) as running:
-        yield Cluster([*running.submit(4), "--executor-memory", executor_memory])
+    with hosts.Cluster(SPARK, bits_per_second, latency_seconds, num_hosts, worker_memory=executor_memory) as running:
+        yield Cluster([*running.submit(num_hosts), "--executor-memory", executor_memory])

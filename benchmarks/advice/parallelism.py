@@ -8,9 +8,7 @@ from statistics import median
 from typing import Any
 
 import clusters
-from driver import seconds_to_target
 
-DRIVER = Path(__file__).with_name("driver.py")
 BITS_PER_SECOND = 1e9
 LATENCY_SECONDS = 1e-4
 EXECUTOR_MEMORY = "3500m"
@@ -43,10 +41,15 @@ def options(features: int) -> list[str]:
 
 
 def run(cluster: clusters.Cluster, steps: dict[Path, list[str]], log: Path) -> None:
-    """Runs the unfinished commands in one driver, so that later ones find compiled code."""
-    left = [[*words, "--no-weights", "--out", str(out)] for out, words in steps.items() if not is_done(out)]
-    if left:
-        cluster.run(["--driver-memory", "6g", "--jars", str(clusters.JAR), str(DRIVER), json.dumps(left)], log)
+    cluster.commands({out: [*words, "--no-weights"] for out, words in steps.items()}, log)
+
+
+def seconds_to_target(run: dict[str, Any], target: float) -> float:
+    for before, after in zip(run["trace"], run["trace"][1:]):
+        if after["objective"] <= target:
+            share = (before["objective"] - target) / (before["objective"] - after["objective"])
+            return float(before["seconds"] + share * (after["seconds"] - before["seconds"]))
+    return float("inf")
 
 
 def targets(out: Path) -> dict[int, float]:
@@ -92,7 +95,7 @@ def benchmark(out: Path) -> bool:
         for d in FEATURES
         for k, words in enumerate(WIDEST_COMPARISONS if d == WIDEST else OTHER_COMPARISONS)
     }
-    with clusters.on_hosts(BITS_PER_SECOND, LATENCY_SECONDS, EXECUTOR_MEMORY) as hosts:
+    with clusters.on_hosts(BITS_PER_SECOND, LATENCY_SECONDS, 4, EXECUTOR_MEMORY) as hosts:
         run(hosts, steps, out / "comparisons.log")
     print("| Features | " + " | ".join(MODES) + " |")
     medians: dict[str, float] = {}

@@ -1,0 +1,170 @@
+"""Times every mode on five models under three conditions, and tests the advice and the simulator there."""
+
+from __future__ import annotations
+
+import importlib
+import json
+import math
+import sys
+from collections.abc import Iterable, Iterator
+from itertools import combinations, product
+from pathlib import Path
+from statistics import median, quantiles
+from tempfile import TemporaryDirectory
+from typing import Any
+
+import clusters
+
+MODES = ["sync", "async", "gossip"]
+PROBLEMS = {
+    "Linear": "--data synthetic:clicklog,rows=200000,features=20000,nonzeros=30,test=0",
+    "Text": "--data {text} --lambda 1e-4 --validation 0.2",
+    "FM": "--problem fm --data synthetic:interactions,rows=100000,test=0",
+    "Matrix factorization": "--problem mf --data synthetic:ratings,rows=200000,users=2000,items=1000",
+    "MLP": "--problem mlp --layers 784,32,10 --data mnist",
+}
+FAST, SLOW, STRAGGLER = "Fast network", "Slow network", "Straggler"
+CONDITIONS = [FAST, SLOW, STRAGGLER]
+BITS_PER_SECOND = 100e6
+LATENCY_SECONDS = 0.005
+SIMULATED_NETWORKS = {SLOW: "100Mbit,5ms", STRAGGLER: "1000Gbit,0ms"}
+NUM_WORKERS = 2
+BUDGET = "120s"
+# Compiles Spark's own code, which would otherwise take most of the first comparison's budget.
+WARM_UP = "train --mode async --epochs 1 --no-weights --workers 2 --data"
+FIRST_SEED, NEW_SEED = 1, 101
+TOLERATED_RATIO = 1.15
+TOLERATED_ERROR = 1.4
+
+
+def _folder(out: Path, problem: str, condition: str, kind: object) -> Path:
+    return out / f"{problem}-{condition}-{kind}".lower().replace(" ", "-")
+
+
+def _text(out: Path) -> Path:
+    """Writes the documents of the held-out benchmark's text problem."""
+    folder = out / "documents"
+    if not folder.exists():
+        folder.mkdir()
+        sys.path.insert(0, str(clusters.HOME / "benchmarks" / "scale"))
+        importlib.import_module("problems").text(folder, FIRST_SEED)
+    return folder
+
+
+def _options(out: Path, problem: str, condition: str, seed: int) -> list[str]:
+    words = [word.format(text=_text(out)) for word in PROBLEMS[problem].split()]
+    slowed = ["--slow-worker", "1:5x"] if condition == STRAGGLER else []
+    return [*words, *slowed, "--no-control", "--workers", str(NUM_WORKERS), "--seed", str(seed)]
+
+
+def _compare(out: Path, problems: list[str], seeds: list[int]) -> None:
+    for conditions in ([FAST, STRAGGLER], [SLOW]):
+        steps = {
+            _folder(out, problem, condition, seed): [
+                *("compare", *_options(out, problem, condition, seed)),
+                *("--best-effort-only", "--no-weights", "--budget", BUDGET),
+            ]
+            for seed, problem, condition in product(seeds, problems, conditions)
+        }
+        if not clusters.unfinished(steps):
+            continue
+        hosts = clusters.on_hosts(BITS_PER_SECOND, LATENCY_SECONDS, NUM_WORKERS, "2g")
+        with hosts if SLOW in conditions else clusters.start("local-cluster") as cluster, TemporaryDirectory() as tmp:
+            first = {Path(tmp, "warm-up"): [*WARM_UP.split(), str(_text(out))]}
+            cluster.commands({**first, **steps}, _folder(out, "all", conditions[0], "log"))
+
+
+def _contests(out: Path, cells: Iterable[tuple[str, str]], kind: object) -> Iterator[tuple[str, str, Any, Any]]:
+    """Yields the problem, the condition, its contest and the whole file."""
+    for problem, condition in cells:
+        file = json.loads((_folder(out, problem, condition, kind) / "runs.json").read_text())
+        yield problem, condition, next(iter(file["verdict"]["contests"]), {"entries": [], "first": []}), file
+
+
+def _seconds(contest: Any) -> dict[str, float]:
+    return {entry["label"]: entry.get("seconds", math.inf) for entry in contest["entries"]}
+
+
+def _cell(contest: Any, file: Any, mode: str) -> str:
+    entry = next((each for each in contest["entries"] if each["label"] == mode), None)
+    if entry is None:
+        return "not run"
+    if "seconds" not in entry:
+        return f"not in {file['runs'][entry['run']]['trainSeconds']:.2g}"
+    return f"{entry['seconds']:#.2g}".rstrip(".") if entry["seconds"] < 10 else f"{entry['seconds']:.0f}"
+
+
+def table(out: Path, problems: list[str]) -> bool:
+    """Prints the table of docs/choosing-a-mode.md; a dagger marks a ranking that the budget left unsettled."""
+    _compare(out, problems, [FIRST_SEED])
+    print("| Model | Condition | " + " | ".join(MODES) + " | Winner |")
+    print("|---" * (len(MODES) + 3) + "|")
+    for problem, condition, contest, file in _contests(out, product(problems, CONDITIONS), FIRST_SEED):
+        cells = [problem if condition == FAST else "", condition, *(_cell(contest, file, mode) for mode in MODES)]
+        is_settled = len(contest["entries"]) == len(MODES) and all(each["settled"] for each in contest["entries"])
+        winner = (" or ".join(contest["first"]) or "none") + ("" if is_settled else " †")
+        print("| " + " | ".join([*cells, winner]) + " |")
+    return True
+
+
+def follow(out: Path, problems: list[str]) -> bool:
+    """Times the recommended mode against the best one in a second comparison with other seeds."""
+    _compare(out, problems, [FIRST_SEED, NEW_SEED])
+    print("model,condition,advice,advice_seconds,best,best_seconds,ratio")
+    cells, ratios = list(product(problems, CONDITIONS)), []
+    for (problem, condition, first, _), (*_, second, _) in zip(
+        _contests(out, cells, FIRST_SEED), _contests(out, cells, NEW_SEED)
+    ):
+        advice, seconds = next(iter(first["first"]), "none"), _seconds(second)
+        seconds.setdefault(advice, math.inf)
+        best = min(seconds, key=seconds.__getitem__)
+        ratios.append(seconds[advice] / seconds[best])
+        print(f"{problem},{condition},{advice},{seconds[advice]:.3g},{best},{seconds[best]:.3g},{ratios[-1]:.2f}")
+    passed = sum(ratio <= TOLERATED_RATIO for ratio in ratios)
+    print(f"{passed} of {len(ratios)} within {TOLERATED_RATIO} times the best mode", file=sys.stderr)
+    return passed >= len(ratios) - 1
+
+
+def _by_plan(contest: Any, file: Any) -> dict[str, float]:
+    """A simulation times both aggregations, and a comparison only the planned one."""
+    return {
+        " ".join([run["mode"], run["settings"].get("aggregation", "")]).strip(): entry.get("seconds", math.inf)
+        for entry in contest["entries"]
+        for run in [file["runs"][entry["run"]]]
+    }
+
+
+def simulation(out: Path, problems: list[str]) -> bool:
+    """Predicts the slow network and the straggler from the costs that compare found on the fast network."""
+    _compare(out, problems, [FIRST_SEED])
+    costs = {problem: _folder(out, problem, FAST, FIRST_SEED) / "costs.yaml" for problem in problems}
+    for problem in [each for each in problems if not costs[each].exists()]:
+        print(f"{problem}: skipped, because compare had no time to write costs.yaml", file=sys.stderr)
+        del costs[problem]
+    cells = list(product(costs, SIMULATED_NETWORKS))
+    steps = {
+        _folder(out, problem, condition, "simulated"): [
+            *("simulate", *_options(out, problem, condition, FIRST_SEED)),
+            *("--costs", str(costs[problem]), "--network", SIMULATED_NETWORKS[condition]),
+        ]
+        for problem, condition in cells
+    }
+    with clusters.start("local") as cluster:
+        cluster.commands(steps, out / "simulation.log")
+    print("model,condition,mode,measured_seconds,simulated_seconds")
+    errors, ratio_errors = [], []
+    for (problem, condition, *real), (_, _, *virtual) in zip(
+        _contests(out, cells, FIRST_SEED), _contests(out, cells, "simulated")
+    ):
+        simulated, factors = _by_plan(*virtual), []
+        for plan, seconds in _by_plan(*real).items():
+            guess = simulated.get(plan, math.inf)
+            print(f"{problem},{condition},{plan},{seconds:.3g},{guess:.3g}")
+            if math.isfinite(seconds + guess):
+                factors.append(guess / seconds)
+        errors += [max(factor, 1 / factor) for factor in factors]
+        ratio_errors += [max(one / other, other / one) for one, other in combinations(factors, 2)]
+    for name, values in {"times": errors, "ratios of two modes": ratio_errors}.items():
+        spread = f"median {median(values):.2f}, 80th percentile {quantiles(values, n=5)[3]:.2f}, max {max(values):.2f}"
+        print(f"error factors of {len(values)} {name}: {spread}", file=sys.stderr)
+    return median(errors) <= TOLERATED_ERROR
