@@ -5,6 +5,7 @@ from __future__ import annotations
 import importlib
 import json
 import math
+import re
 import sys
 from collections.abc import Iterable, Iterator
 from itertools import combinations, product
@@ -137,10 +138,15 @@ def _by_plan(contest: Any, file: Any) -> dict[str, float]:
 def simulation(out: Path, problems: list[str]) -> bool:
     """Predicts the slow network and the straggler from the costs that compare found on the fast network."""
     _compare(out, problems, [FIRST_SEED])
-    costs = {problem: _folder(out, problem, FAST, FIRST_SEED) / "costs.yaml" for problem in problems}
-    for problem in [each for each in problems if not costs[each].exists()]:
-        print(f"{problem}: skipped, because compare had no time to write costs.yaml", file=sys.stderr)
-        del costs[problem]
+    costs = {}
+    for problem in problems:
+        measured = _folder(out, problem, FAST, FIRST_SEED) / "costs.yaml"
+        if measured.exists():
+            # The executors of local-cluster share a host, unlike those on the slow network.
+            costs[problem] = measured.with_name("costs-of-two-hosts.yaml")
+            costs[problem].write_text(re.sub(r"workersPerHost: \d+", "workersPerHost: 1", measured.read_text()))
+        else:
+            print(f"{problem}: skipped, because compare had no time to write costs.yaml", file=sys.stderr)
     cells = list(product(costs, SIMULATED_NETWORKS))
     steps = {
         _folder(out, problem, condition, "simulated"): [

@@ -182,10 +182,14 @@ final class RunLog {
   private RunsFile.Environment environment() {
     Costs costs = experiment.simulated();
     if (costs != null) {
-      return RunsFile.Environment.simulated(
-          experiment.run().workers(),
-          costs.network().bandwidth() * Byte.SIZE,
-          costs.network().latency());
+      Costs.Network network = costs.network();
+      String hosts =
+          RunsFile.Environment.simulated(
+                  experiment.run().workers(), network.bandwidth() * Byte.SIZE, network.latency())
+              .master();
+      int perHost = network.workersPerHost();
+      return new RunsFile.Environment(
+          perHost == 1 ? hosts : hosts + ", " + perHost + " per host", null);
     }
     SparkContext spark = problem.data().blocks().context();
     return new RunsFile.Environment(spark.master(), Math.max(1, TaskSlots.now(spark)));

@@ -104,6 +104,15 @@ class CalibrationIT {
   }
 
   @Test
+  void theReportSaysIfWorkersShareAHost() throws IOException {
+    Costs shared = GENERAL.with(new Costs.Network(0.005, 1.25e7, 2));
+
+    RunsFile file = simulate(shared, DATA + STEPS + " --modes sync --workers 2 --epochs 0.2");
+
+    assertThat(file.environment().master()).endsWith("100 Mbit/s and 5 ms, 2 per host");
+  }
+
+  @Test
   void theFirstCalibratedFileKeepsEveryValue() {
     Costs costs = CostsFile.read(FIXTURE);
 
