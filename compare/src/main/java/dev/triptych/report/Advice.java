@@ -16,12 +16,12 @@ import java.util.stream.Stream;
  * @param commands terminal lines that train like the fastest
  */
 public record Advice(List<String> first, double seconds, String reason, List<String> commands) {
-  /** Four in five simulated ratios of two modes were within this factor; see docs/simulation.md. */
+  /** The simulated ratios of two modes were within this factor; see docs/simulation.md. */
   private static final double SIMULATION_ERROR = 2;
 
   /** Tells the user how far to trust a simulation. */
   public static final String ACCURACY =
-      "Real runs typically take twice their simulated time, and the ratio of two modes can be off by a factor of 2; compare measures it.";
+      "Simulated times, and the ratio of two modes, can be off by a factor of 2; compare measures them.";
 
   /** Returns the advice for runs on one kind of workers. */
   public static Advice of(RunsFile file) {
