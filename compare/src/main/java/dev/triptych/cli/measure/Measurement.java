@@ -1,6 +1,5 @@
 package dev.triptych.cli.measure;
 
-
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.AsyncTrainer;
