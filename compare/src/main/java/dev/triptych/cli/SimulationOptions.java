@@ -11,7 +11,6 @@ import dev.triptych.experiment.Mode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -31,11 +30,17 @@ final class SimulationOptions {
 
   @Option(
       names = "--calibrate",
-      negatable = true,
+      fallbackValue = "true",
       description =
           "Fit the costs to the problem with up to 30 s of real runs (default: unless --costs is"
               + " given).")
-  @Nullable Boolean calibrate;
+  boolean calibrate;
+
+  @Option(
+      names = "--no-calibrate",
+      fallbackValue = "true",
+      description = "Make no real runs, so that the same seed gives the same times.")
+  boolean noCalibrate;
 
   @Option(
       names = "--network",
@@ -65,6 +70,7 @@ final class SimulationOptions {
     require(
         options.async.transports.equals(List.of(Transport.SOCKET)),
         "--transport: shared memory cannot be simulated; expected socket");
+    require(!calibrate || !noCalibrate, "--calibrate: contradicts --no-calibrate; omit one");
     require(options.sync.backupWorkers == 0, "--backup-workers: cannot be simulated");
     require(
         options.run.budget == null,
@@ -85,7 +91,7 @@ final class SimulationOptions {
   }
 
   SimulationCosts costsFor(Subcommand command) {
-    return new SimulationCosts(command, Objects.requireNonNullElse(calibrate, costs == null));
+    return new SimulationCosts(command, calibrate || (costs == null && !noCalibrate));
   }
 
   private static Costs.Network network(String text, int workersPerHost) {
