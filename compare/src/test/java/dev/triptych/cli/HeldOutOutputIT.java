@@ -175,7 +175,7 @@ class HeldOutOutputIT {
           train --validation 1.5                    | expected a share from 0 to below 1
           train --validation a.csv --test a.csv     | expected other rows than those of --data and --test
           train --validation a.csv --problem mf     | expected a share such as 0.1 for --problem mf
-          compare --validation 0.1 --epochs 2       | not supported with mllib, in a simulation, or
+          compare --validation 0.1 --epochs 2       | not supported with mllib, or in a comparison
           """)
   void aValidationThatCannotWorkIsRefused(String command, String expected) {
     CommandLineRun run = CommandLineRun.of(command.split(" +"), "--out", path("model"));
