@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Runs one experiment for a command: opens Spark, fills the output folder and prints the result.
  */
 record ExperimentJob(Subcommand command, TrainingOptions options, Experiment experiment) {
-  // The end of a budget is kept for saving the models and costs the simulator.
+  // The end of a budget is kept for saving the models and calibrating the simulator.
   private static final double RESERVE_SHARE = 0.16;
   private static final double MIN_RESERVE_SECONDS = 6;
   private static final double MAX_RESERVE_SECONDS = 25;

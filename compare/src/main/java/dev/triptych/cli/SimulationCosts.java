@@ -48,7 +48,7 @@ record SimulationCosts(Subcommand command, boolean makesRuns) {
     }
     command
         .out()
-        .println("Costs: calibrated on real runs of " + String.join(", ", found.plans().keySet()));
+        .println("Costs: calibrated for the plans " + String.join(", ", found.plans().keySet()));
     return experiment.withCosts(costs.calibrated(new Calibration(numWeights, found.plans())));
   }
 

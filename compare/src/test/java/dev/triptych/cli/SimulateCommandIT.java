@@ -126,7 +126,7 @@ class SimulateCommandIT {
     CommandLineRun simulated =
         CommandLineRun.of(on("simulate"), with(options, virtual + "", "--costs", costs));
     assertThat(simulated.status()).as(simulated.err()).isZero();
-    assertThat(simulated.out()).contains("Costs: calibrated on real runs of gossip, sync-");
+    assertThat(simulated.out()).contains("Costs: calibrated for the plans gossip, sync-");
     JsonNode again = CommandLineRun.runs(virtual).get("runs");
     for (JsonNode run : CommandLineRun.runs(real).get("runs")) {
       JsonNode same = again.get(run.get("mode").asText().equals("sync") ? 0 : 1);

@@ -35,7 +35,7 @@ class SavedNotesTest {
           **Waiting time.**       | **Idle time.**             | its saved HTML is not that of its text
           "type": "TABLE"         | "type": "TEXT"             | expected TABLE as its first result
           "status": "FINISHED"    | "status": "READY"          | status FINISHED
-          val problem: String =   | val problem = /home/ann/x  | its result contains /home/
+          val problem: String =   | val problem = /home/usr/x  | its result contains /home/
           """)
   void aDamagedNoteIsRefused(String good, String bad, String message) throws IOException {
     Path file = Path.of("Synchronous or asynchronous - the slow worker_2TRIPTYC2.zpln");
