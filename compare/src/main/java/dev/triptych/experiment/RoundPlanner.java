@@ -51,7 +51,6 @@ final class RoundPlanner {
   private final Map<Variant, Double> deepWallSeconds = new HashMap<>();
   private int rounds;
   private int deepRounds;
-  private boolean hasCompletedFirstRound;
   private boolean isOutOfTime;
 
   /** Plans rounds of these variants; {@code hasLevels} if there is a finer level to run to. */
@@ -83,15 +82,15 @@ final class RoundPlanner {
     List<Variant> ofMain = needed(main, ranks);
     List<Variant> contenders = contenders(ofMain, ranks);
     double reserve = cost(contenders, false) * Math.max(0, FULL_ROUNDS - rounds);
-    if (!hasCompletedFirstRound) {
-      hasCompletedFirstRound = true;
-      List<Variant> slowed =
-          only(whatIf, each -> each.isExtra() || ranks.containsKey(each.withoutStraggler()));
-      List<Variant> rest =
-          ofMain.isEmpty() ? List.of() : affordable(extra, slowed, secondsLeft - reserve);
-      if (!rest.isEmpty()) {
-        return Round.rotated(rest, 0, List.of());
-      }
+    // A group that was skipped for lack of time is reconsidered before every round.
+    List<Variant> slowed =
+        only(whatIf, each -> each.isExtra() || ranks.containsKey(each.withoutStraggler()));
+    List<Variant> rest =
+        repeatable(main, ranks).isEmpty()
+            ? List.of()
+            : affordable(untimed(extra), untimed(slowed), secondsLeft - reserve);
+    if (!rest.isEmpty()) {
+      return Round.rotated(rest, 0, List.of());
     }
     double later = Math.max(0, reserve - cost(contenders, false));
     if (cost(ofMain, false) + later > secondsLeft) {
@@ -133,6 +132,10 @@ final class RoundPlanner {
       chosen.addAll(group);
     }
     return chosen;
+  }
+
+  private List<Variant> untimed(List<Variant> variants) {
+    return only(variants, each -> !wallSeconds.containsKey(each));
   }
 
   private List<Variant> needed(List<Variant> variants, Map<Variant, Rank> ranks) {

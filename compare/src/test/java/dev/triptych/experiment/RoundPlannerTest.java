@@ -95,6 +95,20 @@ class RoundPlannerTest {
   }
 
   @Test
+  void aSkippedStragglerRunsBeforeATieIsRepeated() {
+    Map<Variant, RoundPlanner.Rank> ranks = new HashMap<>();
+    for (Variant variant : planner.next(ranks, 10).variants()) {
+      planner.record(variant, false, 1);
+      ranks.put(variant, new RoundPlanner.Rank(1, false));
+    }
+    // The time left covers two more rounds and nothing else, but they turn out to be short.
+    assertThat(planner.next(ranks, 7).variants()).containsExactlyInAnyOrder(FAST, CLOSE, SLOW);
+    ranks.keySet().forEach(variant -> planner.record(variant, false, 0.1));
+    assertThat(planner.next(ranks, 6).variants())
+        .contains(SHARED, slowed(FAST), slowed(CLOSE), slowed(SLOW));
+  }
+
+  @Test
   void noBudgetIsExceededOnceTheFirstRoundFits() {
     for (double budget = 13; budget < 400; budget += 7) {
       assertThat(new RoundPlannerTest().play(budget)).isLessThanOrEqualTo(budget);
