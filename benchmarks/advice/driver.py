@@ -23,9 +23,9 @@ def execute(spark: Any, arguments: list[str]) -> None:
 
 
 def main() -> None:
-    spark = SparkSession.builder.getOrCreate()
-    for arguments in json.loads(sys.argv[1]):
-        execute(spark, arguments)
+    with SparkSession.builder.getOrCreate() as spark:
+        for arguments in json.loads(sys.argv[1]):
+            execute(spark, arguments)
 
 
 if __name__ == "__main__":

@@ -109,7 +109,7 @@ final class CostsFile {
   /**
    * The file's text.
    *
-   * @param where it was measured
+   * @param where the master of the run that writes it
    */
   static String text(Costs costs, String where) {
     Costs.Compute compute = costs.compute();
@@ -118,7 +118,7 @@ final class CostsFile {
     return Text.text(
             """
         # Cluster cost model, in seconds, for bin/triptych simulate --costs.
-        # Measured on %s. You can edit these values.
+        # Written by a run on %s. You can edit these values.
         compute:
           batch: %.2e     # fixed cost per mini-batch
           value: %.2e     # per non-zero value, times the model's weights per feature

@@ -27,9 +27,14 @@ final class RoundPlanner {
   private static final double UNTIMED_COST = 1.5;
   private static final double DEEP_COST = 2.5;
 
+  /** Starting and evaluating weigh more in a short run. */
+  private static final double SHORT_RUN_COST = 2;
+
   // Shares of the remaining time that the first and each later deep round may take.
   private static final double FIRST_DEEP_SHARE = 0.3;
   private static final double LATER_DEEP_SHARE = 0.05;
+  // The same for a first deep round after the rankings are settled.
+  private static final double LAST_DEEP_SHARE = 0.5;
 
   /**
    * A variant's place in its ranking.
@@ -69,7 +74,13 @@ final class RoundPlanner {
     (isDeep ? deepWallSeconds : wallSeconds).put(variant, seconds);
   }
 
-  /** Returns true if there was no time for runs that were needed. */
+  /** Expects a variant's later runs to end after this share of its recorded run's training. */
+  void shorten(Variant variant, double share) {
+    wallSeconds.computeIfPresent(
+        variant, (unused, seconds) -> seconds * Math.min(1, SHORT_RUN_COST * share));
+  }
+
+  /** Returns true if the last round left a ranking unsettled, or a group without any run. */
   boolean isOutOfTime() {
     return isOutOfTime;
   }
@@ -85,39 +96,61 @@ final class RoundPlanner {
     // A group that was skipped for lack of time is reconsidered before every round.
     List<Variant> slowed =
         only(whatIf, each -> each.isExtra() || ranks.containsKey(each.withoutStraggler()));
+    boolean hasWinner = !repeatable(main, ranks).isEmpty();
+    List<Variant> ofExtra = needed(extra, ranks);
+    isOutOfTime =
+        !ofMain.isEmpty()
+            || !ofExtra.isEmpty()
+            || (hasWinner && !(untimed(extra).isEmpty() && untimed(slowed).isEmpty()));
     List<Variant> rest =
-        repeatable(main, ranks).isEmpty()
-            ? List.of()
-            : affordable(untimed(extra), untimed(slowed), secondsLeft - reserve);
+        hasWinner ? affordable(untimed(extra), untimed(slowed), secondsLeft - reserve) : List.of();
     if (!rest.isEmpty()) {
       return Round.rotated(rest, 0, List.of());
     }
     double later = Math.max(0, reserve - cost(contenders, false));
     if (cost(ofMain, false) + later > secondsLeft) {
       // What remains goes to the close modes.
-      boolean fits = cost(contenders, false) <= secondsLeft;
-      isOutOfTime |= !fits || rounds < FULL_ROUNDS;
-      return fits ? Round.rotated(contenders, rounds++, List.of()) : null;
+      return !contenders.isEmpty() && cost(contenders, false) <= secondsLeft
+          ? Round.rotated(contenders, rounds++, List.of())
+          : null;
     }
+    List<Variant> all =
+        repeatable(Stream.of(main, extra, whatIf).flatMap(List::stream).toList(), ranks);
+    // The finer level and the straggler's third run get only time that a tie would not need.
+    double forTie = (ROUNDS_OF_A_TIE - FULL_ROUNDS) * cost(contenders, false);
+    double spare = secondsLeft - (FULL_ROUNDS - rounds) * cost(all, false) - forTie;
     double share = deepRounds == 0 ? FIRST_DEEP_SHARE : LATER_DEEP_SHARE;
-    boolean isDeep = hasLevels && rounds < FULL_ROUNDS && cost(ofMain, true) <= share * secondsLeft;
+    boolean isDeep = hasLevels && rounds < FULL_ROUNDS && cost(ofMain, true) <= share * spare;
     deepRounds += isDeep ? 1 : 0;
-    List<Variant> ofExtra = needed(extra, ranks);
     List<Variant> chosen = new ArrayList<>(ofMain);
     chosen.addAll(
         affordable(
             ofExtra,
-            rounds < FULL_ROUNDS ? needed(whatIf, ranks) : List.of(),
+            rounds < (spare >= 0 ? FULL_ROUNDS : FULL_ROUNDS - 1)
+                ? needed(whatIf, ranks)
+                : List.of(),
             secondsLeft - later - cost(ofMain, isDeep)));
-    List<Variant> all =
-        repeatable(Stream.of(main, extra, whatIf).flatMap(List::stream).toList(), ranks);
     double settling = (ROUNDS_OF_A_TIE - rounds - 1) * cost(chosen, false);
+    double lastDeep = hasLevels && deepRounds == 0 ? cost(main, true) / LAST_DEEP_SHARE : 0;
     if (rounds >= FULL_ROUNDS
         && rounds < MAX_FULL_ROUNDS
-        && cost(all, false) + settling <= secondsLeft) {
+        && cost(all, false) + settling + lastDeep <= secondsLeft) {
       chosen = all;
     }
-    return chosen.isEmpty() ? null : Round.rotated(chosen, rounds++, isDeep ? ofMain : List.of());
+    return chosen.isEmpty()
+        ? lastDeepRound(repeatable(main, ranks), secondsLeft)
+        : Round.rotated(chosen, rounds++, isDeep ? ofMain : List.of());
+  }
+
+  private @Nullable Round lastDeepRound(List<Variant> variants, double secondsLeft) {
+    if (!hasLevels
+        || deepRounds > 0
+        || variants.isEmpty()
+        || cost(variants, true) > LAST_DEEP_SHARE * secondsLeft) {
+      return null;
+    }
+    deepRounds++;
+    return Round.rotated(variants, rounds++, variants);
   }
 
   /** Returns whole groups in the order of their priority, as long as they fit. */
@@ -126,7 +159,6 @@ final class RoundPlanner {
     for (List<Variant> group :
         List.of(ofExtra, only(slowed, each -> !each.isExtra()), only(slowed, Variant::isExtra))) {
       if (!group.isEmpty() && cost(chosen, false) + cost(group, false) > seconds) {
-        isOutOfTime = true;
         break;
       }
       chosen.addAll(group);

@@ -144,6 +144,20 @@ final class RunLog {
     return ranks;
   }
 
+  /** Returns how much of its training time each variant needed to reach the level, if it did. */
+  Map<Variant, Double> sharesToLevel() {
+    Map<Variant, Double> shares = new HashMap<>();
+    for (Contest contest : Verdict.of(file(Protocol.INTERRUPTED)).contests()) {
+      for (Contest.Entry entry : contest.entries()) {
+        if (entry.seconds() != null) {
+          shares.put(
+              variants.get(entry.run()), entry.seconds() / runs.get(entry.run()).trainSeconds());
+        }
+      }
+    }
+    return shares;
+  }
+
   /** Returns the held-out loss that the runs so far make the level, or null if none ranks them. */
   @Nullable Double nearBestLoss() {
     Level level = Verdict.of(file(Protocol.INTERRUPTED)).level();

@@ -205,14 +205,14 @@ final class Trials {
         time(variant, round, allowed);
         planner.record(variant, round.isDeep(variant), (double) (System.nanoTime() - start) / 1e9);
       }
-      if (log.isEmpty() || budget.trainingSecondsLeft() == 0) {
-        isCutShort = true;
+      if (log.isEmpty()) {
         return;
       }
       // With an optimum, runs go on so that the objective can rank them too.
       Double level = isFirst && goal == null ? log.nearBestLoss() : null;
       if (level != null) {
         trainer.stopAt(level);
+        log.sharesToLevel().forEach(planner::shorten);
       }
       round = planner.next(log.ranks(), budget.trainingSecondsLeft());
     }

@@ -149,9 +149,7 @@ record Cause(
             : "%s took %s as long as %s%s"
                 .formatted(
                     other.label(),
-                    Words.times(
-                        Objects.requireNonNullElse(
-                            other.ratio(), other.orNever() / fast.entry.orNever())),
+                    Words.times(other.orNever() / fast.entry.orNever()),
                     fast.entry.label(),
                     other.ratioRange().isEmpty()
                         ? ""

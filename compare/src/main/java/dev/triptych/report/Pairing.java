@@ -63,8 +63,11 @@ record Pairing(List<Double> ratios) {
 
   /** Returns true if further runs are unlikely to change which of the two is recommended. */
   boolean isSettled() {
-    int needed =
-        isTie() ? RUNS_FOR_TIE : ratios.get(0) < CLEAR_RATIO ? RUNS_FOR_SMALL_DIFFERENCE : MIN_RUNS;
-    return ratios.size() >= needed;
+    if (isTie()) {
+      // Once the fastest mode has won a majority of all planned pairs, the rest cannot change that.
+      long numLost = ratios.stream().filter(ratio -> ratio > 1).count();
+      return ratios.size() >= RUNS_FOR_TIE || numLost > RUNS_FOR_TIE / 2;
+    }
+    return ratios.size() >= (ratios.get(0) < CLEAR_RATIO ? RUNS_FOR_SMALL_DIFFERENCE : MIN_RUNS);
   }
 }

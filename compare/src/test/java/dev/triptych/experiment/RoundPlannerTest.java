@@ -109,6 +109,33 @@ class RoundPlannerTest {
   }
 
   @Test
+  void theFinerLevelWaitsUntilTheRankingIsSettledIfTimeIsShort() {
+    play(200);
+    assertThat(planner.isOutOfTime()).isFalse();
+    assertThat(rounds.stream().filter(round -> !round.deep().isEmpty()))
+        .containsExactly(rounds.get(rounds.size() - 1));
+  }
+
+  @Test
+  void runsThatWillStopAtTheLevelAreRepeatedAfterALongFirstRound() {
+    Map<Variant, RoundPlanner.Rank> ranks = new HashMap<>();
+    for (Variant variant : planner.next(ranks, 80).variants()) {
+      planner.record(variant, false, 20);
+      planner.shorten(variant, 0.05);
+      ranks.put(variant, new RoundPlanner.Rank(1, false));
+    }
+    assertThat(planner.next(ranks, 13).variants()).containsExactlyInAnyOrder(FAST, CLOSE, SLOW);
+  }
+
+  @Test
+  void aTieIsSettledBeforeTheStragglersThirdRun() {
+    play(115);
+    assertThat(List.of(count(FAST), count(SHARED), count(slowed(FAST))))
+        .containsExactly(9L, 3L, 2L);
+    assertThat(planner.isOutOfTime()).isFalse();
+  }
+
+  @Test
   void noBudgetIsExceededOnceTheFirstRoundFits() {
     for (double budget = 13; budget < 400; budget += 7) {
       assertThat(new RoundPlannerTest().play(budget)).isLessThanOrEqualTo(budget);

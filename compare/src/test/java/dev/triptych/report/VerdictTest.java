@@ -64,7 +64,7 @@ class VerdictTest {
     assertThat(Verdict.of(file(null, 0.0, clear)).contests().get(0).entries().get(0).spread())
         .isEqualTo("1 s to 3 s in 3 runs");
     assertThat(Verdict.of(file(null, 0.0, clear)).reason())
-        .startsWith("async took 1.2 times as long as sync (1.1 to 1.3, seed by seed)");
+        .startsWith("async took 1.1 times as long as sync (1.1 to 1.3, seed by seed)");
   }
 
   @Test
