@@ -173,9 +173,9 @@ class VerdictTest {
   }
 
   @Test
-  void aClearDifferenceSettlesAfterThreeRunsASmallOneAfterFiveAndATieAfterNine() {
-    assertThat(List.of(isSettled(2, 2), isSettled(1.2, 4), isSettled(1.05, 8))).containsOnly(false);
-    assertThat(List.of(isSettled(2, 3), isSettled(1.2, 5), isSettled(1.05, 9))).containsOnly(true);
+  void aClearDifferenceSettlesAfterThreeRunsASmallOneAfterFiveAndAnExactTieAfterNine() {
+    assertThat(List.of(isSettled(2, 2), isSettled(1.2, 4), isSettled(1, 8))).containsOnly(false);
+    assertThat(List.of(isSettled(2, 3), isSettled(1.2, 5), isSettled(1, 9))).containsOnly(true);
   }
 
   private static boolean isSettled(double ratio, int seeds) {
