@@ -22,6 +22,7 @@
     <module>core</module>
     <module>datasets</module>
     <module>testing</module>
+    <module>spark-tables</module>
     <module>spark-common</module>
     <module>spark-sync</module>
     <module>spark-async-ps</module>
@@ -122,6 +123,11 @@
         <artifactId>triptych-testing</artifactId>
         <version>${project.version}</version>
         <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>dev.triptych</groupId>
+        <artifactId>triptych-spark-tables</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.triptych</groupId>

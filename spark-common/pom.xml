@@ -17,6 +17,10 @@
       <artifactId>triptych-core</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.triptych</groupId>
+      <artifactId>triptych-spark-tables</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.apache.spark</groupId>
       <artifactId>spark-core_${scala.binary.version}</artifactId>
     </dependency>

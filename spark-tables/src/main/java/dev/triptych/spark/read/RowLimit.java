@@ -2,7 +2,11 @@ package dev.triptych.spark.read;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.ExampleGenerator;
-import dev.triptych.spark.rdd.GroupedRdd;
+import org.apache.spark.Partition;
+import org.apache.spark.rdd.PartitionCoalescer;
+import org.apache.spark.rdd.PartitionGroup;
+import org.apache.spark.rdd.RDD;
+import scala.Option;
 import java.io.Serializable;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -122,7 +126,25 @@ public record RowLimit(double maxValues, Duration maxScan, long seed) {
   }
 
   private static JavaRDD<InternalRow> partitions(JavaRDD<InternalRow> all, List<Integer> chosen) {
-    return GroupedRdd.concat(all, chosen.stream().map(p -> new int[] {p}).toArray(int[][]::new));
+    Option<PartitionCoalescer> selection = Option.apply(new Selection(List.copyOf(chosen)));
+    return all.rdd().coalesce(Math.max(1, chosen.size()), false, selection, null).toJavaRDD();
+  }
+
+  /** Keeps some partitions, in the given order. */
+  private record Selection(List<Integer> chosen) implements PartitionCoalescer, Serializable {
+    @Override
+    public PartitionGroup[] coalesce(int maxPartitions, RDD<?> parent) {
+      return chosen.stream()
+          .map(
+              index -> {
+                Partition partition = parent.partitions()[index];
+                PartitionGroup group =
+                    new PartitionGroup(parent.preferredLocations(partition).headOption());
+                group.partitions().addOne(partition);
+                return group;
+              })
+          .toArray(PartitionGroup[]::new);
+    }
   }
 
   private List<Scan> survey(JavaRDD<InternalRow> rows, int slots, boolean hasStatus) {
