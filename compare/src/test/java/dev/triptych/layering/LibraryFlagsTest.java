@@ -16,7 +16,14 @@ import org.junit.jupiter.api.Test;
 /** Messages that an estimator's user can see name a {@link Setting}, not a literal flag. */
 class LibraryFlagsTest {
   private static final List<String> MODULES =
-      List.of("core", "spark-tables", "spark-common", "spark-sync", "spark-async-ps", "spark-gossip", "spark-ml");
+      List.of(
+          "core",
+          "spark-tables",
+          "spark-common",
+          "spark-sync",
+          "spark-async-ps",
+          "spark-gossip",
+          "spark-ml");
 
   /** Code that estimators never run: file readers, standalone servers, the simulator and so on. */
   private static final Pattern EXEMPT_FILES =
