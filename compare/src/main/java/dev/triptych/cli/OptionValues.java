@@ -16,6 +16,7 @@ import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.experiment.Mode;
 import dev.triptych.spark.data.DataDistribution;
+import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.DecimalMark;
 import dev.triptych.spark.read.FileFormat;
 import dev.triptych.sync.Aggregation;
@@ -43,6 +44,7 @@ final class OptionValues {
     registerNames(line, Mode.class);
     registerNames(line, FileFormat.class);
     registerNames(line, DecimalMark.class);
+    registerNames(line, DateOrder.class);
     registerNames(line, SyncSettings.Algorithm.class);
     registerNames(line, Aggregation.class);
     registerNames(line, Parallelism.class);

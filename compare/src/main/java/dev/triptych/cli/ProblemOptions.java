@@ -271,6 +271,9 @@ final class ProblemOptions {
     if (validationShare() != null) {
       details.put("validation", validation + ", seed " + seed);
     }
+    if (reader.dateOrder != null) {
+      details.put("date order", reader.dateOrder.optionName());
+    }
     if (!reader.missingValues.isEmpty()) {
       details.put("missing values", String.join(",", reader.missingValues));
     }

@@ -1,5 +1,6 @@
 package dev.triptych.cli;
 
+import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.DecimalMark;
 import dev.triptych.spark.read.FileFormat;
 import dev.triptych.spark.read.ReadOptions;
@@ -58,6 +59,12 @@ final class ReaderOptions {
   @Nullable DecimalMark decimal;
 
   @Option(
+      names = "--date-order",
+      paramLabel = "ORDER",
+      description = "dmy or mdy, for dates such as 03/04/2024 (default: detected).")
+  @Nullable DateOrder dateOrder;
+
+  @Option(
       names = "--missing-values",
       split = ",",
       paramLabel = "TEXT",
@@ -85,6 +92,7 @@ final class ReaderOptions {
         multiline,
         decimal,
         missingValues,
-        indexBase);
+        indexBase,
+        dateOrder);
   }
 }

@@ -36,6 +36,19 @@ final class TableOptions {
   List<String> categorical = List.of();
 
   @Option(
+      names = "--text-columns",
+      split = ",",
+      paramLabel = "NAME",
+      description = "Columns to encode as words (default: detected).")
+  List<String> text = List.of();
+
+  @Option(
+      names = "--exposure-column",
+      paramLabel = "NAME",
+      description = "poisson: column that the expected count is proportional to.")
+  @Nullable String exposure;
+
+  @Option(
       names = "--weight-column",
       paramLabel = "NAME",
       description = "Column with the weight of each training row.")
@@ -45,7 +58,7 @@ final class TableOptions {
       names = "--hash-features",
       paramLabel = "D",
       description =
-          "Features shared by columns with over 1,000 categories (default: 4 to 8 per category, at most 262,144).")
+          "Features shared by columns with over 1,000 categories, and of each text column (default: 4 to 8 per category and 8 to 16 per word, at most 262,144).")
   @Nullable Integer numHashed;
 
   @Option(
@@ -75,13 +88,17 @@ final class TableOptions {
         isRatings || (user == null && item == null),
         "--user-column, --item-column: apply only to --problem mf");
     require(!isRatings || weight == null, "--weight-column: not supported for --problem mf");
+    require(
+        exposure == null || labels == LabelKind.COUNT,
+        "--exposure-column: applies only to --problem poisson");
+    require(!isRatings || text.isEmpty(), "--text-columns: not supported for --problem mf");
     ColumnOptions unusedColumns = columns(null);
     Holdout unusedHoldout = holdout(0);
   }
 
   ColumnOptions columns(@Nullable String label) {
     return new ColumnOptions(
-        label, positiveClass, weight, ignored, categorical, numHashed, user, item);
+        label, positiveClass, weight, ignored, categorical, numHashed, user, item, text, exposure);
   }
 
   @Nullable Holdout holdout(long seed) {
@@ -94,6 +111,8 @@ final class TableOptions {
     details.put("positive class", Objects.toString(positiveClass, ""));
     details.put("ignored columns", String.join(",", ignored));
     details.put("categorical columns", String.join(",", categorical));
+    details.put("text columns", String.join(",", text));
+    details.put("exposure column", Objects.toString(exposure, ""));
     details.put("weight column", Objects.toString(weight, ""));
     details.put("user column", Objects.toString(user, ""));
     details.put("item column", Objects.toString(item, ""));

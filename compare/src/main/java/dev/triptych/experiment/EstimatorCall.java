@@ -24,6 +24,7 @@ record EstimatorCall(Experiment experiment, Variant variant, ExecutedPlan plan) 
           "--partition",
           "--scale",
           "--class-weights",
+          "--exposure-column",
           "--ftrl",
           "--backup-workers",
           "--local-steps",

@@ -2,6 +2,7 @@ package dev.triptych.experiment;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.metrics.ExposureSums;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Model;
@@ -71,11 +72,22 @@ public record LoadedProblem(
   /** Returns the metrics of the best constant on the test set, or none without one; a Spark job. */
   public Map<Metric, Double> constantMetrics() {
     JavaRDD<ExampleBlock> test = data().test();
+    if (test != null && !input.schema().exposure().isEmpty()) {
+      return test.aggregate(new ExposureSums(), LoadedProblem::addCounts, ExposureSums::merge)
+          .constantMetrics();
+    }
     return test == null
         ? Map.of()
         : ValidationRows.labels(
                 test.map(block -> block.withWeights(null)), objective.model().labelKind())
             .constantMetrics();
+  }
+
+  private static ExposureSums addCounts(ExposureSums sums, ExampleBlock rates) {
+    for (int r = 0; r < rates.numRows(); r++) {
+      sums.add(rates.label(r) * rates.weight(r), rates.weight(r));
+    }
+    return sums;
   }
 
   boolean isLocal() {

@@ -49,9 +49,8 @@ public final class MllibEvaluation {
                 "logLoss",
                 mean(test, block -> model.lossSum(block.withWeights(null), shared.value())));
           } else if (model instanceof LinearModel linear && linear.loss() instanceof PoissonLoss) {
-            metrics.put(
-                "deviance",
-                2 * mean(test, block -> model.lossSum(block.withWeights(null), shared.value())));
+            // The weights of test counts are exposures.
+            metrics.put("deviance", 2 * mean(test, block -> model.lossSum(block, shared.value())));
           }
           if (model.labelKind() == LabelKind.BINARY) {
             JavaRDD<Tuple2<Object, Object>> scored =

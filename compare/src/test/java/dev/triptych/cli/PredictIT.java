@@ -20,6 +20,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.lang3.StringUtils;
 import org.apache.spark.SparkConf;
+import org.apache.spark.ml.PipelineModel;
 import org.apache.spark.ml.classification.LogisticRegressionModel;
 import org.apache.spark.ml.evaluation.MulticlassClassificationEvaluator;
 import org.apache.spark.sql.Dataset;
@@ -62,6 +63,46 @@ class PredictIT {
                 .at("/finalTestMetrics/logLoss")
                 .asDouble(),
             within(1e-9));
+  }
+
+  @Test
+  @Tag("drill")
+  void anExposureMultipliesTheRateInTrainingTestingAndServing() throws IOException {
+    // The counts are exactly years times 2, or times 6 for the young.
+    String data =
+        write(
+            "claims.csv",
+            "label,years,young",
+            i -> (1 + i % 5) * (2 + 4 * (i % 2)) + "," + (1 + i % 5) + "," + i % 2);
+
+    String trained =
+        run(
+            "train --problem poisson --intercept --lambda 0 --exposure-column years --scale standard",
+            "--data",
+            data,
+            "--test",
+            data,
+            "--out",
+            path("model"));
+    String predicted =
+        run("predict", "--model", path("model"), "--data", data, "--out", path("scores"));
+
+    // A constant rate of 4 is off by 2 per year: its RMSE is 2 * sqrt(11).
+    assertThat(List.of(trained, predicted))
+        .allMatch(text -> text.contains("(constant 6.633)") && text.contains("(constant 3.139)"));
+    assertThat(
+            CommandLineRun.run(folder.resolve("model"), "sync")
+                .at("/finalTestMetrics/rmse")
+                .asDouble(1))
+        .isLessThan(0.01);
+    Dataset<Row> rows = SparkSessions.local2().read().option("header", true).csv(data);
+    for (Dataset<Row> scored :
+        List.of(
+            SparkSessions.local2().read().parquet(path("scores")),
+            PipelineModel.load(path("model/pipeline/sync")).transform(rows))) {
+      assertThat(scored.selectExpr("max(abs(prediction - double(label)))").first().getDouble(0))
+          .isLessThan(0.02);
+    }
   }
 
   @Tag("drill")

@@ -7,9 +7,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.table.DateParts;
 import dev.triptych.spark.table.InputSchema;
+import dev.triptych.spark.table.Words;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.spark.ml.PipelineModel;
 import org.jspecify.annotations.Nullable;
 
@@ -21,10 +25,9 @@ public record SavedPipeline(Location folder, InputSchema schema) {
   static final String FOLDER = "pipeline";
 
   private static final String SCHEMA_FILE = "input.json";
-  private static final int VERSION = 1;
 
-  /** A field of a feature that is stored only if true, so that earlier releases read the rest. */
-  private static final String IN_UTC = "inUtc";
+  /** Version 2 adds units, text, dates and the exposure. Other schemas are still written as 1. */
+  private static final int VERSION = 2;
 
   private static final ObjectMapper JSON =
       new ObjectMapper()
@@ -32,19 +35,42 @@ public record SavedPipeline(Location folder, InputSchema schema) {
               DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES,
               DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
 
+  // Fields that are stored only if they differ from these, so that earlier releases read the rest.
+  private static final JsonNode SCHEMA_DEFAULTS = JSON.valueToTree(Map.of("exposure", ""));
+  private static final JsonNode FEATURE_DEFAULTS =
+      JSON.valueToTree(
+          Map.of("inUtc", false, "unit", "", "date", DateParts.NONE, "words", Words.NONE));
+
   /** Writes the schema. Call it last: it marks the pipeline as complete. */
   void writeSchema() throws IOException {
     JsonNode tree = JSON.valueToTree(schema);
-    for (JsonNode feature : tree.path("features")) {
-      if (!feature.path(IN_UTC).asBoolean()) {
-        ((ObjectNode) feature).remove(IN_UTC);
-      }
-    }
+    removeDefaults(tree, SCHEMA_DEFAULTS);
+    tree.path("features").forEach(feature -> removeDefaults(feature, FEATURE_DEFAULTS));
+    boolean fitsFirstVersion =
+        Stream.of("exposure", "unit", "date", "words")
+            .allMatch(field -> tree.findValue(field) == null);
     folder
         .resolve(SCHEMA_FILE)
         .write(
-            JSON.createObjectNode().put("version", VERSION).set("schema", tree).toPrettyString()
+            JSON.createObjectNode()
+                    .put("version", fitsFirstVersion ? 1 : VERSION)
+                    .set("schema", tree)
+                    .toPrettyString()
                 + "\n");
+  }
+
+  private static void removeDefaults(JsonNode node, JsonNode defaults) {
+    for (Map.Entry<String, JsonNode> field : defaults.properties()) {
+      if (field.getValue().equals(node.get(field.getKey()))) {
+        ((ObjectNode) node).remove(field.getKey());
+      }
+    }
+  }
+
+  private static void addDefaults(JsonNode node, JsonNode defaults) {
+    if (node instanceof ObjectNode fields) {
+      defaults.properties().forEach(field -> fields.putIfAbsent(field.getKey(), field.getValue()));
+    }
   }
 
   /**
@@ -60,16 +86,15 @@ public record SavedPipeline(Location folder, InputSchema schema) {
           mode == null && model.resolve(SCHEMA_FILE).exists() ? model : choose(model, mode);
       JsonNode file = JSON.readTree(folder.resolve(SCHEMA_FILE).read());
       require(
-          file.path("version").asInt() == VERSION && file.hasNonNull("schema"),
-          "--model: %s: expected format version %d, got \"%s\"; upgrade Triptych, or train again",
+          file.path("version").asInt() >= 1
+              && file.path("version").asInt() <= VERSION
+              && file.hasNonNull("schema"),
+          "--model: %s: expected format version 1 to %d, got \"%s\"; upgrade Triptych, or train again",
           folder.resolve(SCHEMA_FILE),
           VERSION,
           file.path("version").asText());
-      for (JsonNode feature : file.at("/schema/features")) {
-        if (feature instanceof ObjectNode fields && !fields.has(IN_UTC)) {
-          fields.put(IN_UTC, false);
-        }
-      }
+      addDefaults(file.get("schema"), SCHEMA_DEFAULTS);
+      file.at("/schema/features").forEach(feature -> addDefaults(feature, FEATURE_DEFAULTS));
       return new SavedPipeline(folder, JSON.treeToValue(file.get("schema"), InputSchema.class));
     } catch (IOException e) {
       throw InvalidInputException.because("--model: cannot read " + model, e);

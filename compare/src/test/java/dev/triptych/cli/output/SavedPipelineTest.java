@@ -2,6 +2,7 @@ package dev.triptych.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.DecimalMark;
 import dev.triptych.spark.table.FeatureColumn;
 import dev.triptych.spark.table.InputSchema;
@@ -37,5 +38,23 @@ class SavedPipelineTest {
     Location fixture =
         Location.of("--model", "src/test/resources/input-schema-1-utc", new SparkConf());
     assertThat(SavedPipeline.find(fixture, null).schema()).isEqualTo(schema);
+    assertThat(folder.resolve("input.json")).content().contains("\"version\" : 1");
+  }
+
+  @Test
+  void unitsTextDatesAndTheExposureNeedTheSecondVersion(@TempDir Path folder) throws IOException {
+    Path fixture = Path.of("src/test/resources/input-schema-2");
+    InputSchema schema =
+        SavedPipeline.find(Location.of("--model", fixture.toString(), new SparkConf()), null)
+            .schema();
+
+    new SavedPipeline(Location.of("--model", folder.toString(), new SparkConf()), schema)
+        .writeSchema();
+
+    assertThat(schema.exposure()).isEqualTo("years");
+    assertThat(schema.features().get(0).unit()).isEqualTo("%");
+    assertThat(schema.features().get(1).date().order()).containsExactly(DateOrder.DMY);
+    assertThat(schema.features().get(2).words().idf()).hasSize(8);
+    assertThat(folder.resolve("input.json")).hasSameTextualContentAs(fixture.resolve("input.json"));
   }
 }

@@ -14,7 +14,10 @@ public enum TestMetric {
   CLASS_ACCURACY("accuracy", (score, label) -> score == label ? 1 : 0),
   /** √ of the mean squared difference between score and label. */
   RMSE("rmse", (score, label) -> (score - label) * (score - label)),
-  /** √ of the mean squared difference between the rate exp(score) and the count. */
+  /**
+   * √ of the mean squared difference between the rate exp(score) and the count. If rows have
+   * weights, these are exposures and the labels are counts per exposure.
+   */
   COUNT_RMSE("rmse", (score, label) -> Math.pow(Math.exp(score) - label, 2));
 
   private final String fieldName;
@@ -44,7 +47,9 @@ public enum TestMetric {
   public double sum(Model model, ExampleBlock block, double[] weights) {
     double sum = 0;
     for (int r = 0; r < block.numRows(); r++) {
-      sum += ofRow.applyAsDouble(model.score(block, r, weights), block.label(r));
+      double exposure = this == COUNT_RMSE ? block.weight(r) : 1;
+      sum +=
+          exposure * exposure * ofRow.applyAsDouble(model.score(block, r, weights), block.label(r));
     }
     return sum;
   }

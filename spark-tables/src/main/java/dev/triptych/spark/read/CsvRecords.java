@@ -4,10 +4,13 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import java.io.Serializable;
 import java.net.URI;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.apache.commons.lang3.StringUtils;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.api.java.function.FlatMapFunction;
@@ -21,10 +24,17 @@ import org.jspecify.annotations.Nullable;
  * An input record has {@code width} strings and then, if it is malformed, its text.
  *
  * @param header column names, which concatenated files repeat; empty if there is no header
+ * @param trustsQuotes whether the user said that fields contain line breaks
  * @param layouts by {@link #key} of the file
  */
-record CsvRecords(int width, List<String> header, String separator, Map<String, Layout> layouts)
+record CsvRecords(
+    int width,
+    List<String> header,
+    String separator,
+    boolean trustsQuotes,
+    Map<String, Layout> layouts)
     implements FlatMapFunction<Iterator<InternalRow>, InternalRow> {
+  private static final UTF8String NEWLINE = UTF8String.fromString("\n");
 
   /**
    * Where one file has its data.
@@ -114,20 +124,69 @@ record CsvRecords(int width, List<String> header, String separator, Map<String, 
                   ? "close the quote, or set --multiline if fields contain line breaks"
                   : "repair the row, or check --separator and --skip-rows");
     }
-    // An unclosed quote in the last column swallows whole rows without changing the field count.
-    String last = text(fields[width - 1]);
-    boolean holdsRows =
-        width > 1
-            && last.indexOf('\n') >= 0
-            && last.lines()
-                .skip(1)
-                .filter(line -> !line.isBlank())
-                .allMatch(line -> StringUtils.countMatches(line, separator) >= width - 1)
-            && (width > 3 || last.lines().count() > 5);
-    return holdsRows
-        ? "expected a closing quote after "
-            + InputNotes.quoted(last)
-            + "; the field contains the following rows"
-        : null;
+    for (int c = 0; c < width; c++) {
+      if (fields[c] instanceof UTF8String field
+          && field.contains(NEWLINE)
+          && holdsRows(fields, c)) {
+        return "expected a closing quote after %s, but the field contains the following rows; remove the stray quote%s"
+            .formatted(
+                InputNotes.quoted(text(field).lines().findFirst().orElse("")),
+                trustsQuotes ? "" : ", or set --multiline if it is meant");
+      }
+    }
+    return null;
+  }
+
+  /** Two stray quotes in one column swallow the rows between them, and keep the field count. */
+  private boolean holdsRows(Object[] fields, int c) {
+    List<String[]> lines =
+        fields[c]
+            .toString()
+            .lines()
+            .filter(line -> !line.isBlank())
+            .map(line -> StringUtils.splitByWholeSeparatorPreserveAllTokens(line, separator))
+            .toList();
+    if (width == 1 || lines.size() < 2) {
+      return false;
+    }
+    List<String[]> later = lines.subList(1, lines.size());
+    if (c == width - 1
+        && later.stream().allMatch(cells -> cells.length >= width)
+        && (width > 3 || lines.size() > 5)) {
+      return true;
+    }
+    String[] last = lines.get(lines.size() - 1);
+    if (trustsQuotes
+        || lines.get(0).length != width - c
+        || last.length != c + 1
+        || !later.stream().limit(later.size() - 1L).allMatch(cells -> cells.length == width)) {
+      return false;
+    }
+    // Prose can have the same number of separators, but not the same kinds of cell between them.
+    boolean resemblesRow =
+        IntStream.range(1, width - c).allMatch(j -> resembles(lines.get(0)[j], fields[c + j]));
+    return resemblesRow
+        && later.stream()
+            .allMatch(
+                cells ->
+                    IntStream.range(0, cells.length)
+                        .allMatch(j -> j == c || resembles(cells[j], fields[j])))
+        && !isProse(fields, lines);
+  }
+
+  private static boolean resembles(String cell, @Nullable Object field) {
+    String text = Cells.trim(cell);
+    return !Cells.isNumber(text(field))
+        || Cells.isNumber(text)
+        || Cells.MISSING.contains(text.toLowerCase(Locale.ROOT));
+  }
+
+  /** Without any number to go by, a space after every separator shows punctuation. */
+  private boolean isProse(Object[] fields, List<String[]> lines) {
+    return IntStream.range(0, width).noneMatch(j -> Cells.isNumber(text(fields[j])))
+        && !separator.equals("\t")
+        && lines.stream()
+            .flatMap(cells -> Arrays.stream(cells).skip(1))
+            .allMatch(cell -> cell.isEmpty() || cell.startsWith(" "));
   }
 }

@@ -94,7 +94,12 @@ final class CsvTable {
             files.spark(),
             InternalRows.of(parsed)
                 .mapPartitions(
-                    new CsvRecords(header.width(), header.names(), dialect.separator(), layouts)),
+                    new CsvRecords(
+                        header.width(),
+                        header.names(),
+                        dialect.separator(),
+                        options.multiline() != null,
+                        layouts)),
             schema.add(RawTable.STATUS, DataTypes.StringType));
     boolean hasHeader = !header.names().isEmpty();
     String description =

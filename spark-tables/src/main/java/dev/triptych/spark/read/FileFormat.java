@@ -25,6 +25,12 @@ public enum FileFormat implements OptionName {
           ".*\\.(csv|tsv|json|jsonl|libsvm|svm|parquet|orc)(\\.(gz|bz2|zst|lz4|snappy|deflate))?");
   private static final Pattern LIBSVM_LINE =
       Pattern.compile("\\s*+[-+.\\deE]++(?:\\s++\\w++:[^\\s:,;#]*+)++\\s*+(?:#.*)?");
+
+  /** A label and triples of field, index and value, not all of which are times of day. */
+  private static final Pattern LIBFFM_LINE =
+      Pattern.compile(
+          "(?![^:]*+(?::\\d\\d:\\d\\d(?:\\s[^:]*+|$))++$)\\s*+[-+.\\d]++(?:\\s++\\d++:\\d++:[-+.\\deE]++)++\\s*+");
+
   private static final Pattern VOWPAL_WABBIT_LINE =
       Pattern.compile("[-+.\\d ]+(?:'\\S*)? \\|\\w* [^|,;\t]*[a-zA-Z:][^,;\t]*");
 
@@ -77,6 +83,7 @@ public enum FileFormat implements OptionName {
     if (lines.isEmpty()) {
       return named == null ? LIBSVM : named;
     }
+    reject(isArff(sample.text()), file, "Weka's ARFF format; save it as CSV");
     if (named == JSON
         || Pattern.compile("\\s*+(\\[\\s*+)?\\{\\s*+\"").matcher(sample.text()).lookingAt()) {
       return JSON;
@@ -84,19 +91,32 @@ public enum FileFormat implements OptionName {
     if (lines.stream().anyMatch(line -> LIBSVM_LINE.matcher(line).matches())) {
       return LIBSVM;
     }
+    reject(
+        lines.stream().anyMatch(line -> LIBFFM_LINE.matcher(line).matches()),
+        file,
+        "libffm's format; remove the fields to convert it to LIBSVM");
     reject(isBinary && named == null, file, "binary data; convert it, or set --format");
     reject(
         VOWPAL_WABBIT_LINE.matcher(StringUtils.left(lines.get(0), 1000)).matches()
             && lines.get(0).contains(":"),
         file,
         "Vowpal Wabbit's format; convert it to LIBSVM");
-    reject(
-        lines.stream().anyMatch(line -> line.regionMatches(true, 0, "@relation", 0, 9)),
-        file,
-        "Weka's ARFF format; save it as CSV");
     boolean onlyLabels =
         lines.stream().noneMatch(line -> line.contains(",") || !Cells.isNumber(line.strip()));
     return named == LIBSVM || (named == null && onlyLabels) ? LIBSVM : CSV;
+  }
+
+  /** Its comments start with a percent sign, and can fill the whole sample. */
+  private static boolean isArff(String text) {
+    List<String> lines =
+        text.lines()
+            .map(String::stripLeading)
+            .filter(line -> !line.isEmpty() && !line.startsWith("%"))
+            .limit(200)
+            .toList();
+    return lines.isEmpty()
+        ? text.lines().count() > 1000
+        : lines.stream().anyMatch(line -> line.regionMatches(true, 0, "@relation", 0, 9));
   }
 
   private static void reject(boolean isUnsupported, String file, String what) {

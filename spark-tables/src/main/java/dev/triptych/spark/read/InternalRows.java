@@ -29,7 +29,9 @@ public final class InternalRows {
     return toTable(table.sparkSession(), of(table), table.schema());
   }
 
-  static Dataset<Row> toTable(SparkSession spark, JavaRDD<InternalRow> rows, StructType schema) {
+  /** Wraps rows whose fields have these types. */
+  public static Dataset<Row> toTable(
+      SparkSession spark, JavaRDD<InternalRow> rows, StructType schema) {
     return ((org.apache.spark.sql.classic.SparkSession) spark)
         .internalCreateDataFrame(rows.rdd(), schema, false);
   }

@@ -25,7 +25,8 @@ public record ReadOptions(
     @Nullable Boolean multiline,
     @Nullable DecimalMark decimal,
     List<String> missingValues,
-    @Nullable Integer indexBase) {
+    @Nullable Integer indexBase,
+    @Nullable DateOrder dateOrder) {
   /** Detects everything. */
   public static final ReadOptions DETECT =
       new ReadOptions(null, null, null, null, null, null, null, List.of(), null);
@@ -41,5 +42,29 @@ public record ReadOptions(
         indexBase == null || indexBase == 0 || indexBase == 1,
         "--index-base: expected 0 or 1, got %s",
         indexBase);
+  }
+
+  /** Detects the order of day and month. */
+  public ReadOptions(
+      @Nullable FileFormat format,
+      @Nullable String separator,
+      @Nullable Boolean header,
+      @Nullable Integer skipRows,
+      @Nullable Charset encoding,
+      @Nullable Boolean multiline,
+      @Nullable DecimalMark decimal,
+      List<String> missingValues,
+      @Nullable Integer indexBase) {
+    this(
+        format,
+        separator,
+        header,
+        skipRows,
+        encoding,
+        multiline,
+        decimal,
+        missingValues,
+        indexBase,
+        null);
   }
 }

@@ -1,12 +1,14 @@
 package dev.triptych.spark.table;
 
 import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.DecimalMark;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * SQL that normalizes raw cells. It is saved with the model, so it uses only built-in functions and
@@ -22,11 +24,12 @@ final class CleaningSql {
   private CleaningSql() {}
 
   /** Reads a column as {@link DecimalMark#parse} does. Text that is not a number fails the job. */
-  static String number(String column, DecimalMark decimal, Cells cells) {
+  static String number(String column, DecimalMark decimal, Cells cells, String unit) {
     String text = lowerCase(column, cells);
+    String digits = unit.isEmpty() ? text : Units.stripSql(text, unit);
     String ungrouped =
         "if(%1$s RLIKE %2$s, regexp_replace(%1$s, %3$s, ''), %1$s)"
-            .formatted(text, literal(decimal.groupedRegex()), literal(decimal.groupingRegex()));
+            .formatted(digits, literal(decimal.groupedRegex()), literal(decimal.groupingRegex()));
     String value =
         """
         CASE WHEN typeof(%1$s) NOT LIKE 'string%%' THEN nanvl(try_cast(%1$s AS DOUBLE), NULL) \
@@ -77,6 +80,16 @@ final class CleaningSql {
             literal("$1$2$3"));
   }
 
+  /** Reads a column as seconds since 1970; see {@link DateSpelling#sql}. */
+  static String date(String column, @Nullable DateOrder order, boolean inUtc) {
+    return DateSpelling.sql(trimmed(inUtc ? utc(column) : column), order);
+  }
+
+  /** Reads a column as non-null text for the tokenizer. */
+  static String words(String column) {
+    return WordFeatures.sql(lowerCaseInAnyLocale(column));
+  }
+
   /** Refers to a column with any name. */
   static String identifier(String name) {
     String quoted = "`" + name.replace("`", "``") + "`";
@@ -87,7 +100,7 @@ final class CleaningSql {
   }
 
   /** Avoids local times, which repeat when daylight saving time ends. */
-  private static String utc(String column) {
+  static String utc(String column) {
     return """
         if(typeof(%1$s) = 'timestamp', string(TIMESTAMP_NTZ'1970-01-01 00:00:00' \
         + make_dt_interval(0, 0, 0, 0.000001) * unix_micros(try_cast(%1$s AS TIMESTAMP_LTZ))), string(%1$s))"""
@@ -98,8 +111,12 @@ final class CleaningSql {
   private static String lowerCase(String column, Cells cells) {
     return cells.markers().equals(Cells.MISSING)
         ? "lower(" + trimmed(column) + ")"
-        : "lower(replace(replace(%s, 'I', 'i'), %s, %s))"
-            .formatted(trimmed(column), literal("İ"), literal("İ".toLowerCase(Locale.ROOT)));
+        : lowerCaseInAnyLocale(column);
+  }
+
+  private static String lowerCaseInAnyLocale(String column) {
+    return "lower(replace(replace(%s, 'I', 'i'), %s, %s))"
+        .formatted(trimmed(column), literal("İ"), literal("İ".toLowerCase(Locale.ROOT)));
   }
 
   private static String trimmed(String column) {
@@ -114,7 +131,7 @@ final class CleaningSql {
   }
 
   /** Writes any text so that no parser setting or substitution can change it. */
-  private static String literal(String text) {
+  static String literal(String text) {
     return text.matches("[a-z0-9 ?#/<>.-]*")
         ? "'" + text + "'"
         : "string(X'" + HexFormat.of().formatHex(text.getBytes(StandardCharsets.UTF_8)) + "')";

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param numHashed size of the hashed feature space; null derives it from the data
  * @param user column of a ratings table
  * @param item column of a ratings table
+ * @param text columns of free text
+ * @param exposure column that the expected count of a Poisson model is proportional to
  */
 public record ColumnOptions(
     @Nullable String label,
@@ -23,17 +25,34 @@ public record ColumnOptions(
     List<String> categorical,
     @Nullable Integer numHashed,
     @Nullable String user,
-    @Nullable String item) {
+    @Nullable String item,
+    List<String> text,
+    @Nullable String exposure) {
   private static final int MAX_HASHED = 1 << 22;
 
   public ColumnOptions {
     ignored = List.copyOf(ignored);
     categorical = List.copyOf(categorical);
+    text = List.copyOf(text);
     require(
         numHashed == null || (numHashed >= 1 && numHashed <= MAX_HASHED),
         "--hash-features: expected 1 to %d, got %s",
         MAX_HASHED,
         numHashed);
+  }
+
+  /** Detects free text, and has no exposure. */
+  public ColumnOptions(
+      @Nullable String label,
+      @Nullable String positiveClass,
+      @Nullable String weight,
+      List<String> ignored,
+      List<String> categorical,
+      @Nullable Integer numHashed,
+      @Nullable String user,
+      @Nullable String item) {
+    this(
+        label, positiveClass, weight, ignored, categorical, numHashed, user, item, List.of(), null);
   }
 
   /** Detects everything except, optionally, the label. */
@@ -43,7 +62,11 @@ public record ColumnOptions(
 
   /** Returns all named columns other than the label. */
   public List<String> otherColumns() {
-    return Stream.of(ignored.stream(), categorical.stream(), Stream.of(weight, user, item))
+    return Stream.of(
+            ignored.stream(),
+            categorical.stream(),
+            text.stream(),
+            Stream.of(weight, exposure, user, item))
         .flatMap(names -> names)
         .filter(Objects::nonNull)
         .toList();

@@ -8,6 +8,8 @@ import dev.triptych.spark.read.RecordCursor;
 import java.io.Serializable;
 import java.math.BigDecimal;
 import java.math.MathContext;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.apache.spark.sql.catalyst.util.ArrayData;
 import org.apache.spark.unsafe.types.UTF8String;
@@ -20,14 +22,7 @@ final class ColumnProfile implements Serializable {
 
   private static final int FEW_WORDS = 3;
 
-  private static final String MONTH =
-      "(?i:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)\\p{Alpha}{0,6}\\.?";
-
-  private static final Pattern DATE =
-      Pattern.compile(
-          "(\\d{4}[-/]\\d\\d?[-/]\\d\\d?|\\d\\d?([-/])(\\d\\d?|\\p{Alpha}{3})\\2(\\d\\d|\\d{4})|\\d\\d?\\.\\d\\d?\\.\\d{4}"
-              + ("|\\d\\d? " + MONTH + " \\d{4}|" + MONTH + " \\d\\d?,? \\d{4}")
-              + ")([T ,]+\\d\\d?:\\d\\d.*)?|\\d\\d?:\\d\\d:\\d\\d");
+  private static final int MIN_WORDS_OF_TEXT = 3;
 
   /** A number with a currency, a unit, an unusual sign or the other decimal mark. */
   private static final Pattern DECORATED =
@@ -42,6 +37,7 @@ final class ColumnProfile implements Serializable {
     double max = Double.NEGATIVE_INFINITY;
     boolean hasFractions;
     final Occurrences negative = new Occurrences();
+    final Occurrences zero = new Occurrences();
     final Occurrences invalid = new Occurrences();
 
     private void add(RecordCursor at, double value, @Nullable String text) {
@@ -56,6 +52,8 @@ final class ColumnProfile implements Serializable {
       hasFractions |= value != Math.rint(value);
       if (value < 0 && negative.count == 0) {
         negative.add(at, text == null ? String.valueOf(value) : text);
+      } else if (value == 0 && zero.count == 0) {
+        zero.add(at, "0");
       }
     }
 
@@ -66,6 +64,7 @@ final class ColumnProfile implements Serializable {
       max = Math.max(max, other.max);
       hasFractions |= other.hasFractions;
       negative.merge(other.negative);
+      zero.merge(other.zero);
       invalid.merge(other.invalid);
     }
 
@@ -93,9 +92,19 @@ final class ColumnProfile implements Serializable {
   /** The values that are not numbers. */
   final DistinctValues words = new DistinctValues(FEW_WORDS, false);
 
+  final DateProfile dates = new DateProfile();
+
+  /** The cells that are a number with a percent or currency sign, by that sign. */
+  final Map<String, Occurrences> byUnit = new HashMap<>();
+
+  final Occurrences withoutUnit = new Occurrences();
+
   long numPresent;
-  long numDates;
-  long numDecorated;
+  private long numDecorated;
+  private long numWords;
+
+  /** The cells that have a unit, with the unit removed. */
+  private @Nullable ColumnProfile amounts;
 
   /** Whether a plain cast does not read every value that is present. */
   boolean needsCleaning;
@@ -104,15 +113,24 @@ final class ColumnProfile implements Serializable {
     values = new DistinctValues(maxValues, maxValues > FEW_VALUES);
   }
 
-  void addText(RecordCursor at, UTF8String cell, Cells cells) {
+  /** Returns the cell's value if it is a plain number, else NaN. */
+  double addText(RecordCursor at, UTF8String cell, Cells cells) {
     String raw = cell.toString();
     String text = Cells.trim(raw);
     double plain = Decimals.parse(cell.getBytes(), 0, cell.numBytes());
     boolean isPlain = !Double.isNaN(plain);
 
-    if (isPlain ? cells.isMissing(plain) : cells.isMissing(text)) {
+    String unit = isPlain ? "" : Units.of(text);
+    String digits = unit.isEmpty() ? text : Units.strip(text);
+    if (isPlain ? cells.isMissing(plain) : cells.isMissing(digits)) {
       missing.add(at, text);
-      return;
+      return Double.NaN;
+    }
+    if (unit.isEmpty()) {
+      withoutUnit.add(at, text);
+    } else {
+      byUnit.computeIfAbsent(unit, unused -> new Occurrences()).add(at, text);
+      amounts().addText(at, UTF8String.fromString(digits), cells);
     }
     needsCleaning |= !isPlain;
     numPresent++;
@@ -125,24 +143,34 @@ final class ColumnProfile implements Serializable {
             : dot < 0 ? plain : Double.NaN;
     withPoint.add(at, point, text);
     withComma.add(at, comma, text);
-    if (Double.isNaN(point) && Double.isNaN(comma)) {
+    boolean isNumber = !Double.isNaN(point) || !Double.isNaN(comma);
+    dates.add(at, text, isNumber);
+    if (!isNumber) {
       words.add(at, text);
+      numWords += WordFeatures.count(text);
       if (text.length() < 50) {
-        numDates += DATE.matcher(text).matches() ? 1 : 0;
         numDecorated += DECORATED.matcher(text).matches() ? 1 : 0;
       }
     } else if (point != comma && !Double.isNaN(point) && !Double.isNaN(comma)) {
       (dot < 0 ? ambiguous : ambiguousPoints).add(at, text);
     }
+    return plain;
   }
 
-  void addNumber(RecordCursor at, double value, Cells cells) {
+  private ColumnProfile amounts() {
+    amounts = amounts == null ? new ColumnProfile(0) : amounts;
+    return amounts;
+  }
+
+  /** Returns the value, or NaN if it is missing. */
+  double addNumber(RecordCursor at, double value, Cells cells) {
     if (cells.isMissing(value)) {
       missing.add(at, "NaN");
-    } else {
-      numPresent++;
-      withPoint.add(at, value, null);
+      return Double.NaN;
     }
+    numPresent++;
+    withPoint.add(at, value, null);
+    return value;
   }
 
   void addArray(RecordCursor at, int length, ArrayData stored) {
@@ -165,16 +193,38 @@ final class ColumnProfile implements Serializable {
     values.merge(other.values);
     words.merge(other.words);
     numPresent += other.numPresent;
-    numDates += other.numDates;
+    dates.merge(other.dates);
+    other.byUnit.forEach((unit, seen) -> byUnit.merge(unit, seen, Occurrences::merge));
+    withoutUnit.merge(other.withoutUnit);
+    if (other.amounts != null) {
+      amounts().merge(other.amounts);
+    }
+    numWords += other.numWords;
     numDecorated += other.numDecorated;
     needsCleaning |= other.needsCleaning;
+  }
+
+  /** Returns the sign that every cell has, or an empty string. */
+  String unit() {
+    return byUnit.size() == 1 && withoutUnit.count == 0 ? byUnit.keySet().iterator().next() : "";
+  }
+
+  /** Returns the profile of the cells without their common unit. */
+  ColumnProfile digits() {
+    return unit().isEmpty() ? this : amounts();
+  }
+
+  /** Returns whether the cells are phrases or sentences rather than names and codes. */
+  boolean hasManyWords() {
+    return numPresent > 0 && numWords >= MIN_WORDS_OF_TEXT * numPresent;
   }
 
   /** Returns whether a text column is meant to hold numbers, even if some cells do not. */
   boolean looksNumeric() {
     long numbers = Math.max(withPoint.count, withComma.count);
     boolean hasManyValues = values.count() > FEW_VALUES;
-    return numbers >= 0.9 * numPresent
+    return !unit().isEmpty()
+        || numbers >= 0.9 * numPresent
         || (numbers > 0 && numbers == numPresent - 1)
         || (hasManyValues && (words.isExact() || numbers + numDecorated >= 0.9 * numPresent));
   }

@@ -6,6 +6,7 @@ import dev.triptych.spark.read.FileFormat;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.table.TableProfile.Shape;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -19,15 +20,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The roles that follow from the options and the column names, before any cell is read.
  *
- * @param weight -1 if there is none
+ * @param weight -1 if there is none, as for the exposure
  * @param dropped the reason, by column
  * @param ids user and item of a ratings table; otherwise empty
  */
 record ColumnRoles(
     int label,
     int weight,
+    int exposure,
     Map<Integer, String> dropped,
     Set<Integer> categorical,
+    Set<Integer> text,
     List<Integer> ids) {
   private static final Pattern INDEX = Pattern.compile("__index_level_\\d+__|Unnamed: 0(\\.\\d+)*");
   private static final Set<String> FIRST_COLUMN_INDEX =
@@ -44,6 +47,14 @@ record ColumnRoles(
         options.categorical().stream()
             .map(name -> find(table, name, "--categorical-columns"))
             .collect(Collectors.toSet());
+    Set<Integer> text =
+        options.text().stream()
+            .map(name -> find(table, name, "--text-columns"))
+            .collect(Collectors.toSet());
+    require(
+        Collections.disjoint(categorical, text),
+        "%s: expected different columns for --categorical-columns and --text-columns",
+        table.name());
     Set<Integer> named =
         options.expectedNames().stream().map(table::indexOf).collect(Collectors.toSet());
     for (int c = 0; c < table.width(); c++) {
@@ -60,7 +71,14 @@ record ColumnRoles(
         label != weight && !dropped.containsKey(label) && !dropped.containsKey(weight),
         "%s: expected different columns for the label, --weight-column and --ignore-columns",
         table.name());
-    ColumnRoles roles = new ColumnRoles(label, weight, dropped, categorical, List.of());
+    int exposure =
+        options.exposure() == null ? -1 : find(table, options.exposure(), "--exposure-column");
+    require(
+        exposure < 0 || (exposure != label && exposure != weight && !dropped.containsKey(exposure)),
+        "%s: expected a column for --exposure-column that is not the label, the weight or ignored",
+        table.name());
+    ColumnRoles roles =
+        new ColumnRoles(label, weight, exposure, dropped, categorical, text, List.of());
     List<Integer> others = roles.features(table);
     require(
         !others.isEmpty(),
@@ -70,12 +88,12 @@ record ColumnRoles(
     if (isRatings) {
       List<Integer> ids = ids(table, options, others);
       others.stream().filter(c -> !ids.contains(c)).forEach(c -> dropped.put(c, "not used by mf"));
-      return new ColumnRoles(label, weight, dropped, categorical, ids);
+      return new ColumnRoles(label, weight, exposure, dropped, categorical, text, ids);
     }
     int assembled = featuresColumn(table);
     if (others.contains(assembled)) {
       others.stream()
-          .filter(c -> c != assembled && !categorical.contains(c))
+          .filter(c -> c != assembled && !categorical.contains(c) && !text.contains(c))
           .forEach(c -> dropped.put(c, "the table has a features column"));
     }
     return roles;
@@ -91,7 +109,7 @@ record ColumnRoles(
   List<Integer> features(RawTable table) {
     return ids.isEmpty()
         ? IntStream.range(0, table.width())
-            .filter(c -> c != label && c != weight && !dropped.containsKey(c))
+            .filter(c -> c != label && c != weight && c != exposure && !dropped.containsKey(c))
             .boxed()
             .toList()
         : ids;

@@ -2,6 +2,7 @@ package dev.triptych.spark.table;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.table.TableProfile.Shape;
 import java.util.LinkedHashMap;
@@ -12,7 +13,7 @@ import java.util.regex.Pattern;
 import org.apache.spark.sql.types.TimestampType;
 import org.jspecify.annotations.Nullable;
 
-/** Decides from a table's profile which columns are numeric, categorical or useless. */
+/** Decides from a table's profile which columns are numbers, categories, dates or useless. */
 final class ColumnTypes {
   private static final Pattern COUNTER_NAME = Pattern.compile("index|level_0|X");
   private static final Pattern ID_NAME = Pattern.compile("(?i:(.*[-_ ])?id)|.*[a-z]I[dD]");
@@ -21,7 +22,8 @@ final class ColumnTypes {
 
   /**
    * Returns the features by column, and adds the other columns to {@code roles.dropped()}.
-   * Categorical columns are all one-hot here; {@link FeatureFitting} completes them.
+   * Categories and undeclared free text are all one-hot here; {@link FeatureFitting} completes
+   * them.
    */
   static Map<Integer, FeatureColumn> choose(
       ProfiledTable table, ColumnRoles roles, InputNotes notes) {
@@ -33,6 +35,23 @@ final class ColumnTypes {
         features.put(c, FeatureColumn.of(name, idKind(table, c), 1));
       } else if (reason != null) {
         roles.dropped().put(c, reason);
+      } else if (roles.text().contains(c)) {
+        table.requireType(c, table.shape(c) == Shape.TEXT, "text for --text-columns");
+        features.put(c, FeatureColumn.ofText(name, Words.NONE));
+      } else if (!roles.categorical().contains(c)
+          && (table.shape(c) == Shape.DATE || table.column(c).dates.areMostCells())) {
+        DateOrder order =
+            table.column(c).dates.ambiguous.count == 0 ? null : table.dateOrder(c, null);
+        DateParts parts = table.column(c).dates.parts(order);
+        if (!table.checkDates(c, order, notes)) {
+          roles.dropped().put(c, "ambiguous dates");
+        } else if (parts.size() == 0) {
+          roles.dropped().put(c, "dates that do not vary");
+        } else {
+          boolean inUtc =
+              table.raw().type(c) instanceof TimestampType || table.column(c).dates.hasOffsets;
+          features.put(c, FeatureColumn.ofDates(name, parts, inUtc));
+        }
       } else if (roles.categorical().contains(c)
           || (table.shape(c) == Shape.TEXT && !table.column(c).looksNumeric())) {
         table.requireType(
@@ -54,9 +73,7 @@ final class ColumnTypes {
             c,
             "repair the cell, or use --missing-values, --categorical-columns or --ignore-columns");
         features.put(
-            c,
-            new FeatureColumn(
-                name, FeatureColumn.Kind.NUMERIC, 1, table.numbers(c).mean(), List.of(), false));
+            c, FeatureColumn.ofNumbers(name, table.numbers(c).mean(), table.column(c).unit()));
       }
     }
     List<String> ids =
@@ -85,9 +102,6 @@ final class ColumnTypes {
     }
     if (column.numPresent == 0) {
       return "empty";
-    }
-    if (column.numDates >= 0.9 * column.numPresent) {
-      return "dates or times";
     }
     return isNamedIndex(table, c) ? "row index" : null;
   }
@@ -120,6 +134,7 @@ final class ColumnTypes {
         table.raw().name(),
         table.raw().shownName(c));
     return numbers.invalid.count == 0
+            && table.column(c).unit().isEmpty()
             && numbers.min >= Integer.MIN_VALUE
             && numbers.max <= Integer.MAX_VALUE
         ? FeatureColumn.Kind.INTEGER_ID

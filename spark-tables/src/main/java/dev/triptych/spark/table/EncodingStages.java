@@ -3,13 +3,14 @@ package dev.triptych.spark.table;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.spark.ml.Transformer;
+import org.apache.spark.ml.attribute.NominalAttribute;
 import org.apache.spark.ml.feature.FeatureHasher;
 import org.apache.spark.ml.feature.Imputer;
 import org.apache.spark.ml.feature.OneHotEncoder;
+import org.apache.spark.ml.feature.SQLTransformer;
 import org.apache.spark.ml.feature.StringIndexerModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -23,11 +24,12 @@ import org.apache.spark.sql.types.StructType;
 /**
  * The MLlib transformers that turn cleaned columns into numbers and vectors.
  *
- * @param outputs the columns whose concatenation is the feature vector
+ * @param byFeature the columns that hold each feature after the stages
  * @param added all columns that the stages add
  */
-record EncodingStages(List<Transformer> stages, List<String> outputs, List<String> added) {
+record EncodingStages(List<Transformer> stages, List<List<String>> byFeature, List<String> added) {
   private static final String HASHED = "triptych_hashed";
+  private static final String ONE_HOT = "_onehot";
   private static final int MAX_IMPUTER_COLUMNS = 64;
 
   /** Returns the name of the cleaned column of a feature. Hashing depends on it. */
@@ -37,16 +39,26 @@ record EncodingStages(List<Transformer> stages, List<String> outputs, List<Strin
 
   /**
    * Returns whether there are too many numeric columns for {@code Imputer} and for tolerant parsing
-   * in SQL: Spark would plan for minutes. Callers then fill gaps with {@code coalesce}.
+   * in SQL: Spark would plan for minutes. A pipeline then fills gaps with {@code coalesce}.
    */
   static boolean isWide(InputSchema schema) {
     return ofKind(schema, FeatureColumn.Kind.NUMERIC).count() > MAX_IMPUTER_COLUMNS;
   }
 
-  /** Builds the stages, with imputation for those numeric features that may have gaps. */
-  static EncodingStages of(SparkSession spark, InputSchema schema, IntPredicate mayHaveGaps) {
+  /** The form in which numeric features arrive. */
+  enum Numbers {
+    WITH_GAPS,
+    FILLED,
+    /** As {@link PackedNumbers}. */
+    PACKED
+  }
+
+  static EncodingStages of(SparkSession spark, InputSchema schema, Numbers numbers) {
     List<FeatureColumn> features = schema.features();
-    int[] imputed = ofKind(schema, FeatureColumn.Kind.NUMERIC).filter(mayHaveGaps).toArray();
+    int[] imputed =
+        ofKind(schema, FeatureColumn.Kind.NUMERIC)
+            .filter(f -> numbers == Numbers.WITH_GAPS)
+            .toArray();
     int[] oneHot = ofKind(schema, FeatureColumn.Kind.ONE_HOT).toArray();
     int[] indexed =
         IntStream.concat(Arrays.stream(oneHot), ofKind(schema, FeatureColumn.Kind.TEXT_ID))
@@ -56,7 +68,11 @@ record EncodingStages(List<Transformer> stages, List<String> outputs, List<Strin
         new EncodingStages(
             new ArrayList<>(),
             IntStream.range(0, features.size() - hashed.length)
-                .mapToObj(EncodingStages::input)
+                .mapToObj(
+                    f ->
+                        numbers == Numbers.PACKED && PackedNumbers.continuesRun(schema, f)
+                            ? List.<String>of()
+                            : List.of(input(f)))
                 .collect(Collectors.toCollection(ArrayList::new)),
             new ArrayList<>());
 
@@ -85,7 +101,7 @@ record EncodingStages(List<Transformer> stages, List<String> outputs, List<Strin
         encoding.stages.add(
             new OneHotEncoder()
                 .setInputCols(names(oneHot, "_index"))
-                .setOutputCols(encoding.replace(oneHot, "_onehot"))
+                .setOutputCols(encoding.replace(oneHot, ONE_HOT))
                 .fit(
                     indexer.transform(
                         table(spark, names(indexed, ""), DataTypes.StringType, List.of()))));
@@ -97,16 +113,69 @@ record EncodingStages(List<Transformer> stages, List<String> outputs, List<Strin
               .setInputCols(names(hashed, ""))
               .setOutputCol(HASHED)
               .setNumFeatures(schema.numHashed()));
-      encoding.outputs.add(HASHED);
+      encoding.byFeature.add(List.of(HASHED));
       encoding.added.add(HASHED);
     }
+    ofKind(schema, FeatureColumn.Kind.TEXT).forEach(f -> encoding.addWords(f, features.get(f)));
+    encoding.addDates(spark, features, ofKind(schema, FeatureColumn.Kind.DATE).toArray());
     return encoding;
+  }
+
+  /** Returns the columns whose concatenation is the feature vector. */
+  List<String> outputs() {
+    return byFeature.stream().flatMap(List::stream).toList();
+  }
+
+  private void addWords(int f, FeatureColumn feature) {
+    List<String> columns = WordFeatures.columns(input(f));
+    stages.addAll(WordFeatures.stages(input(f), feature.words()));
+    added.addAll(columns);
+    byFeature.set(f, List.of(columns.get(columns.size() - 1)));
+  }
+
+  private void addDates(SparkSession spark, List<FeatureColumn> features, int[] dates) {
+    List<String> selected = new ArrayList<>();
+    List<StructField> indices = new ArrayList<>();
+    for (int f : dates) {
+      DateParts date = features.get(f).date();
+      List<String> columns = new ArrayList<>();
+      for (DateParts.Part part : date.parts()) {
+        String name = input(f) + "_" + part.optionName();
+        selected.add(date.sql(part, input(f)) + " AS " + name);
+        added.add(name);
+        if (part != DateParts.Part.TREND) {
+          // The encoder drops the additional index of a missing date.
+          indices.add(
+              NominalAttribute.defaultAttr()
+                  .withName(name)
+                  .withNumValues(part.size + 1)
+                  .toStructField());
+          name += ONE_HOT;
+          added.add(name);
+        }
+        columns.add(name);
+      }
+      byFeature.set(f, columns);
+    }
+    if (!selected.isEmpty()) {
+      stages.add(
+          new SQLTransformer()
+              .setStatement("SELECT *, " + String.join(", ", selected) + " FROM __THIS__"));
+    }
+    if (!indices.isEmpty()) {
+      stages.add(
+          new OneHotEncoder()
+              .setInputCols(indices.stream().map(StructField::name).toArray(String[]::new))
+              .setOutputCols(
+                  indices.stream().map(each -> each.name() + ONE_HOT).toArray(String[]::new))
+              .fit(spark.createDataFrame(List.<Row>of(), DataTypes.createStructType(indices))));
+    }
   }
 
   /** Registers a stage's output columns as the current form of these features. */
   private String[] replace(int[] features, String suffix) {
     for (int f : features) {
-      outputs.set(f, input(f) + suffix);
+      byFeature.set(f, List.of(input(f) + suffix));
       added.add(input(f) + suffix);
     }
     return names(features, suffix);

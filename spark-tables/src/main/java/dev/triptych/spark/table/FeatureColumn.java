@@ -8,10 +8,20 @@ import java.util.List;
  * @param size number of features; 0 for hashed columns, which share theirs
  * @param mean replaces missing values of a numeric column
  * @param categories values of a one-hot column or of textual ids, in feature order
- * @param inUtc whether the categories come from timestamps, and were written in UTC
+ * @param inUtc whether the categories or dates come from instants, and were written in UTC
+ * @param unit the percent or currency sign of a numeric column, or an empty string
  */
 public record FeatureColumn(
-    String name, Kind kind, int size, double mean, List<String> categories, boolean inUtc) {
+    String name,
+    Kind kind,
+    int size,
+    double mean,
+    List<String> categories,
+    boolean inUtc,
+    String unit,
+    DateParts date,
+    Words words) {
+
   /** The encodings. The two kinds of id are for the users and items of a ratings table. */
   public enum Kind {
     NUMERIC,
@@ -20,15 +30,43 @@ public record FeatureColumn(
     ONE_HOT,
     HASHED,
     INTEGER_ID,
-    TEXT_ID;
+    TEXT_ID,
+    TEXT,
+    DATE;
 
     boolean isCategorical() {
       return this == ONE_HOT || this == HASHED || this == TEXT_ID;
+    }
+
+    /** Earlier releases dropped such columns, so the rows to predict may lack them. */
+    boolean isOptional() {
+      return this == TEXT || this == DATE;
     }
   }
 
   public FeatureColumn {
     categories = List.copyOf(categories);
+  }
+
+  /** Creates a column without a unit, date parts or words. */
+  public FeatureColumn(
+      String name, Kind kind, int size, double mean, List<String> categories, boolean inUtc) {
+    this(name, kind, size, mean, categories, inUtc, "", DateParts.NONE, Words.NONE);
+  }
+
+  static FeatureColumn ofNumbers(String name, double mean, String unit) {
+    return new FeatureColumn(
+        name, Kind.NUMERIC, 1, mean, List.of(), false, unit, DateParts.NONE, Words.NONE);
+  }
+
+  static FeatureColumn ofDates(String name, DateParts date, boolean inUtc) {
+    return new FeatureColumn(
+        name, Kind.DATE, date.size(), 0, List.of(), inUtc, "", date, Words.NONE);
+  }
+
+  static FeatureColumn ofText(String name, Words words) {
+    return new FeatureColumn(
+        name, Kind.TEXT, words.idf().size(), 0, List.of(), false, "", DateParts.NONE, words);
   }
 
   static FeatureColumn of(String name, Kind kind, int size) {
@@ -37,6 +75,7 @@ public record FeatureColumn(
 
   /** Returns this column with what was learned from the training rows. */
   FeatureColumn fitted(Kind newKind, int newSize, double newMean, List<String> newCategories) {
-    return new FeatureColumn(name, newKind, newSize, newMean, newCategories, inUtc);
+    return new FeatureColumn(
+        name, newKind, newSize, newMean, newCategories, inUtc, unit, date, words);
   }
 }

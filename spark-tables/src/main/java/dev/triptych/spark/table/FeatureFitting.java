@@ -1,6 +1,5 @@
 package dev.triptych.spark.table;
 
-import dev.triptych.spark.read.Cells;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import java.text.Normalizer;
@@ -14,11 +13,12 @@ import org.apache.commons.lang3.StringUtils;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.functions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The categories and means of the training rows. One pass with bounded memory replaces a fit of
- * each transformer: {@code StringIndexer} would collect every distinct value on the driver.
+ * The categories, words and means of the training rows. One pass with bounded memory replaces a fit
+ * of each transformer: {@code StringIndexer} would collect every distinct value on the driver.
  *
  * @param features by column, in the order of the model's features
  */
@@ -27,8 +27,30 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
   private static final int MAX_DEFAULT_HASHED = 1 << 18;
   private static final int MIN_ROWS_OF_IDENTIFIER = 20;
 
+  /** Phrases that occur more often than this on average are categories, not free text. */
+  private static final int MAX_REPEATS_OF_TEXT = 5;
+
   /** Completes the features, and adds identifier columns to {@code roles.dropped()}. */
   static FeatureFitting of(
+      ProfiledTable table,
+      Dataset<Row> trainingRows,
+      Map<Integer, FeatureColumn> chosen,
+      ColumnRoles roles,
+      @Nullable Integer numHashed,
+      InputNotes notes) {
+    FeatureFitting counted = ofValues(table, trainingRows, chosen, roles, numHashed, notes);
+    Map<Integer, FeatureColumn> fitted = new LinkedHashMap<>(counted.features);
+    fitted.replaceAll(
+        (c, feature) ->
+            feature.kind() == FeatureColumn.Kind.TEXT
+                ? FeatureColumn.ofText(
+                    feature.name(),
+                    WordFeatures.fit(trainingRows, table.cleaned(c, feature), numHashed))
+                : feature);
+    return new FeatureFitting(fitted, counted.numHashed);
+  }
+
+  private static FeatureFitting ofValues(
       ProfiledTable table,
       Dataset<Row> trainingRows,
       Map<Integer, FeatureColumn> chosen,
@@ -40,7 +62,8 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
             .filter(
                 each ->
                     each.getValue().kind().isCategorical()
-                        || table.column(each.getKey()).missing.count > 0)
+                        || (each.getValue().kind() == FeatureColumn.Kind.NUMERIC
+                            && table.column(each.getKey()).missing.count > 0))
             .toList();
     if (open.isEmpty()) {
       return new FeatureFitting(chosen, 0);
@@ -50,20 +73,26 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
             open.stream()
                 .map(
                     each ->
-                        table
-                            .cleaned(each.getKey(), each.getValue())
-                            .as(RawTable.column(each.getKey())))
+                        each.getValue().kind().isCategorical()
+                            ? table
+                                .cleaned(each.getKey(), each.getValue())
+                                .as(RawTable.column(each.getKey()))
+                            : functions.col(RawTable.column(each.getKey())))
                 .toArray(Column[]::new));
+    RawTable training = RawTable.of(table.raw().name(), cleaned);
     TableProfile profile =
         TableProfile.of(
-            RawTable.of(table.raw().name(), cleaned),
-            new Cells(List.of()),
+            training,
+            table.cells(),
             k ->
                 switch (open.get(k).getValue().kind()) {
                   case TEXT_ID -> Integer.MAX_VALUE;
                   case ONE_HOT -> MAX_ONE_HOT;
                   default -> ColumnProfile.FEW_VALUES;
-                });
+                },
+            -1);
+    ProfiledTable counted =
+        new ProfiledTable(training, profile, table.cells(), table.decimal(), null);
 
     Map<Integer, FeatureColumn> fitted = new LinkedHashMap<>(chosen);
     Map<Integer, FeatureColumn> hashed = new LinkedHashMap<>();
@@ -78,10 +107,10 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
         fitted.put(
             c,
             feature.fitted(
-                kind,
-                1,
-                kind.isCategorical() ? 0 : profile.columns[k].withPoint.mean(),
-                categories));
+                kind, 1, kind.isCategorical() ? 0 : counted.numbers(k).mean(), categories));
+      } else if (!roles.categorical().contains(c)
+          && isFreeText(table, c, values, profile.numRows)) {
+        fitted.put(c, FeatureColumn.ofText(feature.name(), Words.NONE));
       } else if (!roles.categorical().contains(c)
           && profile.numRows >= MIN_ROWS_OF_IDENTIFIER
           && values.count() >= 0.98 * profile.numRows) {
@@ -99,6 +128,16 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
     fitted.putAll(hashed);
     int roomy = (int) Math.min(MAX_DEFAULT_HASHED, Long.highestOneBit(8 * numHashedValues));
     return new FeatureFitting(fitted, hashed.isEmpty() || numHashed == null ? roomy : numHashed);
+  }
+
+  private static boolean isFreeText(
+      ProfiledTable table, int c, DistinctValues values, long numRows) {
+    double numPresent =
+        (double) numRows * (double) table.column(c).numPresent / (double) table.profile().numRows;
+    return table.column(c).hasManyWords()
+        && values.count() > ColumnProfile.FEW_VALUES
+        && (double) values.count()
+            >= Math.min(numPresent / MAX_REPEATS_OF_TEXT, MAX_DEFAULT_HASHED);
   }
 
   private static void warnOfSuspectValues(

@@ -13,6 +13,7 @@ import java.util.stream.Stream;
  * @param features in the order of the model's features; hashed columns come last
  * @param numHashed number of features that the hashed columns share
  * @param indexBase index of the first feature in LIBSVM files
+ * @param exposure the column that a Poisson model's rate is multiplied by, or an empty string
  */
 public record InputSchema(
     List<String> columns,
@@ -23,7 +24,8 @@ public record InputSchema(
     int numHashed,
     DecimalMark decimal,
     List<String> missingValues,
-    int indexBase) {
+    int indexBase,
+    String exposure) {
   /** By MLlib's convention, a vector column of this name holds all features. */
   static final String FEATURES = "features";
 
@@ -32,6 +34,30 @@ public record InputSchema(
     classes = List.copyOf(classes);
     features = List.copyOf(features);
     missingValues = List.copyOf(missingValues);
+  }
+
+  /** Creates a schema without an exposure. */
+  public InputSchema(
+      List<String> columns,
+      boolean hasHeader,
+      String label,
+      List<String> classes,
+      List<FeatureColumn> features,
+      int numHashed,
+      DecimalMark decimal,
+      List<String> missingValues,
+      int indexBase) {
+    this(
+        columns,
+        hasHeader,
+        label,
+        classes,
+        features,
+        numHashed,
+        decimal,
+        missingValues,
+        indexBase,
+        "");
   }
 
   /** Describes LIBSVM or generated data, with the columns that Spark's LIBSVM reader produces. */
@@ -70,7 +96,10 @@ public record InputSchema(
 
   /** Returns whether the features are the input's numbers as they stand. */
   public boolean hasOnlyNumbers() {
-    return features.stream().noneMatch(feature -> feature.kind().isCategorical());
+    return exposure.isEmpty()
+        && features.stream()
+            .map(FeatureColumn::kind)
+            .noneMatch(kind -> kind.isCategorical() || kind.isOptional());
   }
 
   /** Returns whether all features come from one column called {@code features}. */

@@ -30,10 +30,12 @@ import org.apache.spark.sql.functions;
 /**
  * A table whose columns have been matched to those of the training data, and checked.
  *
- * @param sources the table's column for each of the schema's features
- * @param label the table's label column, or -1
+ * @param sources the table's column for each of the schema's features; -1 if an optional one is
+ *     unusable
+ * @param label the table's label column, or -1, as for the exposure
  */
-record MatchedTable(ProfiledTable table, InputSchema schema, List<Integer> sources, int label) {
+record MatchedTable(
+    ProfiledTable table, InputSchema schema, List<Integer> sources, int label, int exposure) {
   /** Matches by name, or by position if either table has no header. Other columns are ignored. */
   static MatchedTable of(RawTable raw, InputSchema schema, ReadOptions options, InputNotes notes) {
     Map<String, Integer> columns = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -43,9 +45,12 @@ record MatchedTable(ProfiledTable table, InputSchema schema, List<Integer> sourc
             : namesByPosition(raw, schema, notes);
     IntStream.range(0, names.size()).forEach(c -> columns.put(names.get(c), c));
     List<String> absent =
-        schema.features().stream()
-            .map(FeatureColumn::name)
-            .filter(name -> !columns.containsKey(name))
+        Stream.concat(
+                schema.features().stream()
+                    .filter(feature -> !feature.kind().isOptional())
+                    .map(FeatureColumn::name),
+                Stream.of(schema.exposure()))
+            .filter(name -> !name.isEmpty() && !columns.containsKey(name))
             .toList();
     require(
         absent.isEmpty(),
@@ -57,12 +62,14 @@ record MatchedTable(ProfiledTable table, InputSchema schema, List<Integer> sourc
     List<Integer> sources =
         schema.features().stream()
             .map(feature -> columns.getOrDefault(feature.name(), -1))
-            .toList();
+            .collect(Collectors.toCollection(ArrayList::new));
+    int exposure = schema.exposure().isEmpty() ? -1 : columns.getOrDefault(schema.exposure(), -1);
     int label = columns.getOrDefault(schema.label(), -1);
 
     Set<Integer> checked =
         IntStream.range(0, sources.size())
             .filter(f -> !schema.features().get(f).kind().isCategorical())
+            .filter(f -> schema.features().get(f).kind() != FeatureColumn.Kind.TEXT)
             .mapToObj(sources::get)
             .collect(Collectors.toSet());
     Cells cells =
@@ -76,13 +83,25 @@ record MatchedTable(ProfiledTable table, InputSchema schema, List<Integer> sourc
             c ->
                 c == label
                     ? LabelColumn.maxValues(!schema.classes().isEmpty())
-                    : checked.contains(c) ? ColumnProfile.FEW_VALUES : 0,
-            options.decimal(),
+                    : checked.contains(c) || c == exposure ? ColumnProfile.FEW_VALUES : 0,
+            -1,
+            options,
             schema.decimal() == DecimalMark.COMMA);
     for (int f = 0; f < sources.size(); f++) {
-      check(table, sources.get(f), schema.features().get(f));
+      FeatureColumn feature = schema.features().get(f);
+      if (sources.get(f) < 0) {
+        notes.warn(
+            "%s: has no column %s; the model goes without it, and is less accurate"
+                .formatted(raw.name(), feature.name()));
+      } else if (!isUsable(table, sources.get(f), feature, notes)) {
+        sources.set(f, -1);
+      }
     }
-    return new MatchedTable(table, schema, sources, label);
+    if (exposure >= 0) {
+      table.requireUnit(exposure, "", false, "", "repair the cell");
+      table.requireFactors(exposure, "an exposure", "repair the cell");
+    }
+    return new MatchedTable(table, schema, sources, label, exposure);
   }
 
   private static List<String> namesByPosition(RawTable raw, InputSchema schema, InputNotes notes) {
@@ -109,10 +128,29 @@ record MatchedTable(ProfiledTable table, InputSchema schema, List<Integer> sourc
     return names;
   }
 
-  private static void check(ProfiledTable table, int c, FeatureColumn feature) {
+  /** Returns false if an optional column cannot be read, and throws for other faults. */
+  private static boolean isUsable(
+      ProfiledTable table, int c, FeatureColumn feature, InputNotes notes) {
     switch (feature.kind()) {
-      case NUMERIC, INTEGER_ID ->
-          table.requireNumbers(c, "repair the cell, or use --missing-values");
+      case NUMERIC, INTEGER_ID -> {
+        String wayOut = "repair the cell, or use --missing-values";
+        table.requireUnit(c, feature.unit(), false, "as in the training data", wayOut);
+        table.requireNumbers(c, wayOut);
+        if (table.column(c).numPresent > 0 && !table.column(c).unit().equals(feature.unit())) {
+          notes.warn(
+              "%1$s: column %2$s has no unit; reading 5 as 5%3$s, the unit of the training data"
+                  .formatted(table.raw().name(), table.raw().shownName(c), feature.unit()));
+        }
+      }
+      case DATE -> {
+        table.requireType(
+            c,
+            table.shape(c) == Shape.TEXT
+                || table.shape(c) == Shape.DATE
+                || (table.shape(c) == Shape.NUMBER && table.column(c).numPresent == 0),
+            "dates");
+        return table.checkDates(c, table.dateOrder(c, feature.date().trainedOrder()), notes);
+      }
       case ARRAY, VECTOR -> {
         int size = table.requireVectors(c);
         require(
@@ -126,14 +164,45 @@ record MatchedTable(ProfiledTable table, InputSchema schema, List<Integer> sourc
             feature.size(),
             size);
       }
-      case ONE_HOT, HASHED, TEXT_ID ->
+      case ONE_HOT, HASHED, TEXT_ID, TEXT ->
           table.requireType(c, !table.shape(c).isMultivalued(), "single values");
     }
+    return true;
   }
 
-  /** Returns the feature at an index of the schema, ready for its transformer. */
+  /** Returns a feature of {@link #packed} rows, ready for its transformer. */
   Column cleaned(int f) {
-    return table.cleaned(sources.get(f), schema.features().get(f));
+    FeatureColumn feature = schema.features().get(f);
+    if (sources.get(f) < 0) {
+      return feature.kind() == FeatureColumn.Kind.TEXT
+          ? functions.lit("")
+          : functions.lit(null).cast("double");
+    }
+    return feature.kind() == FeatureColumn.Kind.NUMERIC
+        ? functions.col(EncodingStages.input(f))
+        : table.cleaned(sources.get(f), feature);
+  }
+
+  /** Returns the features that have a column of their own once the numbers are packed. */
+  IntStream packedFeatures() {
+    return IntStream.range(0, sources.size()).filter(f -> !PackedNumbers.continuesRun(schema, f));
+  }
+
+  /** Packs the numeric features, and keeps the other features, label, exposure and this weight. */
+  Dataset<Row> packed(Dataset<Row> rows, int weight, boolean keepsRow) {
+    IntStream others =
+        packedFeatures()
+            .filter(f -> schema.features().get(f).kind() != FeatureColumn.Kind.NUMERIC)
+            .map(sources::get);
+    return PackedNumbers.of(
+        rows,
+        this,
+        IntStream.concat(others, IntStream.of(label, exposure, weight))
+            .filter(c -> c >= 0)
+            .distinct()
+            .boxed()
+            .toList(),
+        keepsRow);
   }
 
   private long numImputed(int f) {
@@ -196,20 +265,32 @@ record MatchedTable(ProfiledTable table, InputSchema schema, List<Integer> sourc
         .toList();
   }
 
-  /** Encodes some of the table's rows into the columns of {@link TableEncoder.Encoded}. */
-  Dataset<Row> encode(Dataset<Row> rows, Column encodedLabel, Column weight) {
-    List<Column> cleaned = new ArrayList<>(List.of(encodedLabel.as("label"), weight.as("weight")));
-    boolean isWide = EncodingStages.isWide(schema);
-    for (int f = 0; f < sources.size(); f++) {
-      Column column =
-          isWide && numImputed(f) > 0
-              ? functions.coalesce(cleaned(f), functions.lit(schema.features().get(f).mean()))
-              : cleaned(f);
-      cleaned.add(column.as(EncodingStages.input(f)));
+  /** Encodes rows that are not weighted, except by their exposure. */
+  Dataset<Row> encodeTest(Dataset<Row> rows, Column encodedLabel) {
+    return encode(
+        rows, encodedLabel, exposure < 0 ? functions.lit(1.0) : table.number(exposure), -1);
+  }
+
+  /** Checks that each label can be divided by its exposure. */
+  void requirePositiveExposure() {
+    if (exposure >= 0) {
+      table.reject(exposure, table.numbers(exposure).zero, "an exposure above 0", "remove the row");
     }
-    Dataset<Row> encoded = rows.select(cleaned.toArray(Column[]::new));
+  }
+
+  /**
+   * Encodes some of the table's rows into the columns of {@link TableEncoder.Encoded}.
+   *
+   * @param weightColumn the column that {@code weight} reads besides the exposure, or -1
+   */
+  Dataset<Row> encode(Dataset<Row> rows, Column encodedLabel, Column weight, int weightColumn) {
+    // A Poisson count with an exposure has the loss of its rate, weighted by the exposure.
+    Column target = exposure < 0 ? encodedLabel : encodedLabel.divide(table.number(exposure));
+    List<Column> cleaned = new ArrayList<>(List.of(target.as("label"), weight.as("weight")));
+    packedFeatures().forEach(f -> cleaned.add(cleaned(f).as(EncodingStages.input(f))));
+    Dataset<Row> encoded = packed(rows, weightColumn, false).select(cleaned.toArray(Column[]::new));
     EncodingStages encoding =
-        EncodingStages.of(rows.sparkSession(), schema, f -> !isWide && numImputed(f) > 0);
+        EncodingStages.of(rows.sparkSession(), schema, EncodingStages.Numbers.PACKED);
     for (Transformer stage : encoding.stages()) {
       encoded = stage.transform(encoded);
     }

@@ -1,6 +1,7 @@
 package dev.triptych.spark.table;
 
 import dev.triptych.core.metrics.ConstantMetrics;
+import dev.triptych.core.metrics.ExposureSums;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.Scorecard;
 import java.util.Arrays;
@@ -50,6 +51,21 @@ final class PredictionScores {
         variance > 0
             ? ConstantMetrics.ofNumbers(means.getDouble(0), variance, means.getDouble(3))
             : Map.of());
+  }
+
+  /** Scores counts beside a constant rate. */
+  static Scorecard ofExposures(
+      Dataset<Row> rows, Column label, Column prediction, Column exposure) {
+    ExposureSums sums =
+        rows.select(label, exposure)
+            .javaRDD()
+            .aggregate(
+                new ExposureSums(),
+                (total, row) -> total.add(row.getDouble(0), row.getDouble(1)),
+                ExposureSums::merge);
+    return sums.isEmpty()
+        ? new Scorecard(Map.of(), Map.of())
+        : new Scorecard(ofNumbers(rows, label, prediction, true).model(), sums.constantMetrics());
   }
 
   /**

@@ -10,17 +10,17 @@ import dev.triptych.spark.read.ReadOptions;
 import dev.triptych.spark.table.TableProfile.Shape;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.ml.PipelineModel;
+import org.apache.spark.ml.PredictionModel;
 import org.apache.spark.ml.linalg.SQLDataTypes;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.Vectors;
-import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.regression.GeneralizedLinearRegressionModel;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -59,18 +59,35 @@ public final class Predictions {
     MatchedTable matched = MatchedTable.of(raw, schema, options, notes);
     notes.add("Format", matched.table().description());
     notes.add("Imputed", matched.imputed());
-    List<Column> cleaned =
-        IntStream.range(0, schema.features().size())
-            .mapToObj(f -> EarlierCategories.cleaned(pipeline, matched, f, notes))
-            .toList();
+    Map<Integer, Column> cleaned = new HashMap<>();
+    matched
+        .packedFeatures()
+        .forEach(f -> cleaned.put(f, EarlierCategories.cleaned(pipeline, matched, f, notes)));
     notes.add("Unseen", matched.unseen(cleaned::get));
+    // The saved stages have a column per number, so only a model of ratings is applied through
+    // them.
+    PredictionModel<?, ?> model =
+        Arrays.stream(pipeline.stages())
+            .filter(PredictionModel.class::isInstance)
+            .<PredictionModel<?, ?>>map(stage -> (PredictionModel<?, ?>) stage)
+            .findFirst()
+            .orElse(null);
     List<Column> columns =
-        new ArrayList<>(List.of(functions.monotonically_increasing_id().as(ORDER)));
-    IntStream.range(0, raw.width()).forEach(c -> columns.add(functions.col(RawTable.column(c))));
-    IntStream.range(0, schema.features().size())
-        .forEach(
-            f ->
-                columns.add(input(matched, f, cleaned.get(f)).as(schema.features().get(f).name())));
+        new ArrayList<>(
+            List.of(
+                functions.monotonically_increasing_id().as(ORDER),
+                functions.col(PackedNumbers.INPUT_ROW)));
+    cleaned.forEach(
+        (f, column) ->
+            columns.add(
+                input(matched, f, column)
+                    .as(
+                        model == null
+                            ? schema.features().get(f).name()
+                            : EncodingStages.input(f))));
+    if (matched.exposure() >= 0) {
+      columns.add(matched.table().number(matched.exposure()).as(ServingPipeline.EXPOSURE));
+    }
     if (matched.label() >= 0 && matched.table().column(matched.label()).numPresent > 0) {
       try {
         columns.add(
@@ -81,36 +98,36 @@ public final class Predictions {
         notes.warn("no metrics: " + e.getMessage());
       }
     }
-    Dataset<Row> scored = pipeline.transform(raw.rows().select(columns.toArray(Column[]::new)));
-    Set<String> kept = new HashSet<>(Set.of(LABEL));
+    Dataset<Row> rows = matched.packed(raw.rows(), -1, true).select(columns.toArray(Column[]::new));
+    Dataset<Row> scored =
+        (model == null ? pipeline : ServingPipeline.ofCleaned(rows.sparkSession(), schema, model))
+            .transform(rows);
+    Set<String> kept =
+        new HashSet<>(Set.of(LABEL, PackedNumbers.INPUT_ROW, ServingPipeline.EXPOSURE));
     Stream.of("prediction", "probability", "rawPrediction")
         .map(schema::outputName)
         .forEach(kept::add);
-    IntStream.range(0, raw.width()).mapToObj(RawTable::column).forEach(kept::add);
-    boolean joins = Arrays.stream(pipeline.stages()).anyMatch(ALSModel.class::isInstance);
     Dataset<Row> result =
-        (joins ? scored.sort(ORDER) : scored)
+        (model == null ? scored.sort(ORDER) : scored)
             .select(
                 Arrays.stream(scored.columns())
                     .filter(kept::contains)
                     .map(functions::col)
                     .toArray(Column[]::new));
-    // Planning the pipeline takes seconds on a wide table, so the output and the metrics share one
-    // plan.
+    // The output and the metrics share one plan.
     return new Predictions(
         matched,
         InternalRows.planned(result),
-        Arrays.stream(pipeline.stages())
-            .anyMatch(
-                stage ->
-                    stage instanceof GeneralizedLinearRegressionModel glm
-                        && glm.getFamily().equals("poisson")));
+        model instanceof GeneralizedLinearRegressionModel glm && glm.getFamily().equals("poisson"));
   }
 
   /** Converts a column from this table's notation to the type that the pipeline takes. */
   private static Column input(MatchedTable matched, int f, Column cleaned) {
     FeatureColumn feature = matched.schema().features().get(f);
     int c = matched.sources().get(f);
+    if (feature.kind().isOptional()) {
+      return cleaned;
+    }
     Shape shape = matched.table().shape(c);
     if (feature.kind() == FeatureColumn.Kind.INTEGER_ID) {
       // Without ANSI mode, the SQL of earlier pipelines does not recognize the double 0.
@@ -124,10 +141,7 @@ public final class Predictions {
           vector -> Vectors.sparse(size, vector.toSparse().indices(), vector.toSparse().values());
       column = functions.udf(pad, SQLDataTypes.VectorType()).apply(column);
     }
-    if (feature.kind() == FeatureColumn.Kind.ARRAY && shape == Shape.VECTOR) {
-      return toArray(column);
-    }
-    return feature.kind() == FeatureColumn.Kind.VECTOR && shape == Shape.ARRAY
+    return feature.kind() == FeatureColumn.Kind.NUMERIC || shape == Shape.ARRAY
         ? org.apache.spark.ml.functions.array_to_vector(column)
         : column;
   }
@@ -142,14 +156,12 @@ public final class Predictions {
    */
   public Dataset<Row> table() {
     RawTable raw = matched.table().raw();
-    List<Column> columns = new ArrayList<>();
-    IntStream.range(0, raw.width())
-        .forEach(c -> columns.add(functions.col(RawTable.column(c)).as(raw.names().get(c))));
+    List<Column> columns = new ArrayList<>(List.of(functions.col(PackedNumbers.INPUT_ROW)));
     columns.add(output("prediction").as(freeName("prediction")));
     if (!schema.classes().isEmpty()) {
       columns.add(confidence().as(freeName(hasProbability() ? "probability" : "score")));
     }
-    return scored.select(columns.toArray(Column[]::new));
+    return PackedNumbers.unpacked(scored.select(columns.toArray(Column[]::new)), raw);
   }
 
   /** Computes the metrics over the labeled rows; none if there are no labels. */
@@ -159,6 +171,11 @@ public final class Predictions {
     }
     Column label = functions.col(LABEL);
     Dataset<Row> labeled = scored.filter(label.isNotNull());
+    if (matched.exposure() >= 0) {
+      Column exposure = functions.col(ServingPipeline.EXPOSURE);
+      return PredictionScores.ofExposures(
+          labeled.filter(exposure.gt(0)), label, output("prediction"), exposure);
+    }
     return schema.classes().isEmpty()
         ? PredictionScores.ofNumbers(labeled, label, output("prediction"), predictsCounts)
         : PredictionScores.ofClasses(

@@ -5,12 +5,15 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.LibsvmParser;
 import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.DecimalMark;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.read.ReadOptions;
 import dev.triptych.spark.table.TableProfile.Shape;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.commons.lang3.StringUtils;
@@ -19,27 +22,35 @@ import org.apache.spark.sql.functions;
 import org.jspecify.annotations.Nullable;
 
 /** A table whose cells have all been seen, so that a bad one can be reported with its row. */
-record ProfiledTable(RawTable raw, TableProfile profile, Cells cells, DecimalMark decimal) {
+record ProfiledTable(
+    RawTable raw,
+    TableProfile profile,
+    Cells cells,
+    DecimalMark decimal,
+    @Nullable DateOrder requestedOrder) {
   /**
    * Profiles a table and settles its decimal mark.
    *
-   * @param maxValues as in {@link TableProfile#of}
+   * @param maxValues as in {@link TableProfile#of}, like {@code label}
    * @param doubtsPoints whether 1.234 is ambiguous too, as after training with decimal commas
    */
   static ProfiledTable of(
       RawTable raw,
       Cells cells,
       IntUnaryOperator maxValues,
-      @Nullable DecimalMark requested,
+      int label,
+      ReadOptions options,
       boolean doubtsPoints) {
-    TableProfile profile = TableProfile.of(raw, cells, maxValues);
+    TableProfile profile = TableProfile.of(raw, cells, maxValues, label);
+    DecimalMark requested = options.decimal();
     int[] numeric =
         IntStream.range(0, raw.width())
             .filter(c -> Shape.of(raw.type(c)) == Shape.TEXT && profile.columns[c].looksNumeric())
             .toArray();
     long evidenceOfComma =
         Arrays.stream(numeric)
-            .mapToLong(c -> profile.columns[c].withComma.count - profile.columns[c].withPoint.count)
+            .mapToObj(c -> profile.columns[c].digits())
+            .mapToLong(column -> column.withComma.count - column.withPoint.count)
             .sum();
     DecimalMark decimal =
         requested != null
@@ -48,18 +59,23 @@ record ProfiledTable(RawTable raw, TableProfile profile, Cells cells, DecimalMar
                 ? DecimalMark.COMMA
                 : evidenceOfComma < 0 ? DecimalMark.POINT : null;
     ProfiledTable table =
-        new ProfiledTable(raw, profile, cells, decimal == null ? DecimalMark.POINT : decimal);
+        new ProfiledTable(
+            raw,
+            profile,
+            cells,
+            decimal == null ? DecimalMark.POINT : decimal,
+            options.dateOrder());
     if (decimal == null) {
       for (int c : numeric) {
         table.reject(
             c,
-            profile.columns[c].ambiguous,
+            profile.columns[c].digits().ambiguous,
             "an unambiguous number",
             "set --decimal comma, or --decimal point if commas group thousands");
         if (doubtsPoints) {
           table.reject(
               c,
-              profile.columns[c].ambiguousPoints,
+              profile.columns[c].digits().ambiguousPoints,
               "an unambiguous number",
               "set --decimal point, or --decimal comma if points group thousands");
         }
@@ -78,8 +94,45 @@ record ProfiledTable(RawTable raw, TableProfile profile, Cells cells, DecimalMar
 
   ColumnProfile.Numbers numbers(int c) {
     return shape(c) == Shape.TEXT && decimal == DecimalMark.COMMA
-        ? column(c).withComma
-        : column(c).withPoint;
+        ? column(c).digits().withComma
+        : column(c).digits().withPoint;
+  }
+
+  NumberReader numberReader() {
+    return new NumberReader(cells, decimal);
+  }
+
+  /** Returns the order of day and month: by the option, else the cells, else the training data. */
+  @Nullable DateOrder dateOrder(int c, @Nullable DateOrder trained) {
+    DateOrder evident = column(c).dates.evidentOrder();
+    return requestedOrder != null ? requestedOrder : evident != null ? evident : trained;
+  }
+
+  /** Warns of cells that are no dates. Returns false if an unknown order makes all unusable. */
+  boolean checkDates(int c, @Nullable DateOrder order, InputNotes notes) {
+    DateProfile dates = column(c).dates;
+    if (order == null && dates.ambiguous.count > 0) {
+      notes.warn(
+          complaint(
+              c,
+              dates.ambiguous,
+              "an unambiguous date",
+              "the column is not used unless you set --date-order dmy or --date-order mdy"));
+      return false;
+    }
+    Occurrences bad = new Occurrences().merge(dates.unreadable).merge(dates.misfits(order));
+    if (bad.count > 0) {
+      notes.warn(
+          complaint(
+              c,
+              bad,
+              "a date",
+              "treating %s as missing%s"
+                  .formatted(
+                      InputNotes.count(bad.count, "such cell"),
+                      dates.misfits(order).count > 0 ? "; check --date-order" : "")));
+    }
+    return true;
   }
 
   String description() {
@@ -89,15 +142,18 @@ record ProfiledTable(RawTable raw, TableProfile profile, Cells cells, DecimalMar
   /** Throws for the first of these cells, if there is any. */
   void reject(int c, Occurrences bad, String expected, String wayOut) {
     if (bad.count > 0) {
-      throw new InvalidInputException(
-          "%s: column %s: expected %s, got %s; %s"
-              .formatted(
-                  profile.place(raw, bad),
-                  raw.shownName(c),
-                  expected,
-                  bad.text.isEmpty() ? "no value" : InputNotes.quoted(bad.text),
-                  wayOut));
+      throw new InvalidInputException(complaint(c, bad, expected, wayOut));
     }
+  }
+
+  private String complaint(int c, Occurrences bad, String expected, String wayOut) {
+    return "%s: column %s: expected %s, got %s; %s"
+        .formatted(
+            profile.place(raw, bad),
+            raw.shownName(c),
+            expected,
+            bad.text.isEmpty() ? "no value" : InputNotes.quoted(bad.text),
+            wayOut);
   }
 
   void requireType(int c, boolean condition, String expected) {
@@ -113,6 +169,10 @@ record ProfiledTable(RawTable raw, TableProfile profile, Cells cells, DecimalMar
   /** Checks that each cell is a number or missing. */
   void requireNumbers(int c, String wayOut) {
     requireType(c, shape(c) == Shape.TEXT || shape(c) == Shape.NUMBER, "numbers");
+    column(c).byUnit.entrySet().stream()
+        .filter(each -> 2 * each.getValue().count >= column(c).numPresent)
+        .min(Map.Entry.comparingByValue(Occurrences.BY_POSITION))
+        .ifPresent(usual -> requireUnit(c, usual.getKey(), true, "like the other cells", wayOut));
     Occurrences bad = numbers(c).invalid;
     reject(
         c,
@@ -120,6 +180,27 @@ record ProfiledTable(RawTable raw, TableProfile profile, Cells cells, DecimalMar
         LibsvmParser.expected(decimal.parse(bad.text), "expected a finite number")
             .substring("expected ".length()),
         wayOut);
+  }
+
+  /** Rejects cells with another unit and, if {@code isStrict}, those without one. */
+  void requireUnit(int c, String unit, boolean isStrict, String reason, String wayOut) {
+    Occurrences others =
+        new Occurrences().merge(isStrict ? column(c).withoutUnit : new Occurrences());
+    column(c).byUnit.entrySet().stream()
+        .filter(each -> !each.getKey().equals(unit))
+        .forEach(each -> others.merge(each.getValue()));
+    reject(
+        c,
+        others,
+        ("a number " + (unit.isEmpty() ? "without a unit" : "in " + unit) + " " + reason).strip(),
+        wayOut);
+  }
+
+  /** Checks a column of weights or exposures, which has no gaps and no negative numbers. */
+  void requireFactors(int c, String what, String wayOut) {
+    requireNumbers(c, wayOut);
+    reject(c, column(c).missing, what, wayOut);
+    reject(c, numbers(c).negative, what + " of at least 0", wayOut);
   }
 
   /** Checks an array or vector column, and returns its length. */
@@ -147,7 +228,7 @@ record ProfiledTable(RawTable raw, TableProfile profile, Cells cells, DecimalMar
     if (isPlain && cells.markers().equals(Cells.MISSING)) {
       return functions.nanvl(input.try_cast("double"), functions.lit(null));
     }
-    return functions.expr(CleaningSql.number(RawTable.column(c), decimal, cells));
+    return functions.expr(CleaningSql.number(RawTable.column(c), decimal, cells, column(c).unit()));
   }
 
   /** Returns a column in the form that the transformer of this feature takes. */
@@ -160,6 +241,11 @@ record ProfiledTable(RawTable raw, TableProfile profile, Cells cells, DecimalMar
               : functions.col(RawTable.column(c));
       case ONE_HOT, HASHED, TEXT_ID ->
           functions.expr(CleaningSql.category(RawTable.column(c), cells, feature.inUtc()));
+      case TEXT -> functions.expr(CleaningSql.words(RawTable.column(c)));
+      case DATE ->
+          functions.expr(
+              CleaningSql.date(
+                  RawTable.column(c), dateOrder(c, feature.date().trainedOrder()), true));
     };
   }
 }

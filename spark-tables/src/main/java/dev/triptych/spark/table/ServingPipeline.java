@@ -28,6 +28,9 @@ import org.apache.spark.sql.SparkSession;
  * model has none, {@code rawPrediction}.
  */
 public final class ServingPipeline {
+  /** The cleaned exposure. */
+  static final String EXPOSURE = "triptych_exposure";
+
   private static final String ASSEMBLED = "triptych_assembled";
   private static final String PREDICTED = "triptych_predicted";
   private static final String DECODED = "triptych_decoded";
@@ -40,13 +43,21 @@ public final class ServingPipeline {
   private final List<String> temporary = new ArrayList<>();
   private final List<String> features = new ArrayList<>();
 
-  private ServingPipeline(SparkSession spark, InputSchema schema) {
+  private ServingPipeline(InputSchema schema) {
     this.schema = schema;
+  }
+
+  /** Adds the stages from raw columns to features. */
+  private ServingPipeline encodeRaw(SparkSession spark) {
     Cells cells = new Cells(schema.missingValues());
     boolean isWide = EncodingStages.isWide(schema);
     boolean castsOnly =
         isWide && schema.decimal() == DecimalMark.POINT && cells.numericMarkers().isEmpty();
-    EncodingStages encoding = EncodingStages.of(spark, schema, f -> !isWide);
+    EncodingStages encoding =
+        EncodingStages.of(
+            spark,
+            schema,
+            isWide ? EncodingStages.Numbers.FILLED : EncodingStages.Numbers.WITH_GAPS);
     Map<String, String> cleaned = new LinkedHashMap<>();
     Map<String, List<String>> elements = new HashMap<>();
     for (int f = 0; f < schema.features().size(); f++) {
@@ -56,9 +67,9 @@ public final class ServingPipeline {
       switch (feature.kind()) {
         case NUMERIC -> {
           String number =
-              castsOnly
+              castsOnly && feature.unit().isEmpty()
                   ? CleaningSql.plainNumber(column)
-                  : CleaningSql.number(column, schema.decimal(), cells);
+                  : CleaningSql.number(column, schema.decimal(), cells, feature.unit());
           cleaned.put(
               name, isWide ? "coalesce(%s, %sD)".formatted(number, feature.mean()) : number);
         }
@@ -69,6 +80,10 @@ public final class ServingPipeline {
                     .formatted(CleaningSql.category(column, cells, false), Integer.MIN_VALUE));
         case ONE_HOT, HASHED, TEXT_ID ->
             cleaned.put(name, CleaningSql.category(column, cells, feature.inUtc()));
+        case TEXT -> cleaned.put(name, CleaningSql.words(column));
+        case DATE ->
+            cleaned.put(
+                name, CleaningSql.date(column, feature.date().trainedOrder(), feature.inUtc()));
         case VECTOR -> cleaned.put(name, column);
         case ARRAY -> {
           // No MLlib stage accepts arrays, so each element becomes a column.
@@ -80,6 +95,12 @@ public final class ServingPipeline {
         }
       }
     }
+    if (!schema.exposure().isEmpty()) {
+      cleaned.put(
+          EXPOSURE,
+          CleaningSql.number(
+              CleaningSql.identifier(schema.exposure()), schema.decimal(), cells, ""));
+    }
     stages.add(
         select(
             "*, "
@@ -90,14 +111,29 @@ public final class ServingPipeline {
     temporary.addAll(cleaned.keySet());
     temporary.addAll(encoding.added());
     encoding.outputs().forEach(name -> features.addAll(elements.getOrDefault(name, List.of(name))));
+    return this;
   }
 
   /** Wraps a classifier or regression model, whose column params are overwritten. */
   public static PipelineModel of(
       SparkSession spark, InputSchema schema, PredictionModel<?, ?> model) {
-    ServingPipeline pipeline = new ServingPipeline(spark, schema);
+    return predicting(new ServingPipeline(schema).encodeRaw(spark), model);
+  }
+
+  /** The same for cleaned columns, in which {@link PackedNumbers} and arrays are vectors. */
+  static PipelineModel ofCleaned(
+      SparkSession spark, InputSchema schema, PredictionModel<?, ?> model) {
+    ServingPipeline pipeline = new ServingPipeline(schema);
+    EncodingStages encoding = EncodingStages.of(spark, schema, EncodingStages.Numbers.PACKED);
+    pipeline.stages.addAll(encoding.stages());
+    pipeline.features.addAll(encoding.outputs());
+    return predicting(pipeline, model);
+  }
+
+  private static PipelineModel predicting(ServingPipeline pipeline, PredictionModel<?, ?> model) {
+    InputSchema schema = pipeline.schema;
     if (pipeline.features.size() == 1
-        && Set.of(FeatureColumn.Kind.VECTOR, FeatureColumn.Kind.HASHED)
+        && Set.of(FeatureColumn.Kind.VECTOR, FeatureColumn.Kind.HASHED, FeatureColumn.Kind.TEXT)
             .contains(schema.features().get(0).kind())) {
       model.setFeaturesCol(pipeline.features.get(0));
     } else {
@@ -117,7 +153,8 @@ public final class ServingPipeline {
     }
     pipeline.add(model, PREDICTED);
     if (!(model instanceof ClassificationModel<?, ?> classifier)) {
-      return pipeline.finish(PREDICTED);
+      return pipeline.finish(
+          schema.exposure().isEmpty() ? PREDICTED : PREDICTED + " * " + EXPOSURE);
     }
     List<String> classes = schema.classes();
     String[] labels =
@@ -144,7 +181,7 @@ public final class ServingPipeline {
       double meanRating,
       double minRating,
       double maxRating) {
-    ServingPipeline pipeline = new ServingPipeline(spark, schema);
+    ServingPipeline pipeline = new ServingPipeline(schema).encodeRaw(spark);
     pipeline.add(
         model
             .setUserCol(pipeline.features.get(0))

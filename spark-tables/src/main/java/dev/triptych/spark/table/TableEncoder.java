@@ -8,10 +8,10 @@ import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadOptions;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -29,6 +29,7 @@ public record TableEncoder(
   /**
    * Encoded rows have a label (a class index or a number), a weight, and then columns of doubles,
    * arrays and vectors, whose concatenation is the feature vector. Training weights have mean 1.
+   * With an exposure the label is a rate, and a test row's weight is its exposure.
    *
    * @param test the held-out rows, if any
    */
@@ -56,10 +57,12 @@ public record TableEncoder(
                     : roles.dropped().containsKey(c)
                             || (roles.categorical().contains(c)
                                 && c != roles.weight()
+                                && c != roles.exposure()
                                 && roles.ids().isEmpty())
                         ? 0
                         : ColumnProfile.FEW_VALUES,
-            reading.decimal(),
+            roles.label(),
+            reading,
             false);
     require(
         columns.label() != null || !ColumnTypes.isNamedIndex(table, roles.label()),
@@ -72,6 +75,17 @@ public record TableEncoder(
     label.warnIfMissing(notes);
     Map<Integer, FeatureColumn> chosen = ColumnTypes.choose(table, roles, notes);
 
+    if (roles.exposure() >= 0) {
+      String wayOut = "repair the cell, or check --exposure-column";
+      table.requireUnit(roles.exposure(), "", false, "", wayOut);
+      table.requireFactors(roles.exposure(), "an exposure", wayOut);
+    }
+    List<Integer> numeric =
+        chosen.entrySet().stream()
+            .filter(each -> each.getValue().kind() == FeatureColumn.Kind.NUMERIC)
+            .map(Map.Entry::getKey)
+            .toList();
+    IntegerCodes.warn(table, numeric, classes, notes);
     RawTable labeled = raw.withRecords(label.labeled(raw.rows(), encodedLabel));
     Holdout.Parts<RawTable> parts = holdout == null ? null : holdout.split(labeled);
     Dataset<Row> training = (parts == null ? labeled : parts.training()).records();
@@ -79,9 +93,9 @@ public record TableEncoder(
         FeatureFitting.of(table, training, chosen, roles, columns.numHashed(), notes);
     require(
         !fitting.features().isEmpty(),
-        "%s: expected feature columns, but all were dropped: %s; --categorical-columns keeps a column",
+        "%s: expected feature columns, but all were dropped: %s; --categorical-columns or --text-columns keeps a column",
         raw.name(),
-        InputNotes.list(dropped(raw, roles)));
+        InputNotes.list(TableSummary.dropped(raw, roles)));
     InputSchema schema =
         new InputSchema(
             raw.names(),
@@ -92,16 +106,21 @@ public record TableEncoder(
             fitting.numHashed(),
             table.decimal(),
             reading.missingValues(),
-            Objects.requireNonNullElse(reading.indexBase(), 1));
+            Objects.requireNonNullElse(reading.indexBase(), 1),
+            roles.exposure() < 0 ? "" : raw.names().get(roles.exposure()));
     MatchedTable matched =
-        new MatchedTable(table, schema, List.copyOf(fitting.features().keySet()), roles.label());
-    describe(matched, roles);
+        new MatchedTable(
+            table,
+            schema,
+            List.copyOf(fitting.features().keySet()),
+            roles.label(),
+            roles.exposure());
+    matched.requirePositiveExposure();
+    TableSummary.describe(matched, roles, kind, notes);
     return new Encoded(
         schema,
-        matched.encode(training, encodedLabel, weight(table, roles.weight(), training)),
-        parts == null
-            ? null
-            : matched.encode(parts.test().records(), encodedLabel, functions.lit(1.0)));
+        matched.encode(training, encodedLabel, weight(table, roles, training), roles.weight()),
+        parts == null ? null : matched.encodeTest(parts.test().records(), encodedLabel));
   }
 
   /** Encodes a test table like the training data. Test rows are not weighted. */
@@ -123,8 +142,8 @@ public record TableEncoder(
     label.warnIfMissing(notes);
     notes.add("Test gaps", matched.imputed());
     notes.add("Test unseen", matched.unseen(matched::cleaned));
-    return matched.encode(
-        label.labeled(raw.rows(), encodedLabel), encodedLabel, functions.lit(1.0));
+    matched.requirePositiveExposure();
+    return matched.encodeTest(label.labeled(raw.rows(), encodedLabel), encodedLabel);
   }
 
   /** Pairs one feature vector with separate numeric columns, where there are no names to match. */
@@ -153,18 +172,24 @@ public record TableEncoder(
         own.indexBase());
   }
 
-  private static Column weight(ProfiledTable table, int c, Dataset<Row> training) {
-    if (c < 0) {
+  /** Returns the product of weight and exposure, scaled to mean 1. */
+  private static Column weight(ProfiledTable table, ColumnRoles roles, Dataset<Row> training) {
+    int c = roles.weight();
+    if (c >= 0) {
+      table.requireFactors(c, "a weight", "repair the cell, or check --weight-column");
+    }
+    Column product =
+        IntStream.of(c, roles.exposure())
+            .filter(each -> each >= 0)
+            .mapToObj(table::number)
+            .reduce(Column::multiply)
+            .orElse(null);
+    if (product == null) {
       return functions.lit(1.0);
     }
-    String wayOut = "repair the cell, or check --weight-column";
-    table.requireNumbers(c, wayOut);
-    table.reject(c, table.column(c).missing, "a weight", wayOut);
-    table.reject(c, table.numbers(c).negative, "a weight of at least 0", wayOut);
-    RawTable weights =
-        RawTable.of(table.raw().name(), training.select(table.number(c).as("weight")));
+    RawTable weights = RawTable.of(table.raw().name(), training.select(product.as("weight")));
     double mean =
-        TableProfile.of(weights, table.cells(), unused -> ColumnProfile.FEW_VALUES)
+        TableProfile.of(weights, table.cells(), unused -> ColumnProfile.FEW_VALUES, -1)
             .columns[0]
             .withPoint
             .mean();
@@ -172,64 +197,7 @@ public record TableEncoder(
         mean > 0,
         "%s: column %s: expected some weights above 0; check --weight-column",
         table.raw().name(),
-        table.raw().shownName(c));
-    return table.number(c).divide(mean);
-  }
-
-  private void describe(MatchedTable matched, ColumnRoles roles) {
-    RawTable raw = matched.table().raw();
-    InputSchema schema = matched.schema();
-    notes.add("Format", matched.table().description());
-    notes.add(
-        "Label",
-        (raw.hasHeader() ? "" : "column ")
-            + raw.shownName(roles.label())
-            + (schema.classes().isEmpty()
-                ? ""
-                : "; " + new ClassLabels(schema.classes()).description(kind)));
-    if (roles.weight() >= 0) {
-      notes.add("Weight", raw.shownName(roles.weight()));
-    }
-    List<String> numeric = new ArrayList<>();
-    List<String> categorical = new ArrayList<>();
-    for (int f = 0; f < schema.features().size(); f++) {
-      FeatureColumn feature = schema.features().get(f);
-      String name = raw.shownName(matched.sources().get(f));
-      switch (feature.kind()) {
-        case NUMERIC -> numeric.add(name);
-        case ARRAY, VECTOR ->
-            numeric.add(name + " (" + InputNotes.count(feature.size(), "element") + ")");
-        case ONE_HOT ->
-            categorical.add(
-                name
-                    + " ("
-                    + InputNotes.count(feature.size(), "value")
-                    + (feature.categories().contains(CleaningSql.MISSING_CATEGORY)
-                        ? " including missing)"
-                        : ")"));
-        case HASHED ->
-            categorical.add(
-                name + " (hashed into " + InputNotes.count(schema.numHashed(), "feature") + ")");
-        case INTEGER_ID, TEXT_ID ->
-            notes.add(f == 0 ? "User" : "Item", (raw.hasHeader() ? "" : "column ") + name);
-      }
-    }
-    notes.add("Numeric", numeric);
-    notes.add("Categorical", categorical);
-    notes.add("Dropped", dropped(raw, roles));
-    notes.add("Imputed", matched.imputed());
-  }
-
-  private static List<String> dropped(RawTable raw, ColumnRoles roles) {
-    return roles.dropped().entrySet().stream()
-        .map(
-            each -> {
-              int c = each.getKey();
-              return (raw.names().get(c).equals("_c" + c) ? "column " + (c + 1) : raw.shownName(c))
-                  + " ("
-                  + each.getValue()
-                  + ")";
-            })
-        .toList();
+        table.raw().shownName(c >= 0 ? c : roles.exposure()));
+    return product.divide(mean);
   }
 }

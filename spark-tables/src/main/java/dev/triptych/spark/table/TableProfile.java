@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.spark.read.Cells;
 import dev.triptych.spark.read.DataFiles;
+import dev.triptych.spark.read.FileFormat;
 import dev.triptych.spark.read.InternalRows;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadFailure;
@@ -20,15 +21,20 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.spark.ml.linalg.SQLDataTypes;
 import org.apache.spark.sql.Column;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.util.ArrayData;
 import org.apache.spark.sql.functions;
 import org.apache.spark.sql.types.ArrayType;
 import org.apache.spark.sql.types.BooleanType;
 import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.DateType;
 import org.apache.spark.sql.types.NullType;
 import org.apache.spark.sql.types.NumericType;
 import org.apache.spark.sql.types.StringType;
+import org.apache.spark.sql.types.TimestampNTZType;
+import org.apache.spark.sql.types.TimestampType;
 
 /** The profiles of all columns of a table, gathered in one pass. */
 final class TableProfile implements Serializable {
@@ -38,6 +44,7 @@ final class TableProfile implements Serializable {
     NUMBER,
     ARRAY,
     VECTOR,
+    DATE,
     OTHER;
 
     static Shape of(DataType type) {
@@ -46,6 +53,11 @@ final class TableProfile implements Serializable {
       }
       if (type instanceof NumericType || type instanceof BooleanType || type instanceof NullType) {
         return NUMBER;
+      }
+      if (type instanceof DateType
+          || type instanceof TimestampType
+          || type instanceof TimestampNTZType) {
+        return DATE;
       }
       return type instanceof StringType
           ? TEXT
@@ -56,23 +68,27 @@ final class TableProfile implements Serializable {
       return this == ARRAY || this == VECTOR;
     }
 
-    private Column cast(Column column) {
+    private Column cast(String name) {
+      Column column = functions.col(name);
       return switch (this) {
         case TEXT -> column.cast("string");
         case NUMBER -> column.cast("double");
         case ARRAY -> column.cast("array<double>");
         case VECTOR -> column;
+        case DATE -> functions.expr(CleaningSql.utc(name));
         case OTHER -> functions.lit(null);
       };
     }
   }
 
   final ColumnProfile[] columns;
+  final LabeledSample sample;
   long numRows;
   private final Map<String, Long> recordsBySplit = new HashMap<>();
   private final Occurrences malformed = new Occurrences();
 
-  private TableProfile(int[] maxValues) {
+  private TableProfile(int[] maxValues, int label) {
+    sample = new LabeledSample(label, maxValues.length);
     columns = Arrays.stream(maxValues).mapToObj(ColumnProfile::new).toArray(ColumnProfile[]::new);
   }
 
@@ -81,9 +97,10 @@ final class TableProfile implements Serializable {
    *
    * @param maxValues by column, how many distinct values to keep: 0 skips the column, and more than
    *     {@link ColumnProfile#FEW_VALUES} reads it as text
+   * @param label the column for which to keep a {@link #sample}, or -1
    * @throws InvalidInputException for the first malformed record, or if there are no rows
    */
-  static TableProfile of(RawTable table, Cells cells, IntUnaryOperator maxValues) {
+  static TableProfile of(RawTable table, Cells cells, IntUnaryOperator maxValues, int label) {
     int[] limits = IntStream.range(0, table.width()).map(maxValues).toArray();
     Shape[] shapes = new Shape[limits.length];
     Column[] selected = new Column[limits.length + 1];
@@ -92,22 +109,25 @@ final class TableProfile implements Serializable {
           limits[c] == 0
               ? Shape.OTHER
               : limits[c] > ColumnProfile.FEW_VALUES ? Shape.TEXT : Shape.of(table.type(c));
-      selected[c] = shapes[c].cast(functions.col(RawTable.column(c))).as(RawTable.column(c));
+      selected[c] = shapes[c].cast(RawTable.column(c)).as(RawTable.column(c));
     }
     selected[limits.length] = functions.col(RawTable.STATUS);
+    // CSV has nothing to cast or to prune, and a projection of many columns is slow to compile.
+    Dataset<Row> cast =
+        table.format() == FileFormat.CSV ? table.records() : table.records().select(selected);
     boolean readsFiles = table.format() != null;
     TableProfile profile =
         ReadFailure.unwrapped(
             () ->
-                InternalRows.of(table.records().select(selected))
+                InternalRows.of(cast)
                     .mapPartitions(
                         records ->
                             List.of(
-                                    new TableProfile(limits)
+                                    new TableProfile(limits, label)
                                         .addAll(records, readsFiles, shapes, cells))
                                 .iterator())
                     .treeAggregate(
-                        new TableProfile(limits), TableProfile::merge, TableProfile::merge));
+                        new TableProfile(limits, label), TableProfile::merge, TableProfile::merge));
 
     require(
         profile.malformed.count == 0,
@@ -142,11 +162,13 @@ final class TableProfile implements Serializable {
 
   private void addRow(RecordCursor at, InternalRow row, Shape[] shapes, Cells cells) {
     numRows++;
+    double[] numbers = new double[shapes.length];
+    Arrays.fill(numbers, Double.NaN);
     for (int c = 0; c < shapes.length; c++) {
       switch (row.isNullAt(c) ? Shape.OTHER : shapes[c]) {
         case OTHER -> columns[c].missing.add(at, "");
-        case TEXT -> columns[c].addText(at, row.getUTF8String(c), cells);
-        case NUMBER -> columns[c].addNumber(at, row.getDouble(c), cells);
+        case TEXT, DATE -> numbers[c] = columns[c].addText(at, row.getUTF8String(c), cells);
+        case NUMBER -> numbers[c] = columns[c].addNumber(at, row.getDouble(c), cells);
         case ARRAY -> columns[c].addArray(at, row.getArray(c).numElements(), row.getArray(c));
         case VECTOR -> {
           // A vector is stored as (type, size, indices, values); a dense one has only values.
@@ -157,12 +179,17 @@ final class TableProfile implements Serializable {
         }
       }
     }
+    int label = sample.label;
+    if (label >= 0 && !row.isNullAt(label)) {
+      sample.add(at, numbers, () -> shapes[label] == Shape.TEXT ? row.getString(label) : "");
+    }
   }
 
   private TableProfile merge(TableProfile other) {
     numRows += other.numRows;
     recordsBySplit.putAll(other.recordsBySplit);
     malformed.merge(other.malformed);
+    sample.merge(other.sample);
 
     for (int c = 0; c < columns.length; c++) {
       columns[c].merge(other.columns[c]);

@@ -1,0 +1,126 @@
+package dev.triptych.spark.table;
+
+import dev.triptych.spark.read.DateOrder;
+import dev.triptych.spark.read.RecordCursor;
+import java.io.Serializable;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.apache.commons.lang3.StringUtils;
+import org.jspecify.annotations.Nullable;
+
+/** The cells of one column as dates, in either order of day and month. */
+final class DateProfile implements Serializable {
+  private static final int MAX_LENGTH = 60;
+
+  /** Parsing is slow, so it ends once a column has this many cells of which few are dates. */
+  private static final int TRIAL_CELLS = 1000;
+
+  final Occurrences unreadable = new Occurrences();
+  final Occurrences ambiguous = new Occurrences();
+  boolean hasOffsets;
+
+  private final Range dayFirst = new Range();
+  private final Range monthFirst = new Range();
+  private long numDates;
+
+  /** The dates under one order. */
+  private static final class Range implements Serializable {
+    /** Cells that are dates only in the other order. */
+    final Occurrences misfits = new Occurrences();
+
+    /** By part, a bit for each value that occurs. */
+    final int[] seen = new int[DateParts.CYCLES.size()];
+
+    long min = Long.MAX_VALUE;
+    long max = Long.MIN_VALUE;
+
+    void add(RecordCursor at, String text, @Nullable Long seconds) {
+      if (seconds == null) {
+        misfits.add(at, text);
+        return;
+      }
+      min = Math.min(min, seconds);
+      max = Math.max(max, seconds);
+      LocalDateTime time = LocalDateTime.ofEpochSecond(seconds, 0, ZoneOffset.UTC);
+      for (int k = 0; k < seen.length; k++) {
+        seen[k] |= 1 << time.get(DateParts.CYCLES.get(k).field);
+      }
+    }
+
+    void merge(Range other) {
+      misfits.merge(other.misfits);
+      min = Math.min(min, other.min);
+      max = Math.max(max, other.max);
+      Arrays.setAll(seen, k -> seen[k] | other.seen[k]);
+    }
+  }
+
+  void add(RecordCursor at, String text, boolean isNumber) {
+    boolean isHopeless = unreadable.count > TRIAL_CELLS + 10 * numDates;
+    boolean isCandidate =
+        !isNumber
+            && !isHopeless
+            && text.length() <= MAX_LENGTH
+            && StringUtils.containsAny(text, "0123456789");
+    DateSpelling.Reading reading = isCandidate ? DateSpelling.read(text) : null;
+    if (reading == null || (reading.dayFirst() == null && reading.monthFirst() == null)) {
+      unreadable.add(at, text);
+      return;
+    }
+    numDates++;
+    hasOffsets |= reading.hasOffset();
+    dayFirst.add(at, text, reading.dayFirst());
+    monthFirst.add(at, text, reading.monthFirst());
+    if (reading.needsOrder()) {
+      ambiguous.add(at, text);
+    }
+  }
+
+  void merge(DateProfile other) {
+    unreadable.merge(other.unreadable);
+    ambiguous.merge(other.ambiguous);
+    hasOffsets |= other.hasOffsets;
+    dayFirst.merge(other.dayFirst);
+    monthFirst.merge(other.monthFirst);
+    numDates += other.numDates;
+  }
+
+  boolean areMostCells() {
+    return numDates > 0 && numDates >= 9 * unreadable.count;
+  }
+
+  /** Returns the order that more cells fit, or null. */
+  @Nullable DateOrder evidentOrder() {
+    long lead = monthFirst.misfits.count - dayFirst.misfits.count;
+    return lead > 0 ? DateOrder.DMY : lead < 0 ? DateOrder.MDY : null;
+  }
+
+  /** Returns the cells that are dates only in the other order. */
+  Occurrences misfits(@Nullable DateOrder order) {
+    return range(order).misfits;
+  }
+
+  /** Returns the parts that vary. */
+  DateParts parts(@Nullable DateOrder order) {
+    Range range = range(order);
+    List<DateParts.Part> parts = new ArrayList<>();
+    for (int k = 0; k < range.seen.length; k++) {
+      if (Integer.bitCount(range.seen[k]) > 1) {
+        parts.add(DateParts.CYCLES.get(k));
+      }
+    }
+    double span = (double) range.max - (double) range.min;
+    if (span >= 86_400) {
+      parts.add(DateParts.Part.TREND);
+    }
+    return new DateParts(
+        parts, order == null ? List.of() : List.of(order), (double) range.min + span / 2, span / 2);
+  }
+
+  private Range range(@Nullable DateOrder order) {
+    return order == DateOrder.MDY ? monthFirst : dayFirst;
+  }
+}

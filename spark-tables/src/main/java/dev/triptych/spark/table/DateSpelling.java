@@ -1,0 +1,156 @@
+package dev.triptych.spark.table;
+
+import dev.triptych.spark.read.DateOrder;
+import java.time.LocalDate;
+import java.time.YearMonth;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the usual spellings of dates and times as seconds since 1970. A list of rewrites brings
+ * them into one form. Java and SQL apply the same regular expressions, so that a saved pipeline
+ * reads exactly the cells that were checked.
+ */
+final class DateSpelling {
+  private static final List<String> MONTHS =
+      List.of("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec");
+  private static final String MONTH =
+      "(" + String.join("|", MONTHS) + ")(?:uary|ruary|ch|il|e|y|ust|t|tember|ober|ember)?\\.?";
+  private static final String DAY = "(\\d\\d?)(?:st|nd|rd|th|\\.)?";
+  private static final String YEAR = "(\\d{4}|\\d\\d)(?![\\d:])";
+
+  /** Two-digit years below this are in the 21st century, as in POSIX. */
+  private static final int PIVOT = 69;
+
+  /** The result of a rewrite starts with "=", so that no later one matches it. */
+  private static final List<Rewrite> REWRITES =
+      List.of(
+          new Rewrite("\\h+", " "),
+          new Rewrite("^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\\.?,? ", ""),
+          new Rewrite("^(\\d{4})[-/.年](\\d\\d?)[-/.月](\\d\\d?)日?", "=$1 $2 $3"),
+          new Rewrite("^(\\d{4})-(\\d\\d)$", "=$1 $2 1"),
+          new Rewrite("^" + MONTH + "[- ](\\d{4})$", "=$2 $1 1"),
+          new Rewrite("^" + MONTH + " (\\d\\d?) (\\d\\d?:.*) (\\d{4})$", "=$4 $1 $2 $3"),
+          new Rewrite("^" + DAY + "[-/ ]?(?:of )?" + MONTH + "[-/, ]*" + YEAR, "=$3 $2 $1"),
+          new Rewrite("^" + MONTH + "[-/ ]" + DAY + "[-/, ]+" + YEAR, "=$3 $1 $2"),
+          new Rewrite("^(\\d\\d?)\\. ?(\\d\\d?)\\. ?(\\d{4})", "=$3 $2 $1"),
+          new Rewrite("^(\\d\\d)\\.(\\d\\d)\\.(\\d\\d)(?!\\d)", "=$3 $2 $1"),
+          new Rewrite("^(?=\\d\\d?:\\d\\d)", "=1970 1 1 "));
+
+  private static final String ORDERED = "^(\\d\\d?)[-/](\\d\\d?)[-/]" + YEAR;
+  private static final Rewrite DAY_FIRST = new Rewrite(ORDERED, "=$3 $2 $1");
+  private static final Rewrite MONTH_FIRST = new Rewrite(ORDERED, "=$3 $1 $2");
+
+  /** Year, month, day, hour, minute, second, a or p, and the offset's sign, hours and minutes. */
+  private static final Pattern FIELDS =
+      Pattern.compile(
+          "(?i)^=([1-9]\\d{3}|\\d\\d) (\\d\\d?|[a-z]{3}) (\\d\\d?)"
+              + "(?:(?:t|,? (?:at )?)([01]?\\d|2[0-3]):([0-5]\\d)(?::([0-5]\\d)(?:[.,]\\d+)?)?"
+              + " ?(?:([ap])\\.?m\\.?)? ?(?:[a-z]{1,4})? ?(?:([-+])([01]?\\d):?([0-5]\\d)?)?)?$");
+
+  private record Rewrite(Pattern from, String to) {
+    Rewrite(String from, String to) {
+      this(Pattern.compile("(?i)" + from), to);
+    }
+
+    String apply(String text) {
+      return from.matcher(text).replaceAll(to);
+    }
+
+    String sql(String text) {
+      return "regexp_replace(%s, %s, %s)"
+          .formatted(text, CleaningSql.literal(from.pattern()), CleaningSql.literal(to));
+    }
+  }
+
+  /**
+   * A cell's seconds in either order of day and month; null where it is no date in that order.
+   *
+   * @param hasOffset whether the cell names its offset from UTC, and so is an instant
+   */
+  record Reading(
+      @Nullable Long dayFirst, @Nullable Long monthFirst, boolean needsOrder, boolean hasOffset) {}
+
+  private DateSpelling() {}
+
+  static Reading read(String cell) {
+    String text = cell;
+    for (Rewrite rewrite : REWRITES) {
+      text = rewrite.apply(text);
+    }
+    boolean needsOrder = DAY_FIRST.from.matcher(text).lookingAt();
+    Matcher fields = FIELDS.matcher(needsOrder ? DAY_FIRST.apply(text) : text);
+    if (!fields.matches()) {
+      return new Reading(null, null, false, false);
+    }
+    Long dayFirst = seconds(fields);
+    Matcher swapped = FIELDS.matcher(MONTH_FIRST.apply(text));
+    return new Reading(
+        dayFirst,
+        needsOrder && swapped.matches() ? seconds(swapped) : dayFirst,
+        needsOrder,
+        fields.group(8) != null || text.matches("(?i).*(z|utc|gmt)"));
+  }
+
+  private static @Nullable Long seconds(Matcher fields) {
+    int year = number(fields, 1);
+    year += fields.group(1).length() > 2 ? 0 : year < PIVOT ? 2000 : 1900;
+    int month =
+        Character.isDigit(fields.group(2).charAt(0))
+            ? number(fields, 2)
+            : MONTHS.indexOf(fields.group(2).toLowerCase(Locale.ROOT)) + 1;
+    if (month < 1 || month > 12 || !YearMonth.of(year, month).isValidDay(number(fields, 3))) {
+      return null;
+    }
+    int hour = number(fields, 4);
+    if (fields.group(7) != null) {
+      hour = hour % 12 + (fields.group(7).equalsIgnoreCase("p") ? 12 : 0);
+    }
+    int offset =
+        ("-".equals(fields.group(8)) ? -1 : 1) * (60 * number(fields, 9) + number(fields, 10));
+    return 86_400 * LocalDate.of(year, month, number(fields, 3)).toEpochDay()
+        + 3600L * hour
+        + 60L * (number(fields, 5) - offset)
+        + number(fields, 6);
+  }
+
+  private static int number(Matcher fields, int group) {
+    return fields.group(group) == null ? 0 : Integer.parseInt(fields.group(group));
+  }
+
+  /**
+   * Returns SQL for the seconds of trimmed text as a double, or null if it is no date. Without an
+   * order, a cell that needs one fails the job.
+   */
+  static String sql(String cell, @Nullable DateOrder order) {
+    String text = cell;
+    for (Rewrite rewrite : REWRITES) {
+      text = rewrite.sql(text);
+    }
+    // Each transform gives a name to a value, which SQL has no other way to do.
+    String rewritten =
+        order != null
+            ? (order == DateOrder.DMY ? DAY_FIRST : MONTH_FIRST).sql(text)
+            : """
+            transform(array(%s), t -> if(t RLIKE %s, raise_error('expected an unambiguous date, got ' || t \
+            || '; write it as year-month-day'), t))[0]"""
+                .formatted(text, CleaningSql.literal(ORDERED));
+    String fields =
+        new Rewrite(FIELDS.pattern() + "|(?s)^.*\\z", "$1#$2#$3#$4#$5#$6#$7#$8#$9#$10")
+            .sql(rewritten);
+    String seconds =
+        """
+        86400D * unix_date(try_cast(concat_ws('-', \
+        string({0} + if(length(get(f, 0)) = 2, if({0} < %s, 2000, 1900), 0)), \
+        string(coalesce(try_cast(get(f, 1) AS INT), array_position(array('%s'), lower(get(f, 1))))), \
+        string({2})) AS DATE)) \
+        + 3600 * if(get(f, 6) = '', {3}, pmod({3}, 12) + if(lower(get(f, 6)) = 'p', 12, 0)) \
+        + 60 * ({4} - if(get(f, 7) = '-', -1, 1) * (60 * {8} + {9})) + {5}"""
+            .formatted(PIVOT, String.join("', '", MONTHS))
+            .replaceAll("\\{(\\d)}", "coalesce(try_cast(get(f, $1) AS INT), 0)");
+    return "transform(array(split(%s, '#')), f -> %s)[0]".formatted(fields, seconds);
+  }
+}
