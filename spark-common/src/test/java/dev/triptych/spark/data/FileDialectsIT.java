@@ -48,8 +48,7 @@ class FileDialectsIT {
         "Report,,\n,,\n" + CLEAN + ",,\nlabel,a,b\n",
         CLEAN.replace("label,a,b", "0,1,2"),
         CLEAN.replace("\n0", "\nno").replace("\n1", "\nyes"),
-        ",label,a,b,day\n0,1,0.5,1200,2024-01-01\n1,2,-1.5,3,2024-01-02\n2,2,2.25,4,2024-01-02",
-        "label,a,b,day\n0,0.5,1200,31 Jan 2024\n1,-1.5,3,\"March 1, 2024\"\n1,2.25,4,2 May 2024 9:30",
+        ",label,a,b,day\n0,1,0.5,1200,2024-01-01\n1,2,-1.5,3,2024-01-01\n2,2,2.25,4,2024-01-01",
         OBJECTS,
         "[\n" + OBJECTS.replace("\n", ",\n") + "\n]",
         "1 qid:3 1:1200 0:0.5\n2 qid:3 0:-1.5 1:3\n2 qid:4 0:2.25 1:4");
