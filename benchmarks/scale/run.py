@@ -10,6 +10,7 @@ from pathlib import Path
 from statistics import median
 
 import held_out
+import incremental
 import slow_host
 import solvers
 import workloads
@@ -36,6 +37,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     epilog = (
         "benchmark-scale all LIBSVM_FILE runs every comparison on wide, dense and that real data;"
         " benchmark-scale held-out --help lists the problems of the other models;"
+        " benchmark-scale incremental replays drifting days;"
         " benchmark-scale slow-host fits them on four test hosts, of which one is five times slower."
     )
     parser = argparse.ArgumentParser("benchmark-scale", description=__doc__, epilog=epilog)
@@ -85,6 +87,8 @@ def measure(solver: str, folder: Path, options: argparse.Namespace) -> str:
 def main(arguments: list[str]) -> int:
     if arguments[:1] == ["held-out"]:
         return held_out.main(arguments[1:], JAR)
+    if arguments[:1] == ["incremental"]:
+        return incremental.main(arguments[1:], JAR, WORK / "data")
     if arguments[:1] == ["slow-host"]:
         return slow_host.main(arguments[1:], JAR)
     if len(arguments) == 2 and arguments[0] == "all":

@@ -20,11 +20,16 @@ ROWS_PER_FILE = 100_000
 Part = tuple[Any, Any]  # A feature matrix, dense or CSR, and labels 0 and 1.
 
 
-def clicks(num_files: int, seed: int = 7) -> Iterator[Part]:
-    """13 log-counts and 26 Zipf-distributed categories, hashed into 2^20 features."""
-    random, width, rows = np.random.default_rng(seed), 1 << 20, ROWS_PER_FILE
+def clicks(num_files: int, seed: int = 7, drift: float = 0, period: int = 1, width: int = 1 << 20) -> Iterator[Part]:
+    """13 log-counts and 26 Zipf-distributed categories, hashed into 2^20 features by default.
+
+    After every period of files, the share `drift` of each categorical weight's variance is drawn anew.
+    """
+    random, rows = np.random.default_rng(seed), ROWS_PER_FILE
     weights, buckets, offset = random.normal(0, 0.3, width), (width - 13) // 26, None
-    for _ in range(num_files):
+    for number in range(num_files):
+        if drift and number % period == 0:
+            weights[13:] = np.sqrt(1 - drift) * weights[13:] + np.sqrt(drift) * random.normal(0, 0.3, width - 13)
         ranks = (np.geomspace(4, 1e7, 26) ** random.random((rows, 26))).astype(np.int64)
         hashed = 13 + np.arange(26) * buckets + ranks * 2654435761 % buckets
         indices = np.hstack([np.tile(np.arange(13), (rows, 1)), hashed])

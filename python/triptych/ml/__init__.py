@@ -2,9 +2,10 @@
 import sys
 
 from triptych.ml import classification, recommendation, regression
+from triptych.ml._incremental import IncrementalLearner
 from triptych.ml._mode import ModeParams
 
-__all__ = ["ModeParams", "classification", "recommendation", "regression"]
+__all__ = ["IncrementalLearner", "ModeParams", "classification", "recommendation", "regression"]
 
 # PySpark looks for the Python class of a saved estimator under the name of its Java class.
 for _module in (classification, recommendation, regression):

@@ -1,6 +1,7 @@
 """Classifiers. Each takes the params of PySpark's class of the same name, and those of ``ModeParams``."""
 from pyspark.ml import classification as _mllib
 
+from triptych.ml._incremental import Incremental
 from triptych.ml._mode import ModeParams
 
 __all__ = ["FMClassifier", "LinearSVC", "LogisticRegression", "MultilayerPerceptronClassifier"]
@@ -8,19 +9,19 @@ __all__ = ["FMClassifier", "LinearSVC", "LogisticRegression", "MultilayerPercept
 _JAVA_PACKAGE = "dev.triptych.ml.classification"
 
 
-class LogisticRegression(ModeParams, _mllib.LogisticRegression):
+class LogisticRegression(ModeParams, Incremental, _mllib.LogisticRegression):
     """Logistic regression, binary or multinomial; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE
 
 
-class LinearSVC(ModeParams, _mllib.LinearSVC):
+class LinearSVC(ModeParams, Incremental, _mllib.LinearSVC):
     """A linear support vector machine; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE
 
 
-class FMClassifier(ModeParams, _mllib.FMClassifier):
+class FMClassifier(ModeParams, Incremental, _mllib.FMClassifier):
     """A factorization machine for two classes; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE

@@ -1,6 +1,7 @@
 """Recommenders. Each takes the params of PySpark's class of the same name, and those of ``ModeParams``."""
 from pyspark.ml import recommendation as _mllib
 
+from triptych.ml._incremental import Incremental
 from triptych.ml._mode import ModeParams
 
 __all__ = ["ALS"]
@@ -8,7 +9,7 @@ __all__ = ["ALS"]
 _JAVA_PACKAGE = "dev.triptych.ml.recommendation"
 
 
-class ALS(ModeParams, _mllib.ALS):
+class ALS(ModeParams, Incremental, _mllib.ALS):
     """Matrix factorization of ratings; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE

@@ -1,6 +1,7 @@
 """Regressors. Each takes the params of PySpark's class of the same name, and those of ``ModeParams``."""
 from pyspark.ml import regression as _mllib
 
+from triptych.ml._incremental import Incremental
 from triptych.ml._mode import ModeParams
 
 __all__ = ["FMRegressor", "GeneralizedLinearRegression", "LinearRegression"]
@@ -8,19 +9,19 @@ __all__ = ["FMRegressor", "GeneralizedLinearRegression", "LinearRegression"]
 _JAVA_PACKAGE = "dev.triptych.ml.regression"
 
 
-class LinearRegression(ModeParams, _mllib.LinearRegression):
+class LinearRegression(ModeParams, Incremental, _mllib.LinearRegression):
     """Linear regression; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE
 
 
-class FMRegressor(ModeParams, _mllib.FMRegressor):
+class FMRegressor(ModeParams, Incremental, _mllib.FMRegressor):
     """A factorization machine; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE
 
 
-class GeneralizedLinearRegression(ModeParams, _mllib.GeneralizedLinearRegression):
+class GeneralizedLinearRegression(ModeParams, Incremental, _mllib.GeneralizedLinearRegression):
     """A generalized linear model, as of counts; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE

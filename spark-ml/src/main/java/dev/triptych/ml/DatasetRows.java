@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.PredictionModel;
@@ -71,6 +72,7 @@ public final class DatasetRows implements AutoCloseable {
   private @Nullable PackedRows packed;
   private int @Nullable [] columns;
   private @Nullable DatasetStatistics statistics;
+  private boolean mayBeEmpty;
 
   private DatasetRows(
       ModeParams<?> params,
@@ -150,6 +152,35 @@ public final class DatasetRows implements AutoCloseable {
     return () -> InternalRows.planned(read);
   }
 
+  /** Like {@link #statistics}, but accepts a dataset without rows. */
+  DatasetStatistics statisticsOfAny() {
+    mayBeEmpty = true;
+    return statistics();
+  }
+
+  /** Makes the columns the features that occur and these ascending ones, and returns them. */
+  int[] keepColumns(int[] required) {
+    DatasetStatistics seen = statistics();
+    int[] all = columns == null ? IntStream.range(0, seen.numFeatures()).toArray() : columns;
+    IntStream stored = IntStream.range(0, all.length).filter(j -> seen.features().count(j) > 0);
+    int[] kept = stored.map(j -> all[j]).toArray();
+    // A model needs at least one feature.
+    int[] more = required.length + kept.length == 0 ? new int[] {0} : required;
+    kept =
+        new FeatureHistogram(kept, new long[kept.length])
+            .merge(new FeatureHistogram(more, new long[more.length]))
+            .features();
+    if (!Arrays.equals(kept, all)) {
+      FeatureIndex index = new FeatureIndex(kept);
+      FeatureStatistics features =
+          seen.features().renumbered(j -> index.positionOf(all[j]), kept.length);
+      columns = kept;
+      statistics =
+          new DatasetStatistics(seen.numFeatures(), features, seen.labels(), seen.classWeights());
+    }
+    return kept;
+  }
+
   /** Returns a copy that has read the rows and owns their cache. */
   DatasetRows loadedCopy() {
     DatasetRows copy = new DatasetRows(params, table, largestClass, checked);
@@ -220,6 +251,9 @@ public final class DatasetRows implements AutoCloseable {
         sum[k] += part.classWeights[k];
       }
       classWeights = sum;
+    }
+    if (mayBeEmpty && labels.numRows() == 0) {
+      return new DatasetStatistics(0, labels, labels, classWeights);
     }
     Predef.require(labels.numRows() > 0, () -> "Nothing has been added to this summarizer.");
     FeatureStatistics features = BlockSummary.featuresOf(parts);

@@ -82,7 +82,9 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
     Arrays.setAll(effective, j -> features.min(j) == 0 && features.max(j) == 0 ? 1 : factors[j]);
     Objective problem = trained;
     return new ModeTraining(
-            params, weightDecay(params, rows), () -> rows.validation(problem.model()))
+            params,
+            weightDecay(params, rows.statistics().labelDeviation()),
+            () -> rows.validation(problem.model()))
         .solver(
             problem,
             request -> rows.assign(request, problem.model()),
@@ -99,13 +101,13 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
    * MLlib's AdamW decays the weights by {@code regParam} whatever the gradient's size, so the label
    * sets its unit. Its {@code gd} solver has an L2 penalty.
    */
-  private static @Nullable WeightDecay weightDecay(ModeParams<?> params, DatasetRows rows) {
+  static @Nullable WeightDecay weightDecay(ModeParams<?> params, double labelDeviation) {
     if (!(params instanceof FactorizationMachinesParams machine)
         || !machine.isSet(machine.regParam())
         || machine.getSolver().equals("gd")) {
       return null;
     }
-    double unit = params instanceof FMRegressor ? rows.statistics().labelDeviation() : 1;
+    double unit = params instanceof FMRegressor ? labelDeviation : 1;
     return new WeightDecay(DECAY_PER_REG_PARAM * machine.getRegParam() * unit, 0);
   }
 

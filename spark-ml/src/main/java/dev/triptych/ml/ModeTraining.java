@@ -23,6 +23,7 @@ import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
+import dev.triptych.core.plan.IncrementalPlan;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
@@ -117,12 +118,13 @@ record ModeTraining(
       Function<PlannedRun, T> action) {
     Model model = objective.model();
     boolean isImplicit = model instanceof ItemFactors items && items.loss().isImplicit();
-    Request request =
+    Request asked =
         request(
             model instanceof FactorizationMachine
                 || model instanceof MultilayerPerceptron
                 || model instanceof ItemFactors,
             !isImplicit);
+    Request request = objective.prior() == null ? asked : IncrementalPlan.ofBatch(asked);
     SummarizedData input = rows.apply(request);
     TrainingData data = input.data();
     try (TrainingSession session =

@@ -208,7 +208,7 @@ public final class RatingFits implements AutoCloseable {
   }
 
   private Solver<ALSModel> byRating(Decision solver) {
-    Dataset<Row> table = ratings(ValidationColumn.training(als, dataset));
+    Dataset<Row> table = ratings(als, ValidationColumn.training(als, dataset));
     Dataset<?> validation = ValidationColumn.validation(als, dataset);
     if (validation != null) {
       ValidationColumn.requireRows(als, validation.limit(1).count());
@@ -222,7 +222,7 @@ public final class RatingFits implements AutoCloseable {
       ratings =
           RatingsLoader.load(
               table,
-              validation == null ? null : ratings(validation),
+              validation == null ? null : ratings(als, validation),
               LoadOptions.of(
                   isSet ? als.getNumWorkers() : spark().defaultParallelism(),
                   als.getSeed(),
@@ -297,7 +297,7 @@ public final class RatingFits implements AutoCloseable {
   }
 
   private RatingTable read(Dataset<?> rows) {
-    RatingTable table = RatingTable.read(ratings(rows));
+    RatingTable table = RatingTable.read(ratings(als, rows));
     releases.add(table::close);
     if (!table.isValid()) {
       InvalidRatings.report(als, dataset);
@@ -307,7 +307,7 @@ public final class RatingFits implements AutoCloseable {
     return table;
   }
 
-  private Dataset<Row> ratings(Dataset<?> rows) {
+  static Dataset<Row> ratings(ALS als, Dataset<?> rows) {
     return rows.select(
         functions.col(als.getUserCol()).as("user"),
         functions.col(als.getItemCol()).as("item"),

@@ -52,8 +52,7 @@ public record Solver<M>(Supplier<M> model, Supplier<List<Decision>> plan) {
   }
 
   /** Makes the dataset's session the active one, so that its credentials reach the checkpoints. */
-  private static <R extends AutoCloseable, T> T with(
-      Dataset<?> dataset, R rows, Function<R, T> action) {
+  static <R extends AutoCloseable, T> T with(Dataset<?> dataset, R rows, Function<R, T> action) {
     try (rows) {
       return dataset.sparkSession().withActive(() -> action.apply(rows));
     } catch (Exception e) {

@@ -31,7 +31,7 @@ final class ColumnTransform implements Serializable {
 
   final String reason;
 
-  private ColumnTransform(double[] factors, int[] centered, double[] means, String reason) {
+  ColumnTransform(double[] factors, int[] centered, double[] means, String reason) {
     this.reason = reason;
     this.factors = factors;
     this.centered = centered;

@@ -2,6 +2,7 @@ package dev.triptych.core.conditioning;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import java.io.Serializable;
 import java.util.Arrays;
@@ -69,6 +70,12 @@ public final class FeatureTransform {
   public static FeatureTransform none(Objective objective) {
     return new FeatureTransform(
         new Recipe(false, false, false), new Rows(null, null), objective, null);
+  }
+
+  /** Applies a change that was decided elsewhere. */
+  public static FeatureTransform standardizedBy(Standardization change, Model model) {
+    return new FeatureTransform(
+        new Recipe(false, true, false), new Rows(null, change), new Objective(model, 0), null);
   }
 
   /** Multiplies the values by factors that no recipe describes, as the first releases did. */

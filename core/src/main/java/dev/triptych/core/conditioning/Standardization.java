@@ -87,6 +87,22 @@ public final class Standardization implements Serializable {
     return isNeeded ? new Standardization(model, columns, offset, unit, intercept) : null;
   }
 
+  /**
+   * Returns the change to the features (x − μ) · factor and the labels y/σ.
+   *
+   * @param centered the ascending features whose μ is not 0, one for each of the means
+   */
+  public static Standardization of(
+      Model model, double[] factors, int[] centered, double[] means, double labelUnit) {
+    boolean keepsColumns = centered.length == 0 && FeatureTransform.unlessOnes(factors) == null;
+    return new Standardization(
+        model,
+        keepsColumns ? null : new ColumnTransform(factors, centered, means, ""),
+        0,
+        labelUnit,
+        0);
+  }
+
   private static boolean isFarFromOne(double size) {
     return Math.max(size, 1 / size) > ColumnTransform.MAX_RATIO;
   }
@@ -150,7 +166,8 @@ public final class Standardization implements Serializable {
     return Arrays.stream(start).allMatch(w -> w == 0) ? result : result.startingFrom(start);
   }
 
-  private Model standardizedModel() {
+  /** Returns the model in the new variables. */
+  public Model standardizedModel() {
     return model instanceof FactorizationMachine m
         ? new FactorizationMachine(
             m.loss(),
@@ -175,7 +192,8 @@ public final class Standardization implements Serializable {
         : labelUnit;
   }
 
-  private double unit(int parameter) {
+  /** Returns the size of a new weight of 1 in the original units. */
+  public double unit(int parameter) {
     int width = model.parametersPerFeature();
     return parameter < model.numFeatureParameters()
         ? factor(parameter / width) * slotUnit(parameter % width)

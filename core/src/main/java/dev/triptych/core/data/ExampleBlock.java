@@ -249,6 +249,21 @@ public final class ExampleBlock implements Serializable {
     }
   }
 
+  /** Like {@link #addRows}, with the squares of the values. */
+  public void addSquaredRows(int from, int to, double[] scales, double[] target) {
+    ColumnSlab slab = byColumn == null ? null : byColumn.slab(from, to);
+    if (slab != null) {
+      slab.forEach(0, (row, column, value) -> target[column] += scales[row] * value * value);
+      return;
+    }
+    for (int r = from; r < to; r++) {
+      for (int k = 0; k < rowLength(r); k++) {
+        double value = valueAt(r, k);
+        target[columnAt(r, k)] += scales[r - from] * value * value;
+      }
+    }
+  }
+
   /** target += scale * x. {@code target} may be longer than {@code numFeatures}. */
   public void addRow(int row, double scale, double[] target) {
     RowKernels.addRow(rows(), row, scale, target);

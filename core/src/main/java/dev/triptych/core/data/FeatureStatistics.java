@@ -249,7 +249,7 @@ public final class FeatureStatistics implements Serializable {
     return centered;
   }
 
-  /** Returns a copy of this width in which feature j has the given position. */
+  /** Returns a copy of this width in which feature j has the given position, unless negative. */
   public FeatureStatistics renumbered(IntUnaryOperator position, int width) {
     FeatureStatistics copy = new FeatureStatistics(width);
     copy.numRows = numRows;
@@ -257,6 +257,9 @@ public final class FeatureStatistics implements Serializable {
     copy.squaredWeightSum = squaredWeightSum;
     for (int j = 0; j < counts.length; j++) {
       int k = position.applyAsInt(j);
+      if (k < 0) {
+        continue;
+      }
       copy.counts[k] = counts[j];
       copy.weights[k] = weights[j];
       copy.means[k] = means[j];

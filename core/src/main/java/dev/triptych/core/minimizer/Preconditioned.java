@@ -31,17 +31,29 @@ public final class Preconditioned implements Coordinates {
       double curvature,
       IntToDoubleFunction lambda,
       boolean hasIntercepts) {
+    this(statistics, numScores, curvature, lambda, hasIntercepts, 0);
+  }
+
+  /** With a penalty on the intercepts, which then take up only a share of the means. */
+  public Preconditioned(
+      FeatureStatistics statistics,
+      int numScores,
+      double curvature,
+      IntToDoubleFunction lambda,
+      boolean hasIntercepts,
+      double interceptPenalty) {
+    double share = hasIntercepts ? curvature / (curvature + interceptPenalty) : 0;
     int numFeatures = statistics.numFeatures();
     this.numScores = numScores;
     this.centred = hasIntercepts;
     this.means = new double[numFeatures];
     this.inverse = new double[numFeatures];
-    this.ofIntercept = 1 / Math.sqrt(curvature);
+    this.ofIntercept = 1 / Math.sqrt(curvature + interceptPenalty);
     for (int j = 0; j < numFeatures; j++) {
       double deviation = statistics.standardDeviation(j);
       double mean = statistics.mean(j);
-      means[j] = centred ? mean : 0;
-      double square = deviation * deviation + (centred ? 0 : mean * mean);
+      means[j] = share * mean;
+      double square = deviation * deviation + (1 - share) * mean * mean;
       double steepness = Math.sqrt(curvature * square + lambda.applyAsDouble(j));
       inverse[j] = steepness > 0 ? 1 / steepness : 1;
     }

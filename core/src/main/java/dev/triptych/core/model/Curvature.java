@@ -120,13 +120,19 @@ public record Curvature(Objective objective, LinearModel model, long numRows, in
     int size = model.numParameters();
     double[] matrix = new double[size * size];
     System.arraycopy(sum, 0, matrix, 0, matrix.length);
+    Prior prior = objective.prior();
+    double[] coupling = prior == null ? null : prior.coupling();
     for (int j = 0; j < size; j++) {
       double ofAll = sum[size * size + j];
-      double penalty = j < model.numFeatures() ? objective.penaltyCurvature(j) : 0;
+      double penalty =
+          j < model.numFeatures() ? objective.penaltyCurvature(j) : objective.interceptCurvature();
       int at = j * size + j;
       matrix[at] = (1 + RIDGE) * Math.max(matrix[at], ofAll) + penalty;
       if (matrix[at] == 0) {
         matrix[at] = 1; // Nobody has this feature.
+      }
+      for (int k = 0; coupling != null && k < j; k++) {
+        matrix[j * size + k] += (1 - RIDGE) * coupling[j * size + k];
       }
     }
     return matrix;

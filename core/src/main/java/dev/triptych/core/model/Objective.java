@@ -26,6 +26,7 @@ public final class Objective implements Serializable {
 
   private final int traceStride;
   private final boolean isSinglePrecision;
+  private final @Nullable Prior prior;
 
   /**
    * With r(w) = (λ/2) Σ w_j².
@@ -46,7 +47,7 @@ public final class Objective implements Serializable {
       double @Nullable [] scale,
       double @Nullable [] slotScale,
       double @Nullable [] start) {
-    this(model, regularizer, scale, slotScale, start, 1, false);
+    this(model, regularizer, scale, slotScale, start, 1, false, null);
   }
 
   private Objective(
@@ -56,7 +57,9 @@ public final class Objective implements Serializable {
       double @Nullable [] slotScale,
       double @Nullable [] start,
       int traceStride,
-      boolean isSinglePrecision) {
+      boolean isSinglePrecision,
+      @Nullable Prior prior) {
+    this.prior = prior;
     this.traceStride = traceStride;
     this.isSinglePrecision = isSinglePrecision;
     this.model = model;
@@ -77,17 +80,31 @@ public final class Objective implements Serializable {
       throw new IllegalArgumentException(
           "expected " + model.numParameters() + " weights to start from, got " + weights.length);
     }
-    return new Objective(model, regularizer, scale, slotScale, weights);
+    return new Objective(model, regularizer, scale, slotScale, weights, 1, false, prior);
   }
 
   /** Returns the same penalty and start with another model of the same layout. */
   public Objective withModel(Model other) {
-    return new Objective(other, regularizer, scale, slotScale, start);
+    return new Objective(other, regularizer, scale, slotScale, start, 1, false, prior);
   }
 
   /** Returns the same model and start with another penalty. */
   public Objective withRegularizer(Regularizer other) {
-    return new Objective(model, other, scale, slotScale, start);
+    return new Objective(model, other, scale, slotScale, start, 1, false, prior);
+  }
+
+  /**
+   * Adds a prior to the penalty, and starts at its center. The result counts as {@linkplain
+   * #isOfScaledFeatures scaled}, so its variables are final.
+   *
+   * @param factors by feature: the regularizer refers to the weights times these
+   */
+  public Objective withPrior(Prior added, double[] factors) {
+    return new Objective(model, regularizer, factors, null, added.center(), 1, false, added);
+  }
+
+  public @Nullable Prior prior() {
+    return prior;
   }
 
   /** Returns the objective over some features only, in this order and without a warm start. */
@@ -101,7 +118,8 @@ public final class Objective implements Serializable {
         slotScale,
         null,
         1,
-        isSinglePrecision);
+        isSinglePrecision,
+        prior == null ? null : prior.restrictedTo(SparseWeights.parameters(model, features)));
   }
 
   /**
@@ -188,7 +206,15 @@ public final class Objective implements Serializable {
   /** The second derivative of the penalty along a weight of a feature. */
   public double penaltyCurvature(int feature) {
     double factor = factor(feature * model.parametersPerFeature());
-    return regularizer.l2() * factor * factor;
+    return regularizer.l2() * factor * factor
+        + (prior == null ? 0 : prior.diagonal()[feature * model.parametersPerFeature()]);
+  }
+
+  /** The same along an intercept, which only a prior penalizes. */
+  public double interceptCurvature() {
+    return prior == null || !model.hasIntercepts()
+        ? 0
+        : prior.diagonal()[model.numFeatureParameters()];
   }
 
   /** The factor of |w_j| in r, by parameter; 0 for those without a penalty. */
@@ -211,12 +237,13 @@ public final class Objective implements Serializable {
    * Returns the same objective, whose trace points are estimated from one row in {@code stride}.
    */
   public Objective withTraceStride(int stride) {
-    return new Objective(model, regularizer, scale, slotScale, start, stride, isSinglePrecision);
+    return new Objective(
+        model, regularizer, scale, slotScale, start, stride, isSinglePrecision, prior);
   }
 
   /** Returns the same objective, whose mini-batch gradients may be computed in float32. */
   public Objective withSinglePrecision(boolean isSingle) {
-    return new Objective(model, regularizer, scale, slotScale, start, traceStride, isSingle);
+    return new Objective(model, regularizer, scale, slotScale, start, traceStride, isSingle, prior);
   }
 
   /** {@link Model#addGradient} in this objective's precision. */
@@ -256,7 +283,8 @@ public final class Objective implements Serializable {
 
   /** r(w). */
   public double penalty(double[] weights) {
-    return regularizer.value(original(weights), model.numPenalized());
+    return regularizer.value(original(weights), model.numPenalized())
+        + (prior == null ? 0 : prior.value(weights));
   }
 
   /** (λ₂/2) Σ w_j², the smooth part of r. */
@@ -267,7 +295,7 @@ public final class Objective implements Serializable {
       double weight = factor(j) * weights[j];
       squares += weight * weight;
     }
-    return 0.5 * regularizer.l2() * squares;
+    return 0.5 * regularizer.l2() * squares + (prior == null ? 0 : prior.value(weights));
   }
 
   /** gradient += λ₂ w over the penalized parameters: the smooth part of r. */
@@ -277,10 +305,19 @@ public final class Objective implements Serializable {
     for (int j = 0; j < numPenalized; j++) {
       gradient[j] += l2 * factor(j) * factor(j) * weights[j];
     }
+    addPriorGradient(weights, 0, model.numParameters(), gradient);
+  }
+
+  /** Adds the prior's derivatives by the parameters from..to, given all weights. */
+  public void addPriorGradient(double[] weights, int from, int to, double[] gradient) {
+    for (int p = from; prior != null && p < to; p++) {
+      gradient[p] += prior.derivative(weights, p);
+    }
   }
 
   /**
-   * gradient += r′(w) over some consecutive weights, as far as they are penalized.
+   * gradient += r′(w) over some consecutive weights, as far as they are penalized; without the
+   * prior.
    *
    * @param first parameter that {@code weights[0]} is
    * @param gradient of all parameters
@@ -303,6 +340,7 @@ public final class Objective implements Serializable {
       ExampleBlock block, int[] rows, int from, int to, double[] weights, double[] gradient) {
     Arrays.fill(gradient, 0);
     addLossGradient(block, rows, from, to, weights, 1.0 / (to - from), gradient);
+    addPriorGradient(weights, 0, model.numParameters(), gradient);
     addPenaltyGradient(weights, 0, gradient);
   }
 
@@ -316,6 +354,7 @@ public final class Objective implements Serializable {
         count,
         (block, rows, from, to) ->
             addLossGradient(block, rows, from, to, weights, scale, gradient));
+    addPriorGradient(weights, 0, model.numParameters(), gradient);
     addPenaltyGradient(weights, 0, gradient);
   }
 
@@ -342,7 +381,7 @@ public final class Objective implements Serializable {
         .withSinglePrecision(isSinglePrecision)
         .addLossGradient(
             batch.rows(), identity(batchSize), 0, batchSize, weights, 1.0 / batchSize, gradient);
-    if (regularizer.isNone()) {
+    if (regularizer.isNone() && prior == null) {
       return;
     }
     int perFeature = model.parametersPerFeature();
@@ -355,7 +394,14 @@ public final class Objective implements Serializable {
       for (int p = 0; p < perFeature; p++, j++) {
         double factor = slotScale == null ? ofFeature : ofFeature * slotScale[p];
         gradient[j] += factor * regularizer.slope(factor * weights[j]) * share;
+        if (prior != null) {
+          gradient[j] += prior.uncoupledDerivative(weights[j], keys[k] * perFeature + p) * share;
+        }
       }
+    }
+    for (int p = 0; prior != null && j + p < compact.numParameters(); p++) {
+      gradient[j + p] +=
+          prior.uncoupledDerivative(weights[j + p], model.numFeatureParameters() + p);
     }
     for (int numPenalized = compact.numPenalized(); j < numPenalized; j++) {
       gradient[j] += regularizer.slope(weights[j]);

@@ -104,7 +104,9 @@ public record Finish(
         stop,
         Messages.aggregation(safeguards, validation, true, work, resources),
         prunes,
-        obstacle == null && hasCanonicalIntercept(work.objective().model()),
+        obstacle == null
+            && work.objective().prior() == null
+            && hasCanonicalIntercept(work.objective().model()),
         isRatings && validation != null,
         isCheap && !isRatings,
         !request.method().isLbfgs() && !isRatings && Preparation.isOutOfReach(work));

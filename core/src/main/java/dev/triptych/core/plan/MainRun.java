@@ -80,6 +80,9 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
     return new MainRun(
         unlimited,
         DEFAULT_PLATEAU_TOLERANCE,
-        new StopRule(given.maxIterations(), given.tolerance(), objective.lambda() > 0));
+        new StopRule(
+            given.maxIterations(),
+            given.tolerance(),
+            objective.lambda() > 0 || objective.prior() != null));
   }
 }

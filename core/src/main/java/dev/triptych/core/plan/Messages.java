@@ -8,6 +8,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Prior;
 import dev.triptych.core.training.Steps;
 import java.util.Arrays;
 import java.util.Objects;
@@ -35,7 +36,11 @@ public final class Messages {
     Model model = objective.model();
     boolean averages = steps.optimizer().averages();
     double rows = (double) steps.batchSize() * pushEvery;
-    String obstacle = obstacleToSparse(model, data, steps);
+    Prior prior = objective.prior();
+    String obstacle =
+        prior != null && prior.coupling() != null
+            ? "earlier batches couple all weights"
+            : obstacleToSparse(model, data, steps);
     if (obstacle != null) {
       return new Choice<>(false, obstacle);
     }
@@ -44,7 +49,9 @@ public final class Messages {
     double features = touchedFeatures(work.sample(), rows);
     double share =
         Math.min(1, (features * model.parametersPerFeature() + numShared) / model.numParameters());
-    if (share <= MAX_TOUCHED_SHARE && !averages && !objective.regularizer().isNone()) {
+    if (share <= MAX_TOUCHED_SHARE
+        && !averages
+        && (prior != null || !objective.regularizer().isNone())) {
       double shrinkage =
           steps.stepSize().initial() * objective.lambda() * work.maxInverseFrequency() / rows;
       if (objective.isOfScaledFeatures() || shrinkage > MAX_SHRINKAGE) {

@@ -236,7 +236,7 @@ record PlanText(Plan plan) {
   }
 
   /** Keeps four significant digits. */
-  private static String number(double value) {
+  static String number(double value) {
     BigDecimal rounded = BigDecimal.valueOf(value).round(new MathContext(4)).stripTrailingZeros();
     return value != 0 && Math.abs(value) < 1e-4
         ? text(

@@ -30,14 +30,14 @@ public record Safeguards(Request request, Choice<Long> heldOut, boolean isActive
   private static final int MIN_VALIDATION_ROWS = 100;
 
   /** Up to this share of non-zero values, the factors are embeddings of mostly rare features. */
-  private static final double MAX_EMBEDDING_DENSITY = 0.05;
+  static final double MAX_EMBEDDING_DENSITY = 0.05;
 
-  private static final double DECAY_FOR_CLASSES = 0.01;
+  static final double DECAY_FOR_CLASSES = 0.01;
 
   /** In standard deviations of the label, the unit of a product of two factors. */
-  private static final double DECAY_FOR_NUMBERS = 0.05;
+  static final double DECAY_FOR_NUMBERS = 0.05;
 
-  private static final double DECAY_FOR_RATINGS = 0.07;
+  static final double DECAY_FOR_RATINGS = 0.07;
 
   /** Users are solved exactly, so early stopping does not protect those with few ratings. */
   private static final double PRIOR_RATINGS = 50;

@@ -8,6 +8,8 @@ import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
+import dev.triptych.ml.Incremental;
+import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
@@ -32,7 +34,7 @@ import scala.collection.immutable.Seq;
  * its summary.
  */
 public class FMClassifier extends org.apache.spark.ml.classification.FMClassifier
-    implements ModeParams<FMClassifier> {
+    implements ModeParams<FMClassifier>, Incremental<FMClassificationModel> {
   private static final long serialVersionUID = 1L;
 
   public FMClassifier() {
@@ -104,6 +106,11 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
   @Override
   public FMClassifier copy(ParamMap extra) {
     return defaultCopy(extra);
+  }
+
+  @Override
+  public Learnable learnable() {
+    return Learnable.machine(this, new LogisticLoss(), getRegParam());
   }
 
   @Override

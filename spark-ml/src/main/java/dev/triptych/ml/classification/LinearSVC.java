@@ -5,11 +5,14 @@ import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.RoundedHingeLoss;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Regularizer;
 import dev.triptych.ml.ClassifierSummary;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
+import dev.triptych.ml.Incremental;
+import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
@@ -36,7 +39,7 @@ import scala.collection.immutable.Seq;
  * its summary.
  */
 public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
-    implements ModeParams<LinearSVC> {
+    implements ModeParams<LinearSVC>, Incremental<LinearSVCModel> {
   private static final long serialVersionUID = 1L;
 
   private @Nullable LinearSVCModel initialModel;
@@ -134,6 +137,16 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
     LinearSVC copy = defaultCopy(extra);
     copy.initialModel = initialModel;
     return copy;
+  }
+
+  @Override
+  public Learnable learnable() {
+    Learnable.refuse(initialModel != null, "an initial model");
+    return Learnable.linear(
+        batch -> DatasetRows.of(this, batch, 2),
+        numClasses -> new LinearModel(loss(), 1, getFitIntercept()),
+        getStandardization(),
+        labels -> new Regularizer(getRegParam(), 0));
   }
 
   @Override

@@ -11,6 +11,8 @@ import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
+import dev.triptych.ml.Incremental;
+import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
@@ -45,7 +47,7 @@ import scala.collection.immutable.Seq;
  * used; {@link dev.triptych.ml.RunSummary} has the run behind its summary.
  */
 public class LogisticRegression extends org.apache.spark.ml.classification.LogisticRegression
-    implements ModeParams<LogisticRegression> {
+    implements ModeParams<LogisticRegression>, Incremental<LogisticRegressionModel> {
   private static final long serialVersionUID = 1L;
   private static final Logger LOG = LoggerFactory.getLogger(LogisticRegression.class);
 
@@ -101,10 +103,7 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
               + " so the algorithm may not converge.");
     }
     int width = rows.modelWidth(initialModel != null);
-    Model model =
-        multinomial
-            ? new Softmax(numClasses, width, getFitIntercept())
-            : new LinearModel(new LogisticLoss(), width, getFitIntercept());
+    Model model = model(multinomial, numClasses, width);
     return Fit.of(
             this,
             rows,
@@ -121,6 +120,12 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
                   rows,
                   fit);
             });
+  }
+
+  private Model model(boolean multinomial, int numClasses, int width) {
+    return multinomial
+        ? new Softmax(numClasses, width, getFitIntercept())
+        : new LinearModel(new LogisticLoss(), width, getFitIntercept());
   }
 
   /** In MLlib's words. */
@@ -228,6 +233,20 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
     LogisticRegression copy = defaultCopy(extra);
     copy.initialModel = initialModel;
     return copy;
+  }
+
+  @Override
+  public Learnable learnable() {
+    Learnable.refuse(initialModel != null, "an initial model");
+    Learnable.refuse(usingBoundConstrainedOptimization(), "bounds on coefficients");
+    return Learnable.linear(
+        batch -> DatasetRows.of(this, batch, null),
+        numClasses -> {
+          requireThresholds(numClasses);
+          return model(isMultinomial(numClasses), numClasses, 1);
+        },
+        getStandardization(),
+        labels -> Regularizer.elasticNet(getRegParam(), getElasticNetParam()));
   }
 
   @Override

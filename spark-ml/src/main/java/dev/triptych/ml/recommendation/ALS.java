@@ -1,6 +1,8 @@
 package dev.triptych.ml.recommendation;
 
 import dev.triptych.ml.EstimatorWriter;
+import dev.triptych.ml.Incremental;
+import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RatingFits;
 import dev.triptych.ml.Solver;
@@ -25,7 +27,8 @@ import org.apache.spark.sql.Dataset;
  * <p>{@code fit} returns MLlib's own model, of rank {@code rank} + 2 where there are biases. {@code
  * nonnegative} needs sync mode.
  */
-public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeParams<ALS> {
+public class ALS extends org.apache.spark.ml.recommendation.ALS
+    implements ModeParams<ALS>, Incremental<ALSModel> {
   private static final long serialVersionUID = 1L;
 
   public ALS() {
@@ -64,6 +67,13 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS implements ModeP
   @Override
   public ALS copy(ParamMap extra) {
     return defaultCopy(extra);
+  }
+
+  @Override
+  public Learnable learnable() {
+    Learnable.refuse(getImplicitPrefs(), "implicitPrefs");
+    Learnable.refuse(getNonnegative(), "nonnegative factors");
+    return Learnable.ratings(this);
   }
 
   @Override

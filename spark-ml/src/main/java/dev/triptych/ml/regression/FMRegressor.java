@@ -7,6 +7,8 @@ import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
+import dev.triptych.ml.Incremental;
+import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
@@ -29,7 +31,7 @@ import scala.collection.immutable.Seq;
  * <p>{@code fit} returns MLlib's own model, which has no training summary.
  */
 public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
-    implements ModeParams<FMRegressor> {
+    implements ModeParams<FMRegressor>, Incremental<FMRegressionModel> {
   private static final long serialVersionUID = 1L;
 
   public FMRegressor() {
@@ -86,6 +88,11 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
   @Override
   public FMRegressor copy(ParamMap extra) {
     return defaultCopy(extra);
+  }
+
+  @Override
+  public Learnable learnable() {
+    return Learnable.machine(this, new SquaredLoss(), getRegParam() / 2);
   }
 
   @Override

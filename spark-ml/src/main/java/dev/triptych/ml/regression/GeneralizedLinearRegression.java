@@ -6,17 +6,21 @@ import dev.triptych.core.loss.PoissonLoss;
 import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Regularizer;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
+import dev.triptych.ml.Incremental;
 import dev.triptych.ml.LaterSummary;
+import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.ValidationColumn;
 import dev.triptych.ml.WarmStart;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.ml.optim.WeightedLeastSquares;
@@ -51,7 +55,8 @@ import scala.collection.immutable.Seq;
  */
 public class GeneralizedLinearRegression
     extends org.apache.spark.ml.regression.GeneralizedLinearRegression
-    implements ModeParams<GeneralizedLinearRegression> {
+    implements ModeParams<GeneralizedLinearRegression>,
+        Incremental<GeneralizedLinearRegressionModel> {
   private static final long serialVersionUID = 1L;
 
   /** The exponential of a larger offset is close to overflowing. */
@@ -208,6 +213,21 @@ public class GeneralizedLinearRegression
   @Override
   public GeneralizedLinearRegression copy(ParamMap extra) {
     return defaultCopy(extra);
+  }
+
+  @Override
+  public Learnable learnable() {
+    Loss loss = loss(FamilyAndLink$.MODULE$.apply(this));
+    Learnable.refuse(
+        loss == null,
+        "what only MLlib trains, such as other families than gaussian, poisson and binomial");
+    boolean isGaussian = loss instanceof SquaredLoss;
+    return Learnable.linear(
+        this::rows,
+        numClasses -> new LinearModel(Objects.requireNonNull(loss), 1, getFitIntercept()),
+        isGaussian,
+        labels ->
+            new Regularizer(getRegParam() * (isGaussian ? 1 / labels.unit() : labels.mean()), 0));
   }
 
   @Override

@@ -9,7 +9,9 @@ import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
+import dev.triptych.ml.Incremental;
 import dev.triptych.ml.LaterSummary;
+import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
@@ -42,7 +44,7 @@ import scala.collection.immutable.Seq;
  * {@code maxBlockSizeInMB} and {@code aggregationDepth} have no meaning here.
  */
 public class LinearRegression extends org.apache.spark.ml.regression.LinearRegression
-    implements ModeParams<LinearRegression> {
+    implements ModeParams<LinearRegression>, Incremental<LinearRegressionModel> {
   private static final long serialVersionUID = 1L;
 
   private @Nullable LinearRegressionModel initialModel;
@@ -102,12 +104,10 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     LinearModel model =
         new LinearModel(
             new SquaredLoss(), rows.modelWidth(initialModel != null), getFitIntercept());
-    double l2 = (1 - getElasticNetParam()) * getRegParam() / statistics.labelDeviation();
-    double l1 = getElasticNetParam() * getRegParam();
     return Fit.of(
             this,
             rows,
-            new Objective(model, new Regularizer(l2, l1)),
+            new Objective(model, regularizer(statistics.labelDeviation())),
             start(model, statistics.labelMean()))
         .map(
             fit ->
@@ -116,6 +116,12 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
                     dataset,
                     statistics.labels(),
                     fit));
+  }
+
+  private Regularizer regularizer(double labelDeviation) {
+    return new Regularizer(
+        (1 - getElasticNetParam()) * getRegParam() / labelDeviation,
+        getElasticNetParam() * getRegParam());
   }
 
   /** Without a model the mean of the labels. */
@@ -151,6 +157,17 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     LinearRegression copy = defaultCopy(extra);
     copy.initialModel = initialModel;
     return copy;
+  }
+
+  @Override
+  public Learnable learnable() {
+    Learnable.refuse(initialModel != null, "an initial model");
+    Learnable.refuse(getLoss().equals("huber"), "loss huber");
+    return Learnable.linear(
+        batch -> DatasetRows.of(this, batch, null),
+        numClasses -> new LinearModel(new SquaredLoss(), 1, getFitIntercept()),
+        getStandardization(),
+        labels -> regularizer(labels.unit()));
   }
 
   @Override

@@ -59,6 +59,11 @@ public final class PlannedRun {
     return plan;
   }
 
+  /** Returns the training rows in the plan's variables. */
+  public TrainingData data() {
+    return data;
+  }
+
   /** Returns true if {@link #train} can record the loss on validation rows or on test rows. */
   public boolean hasHeldOutRows() {
     return validationRows != null || testRows != null;

@@ -40,6 +40,7 @@ final class SlicedOptimizer {
     return (sum, from, to) -> {
       Slice slice = slices.computeIfAbsent(from, at -> firstSlice(weights, at, to));
       objective.addPenaltyGradient(slice.weights(), from, sum);
+      objective.addPriorGradient(weights, from, to, sum);
       optimizer.apply(slice, new Derivatives(null, sum, from, to, -from), stepSize, number);
       System.arraycopy(slice.weights(), 0, sum, from, to - from);
     };

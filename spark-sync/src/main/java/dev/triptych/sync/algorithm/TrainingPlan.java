@@ -121,7 +121,8 @@ public record TrainingPlan(
         model.parametersPerFeature(),
         model.curvatureBound(model.hasIntercepts() ? 0 : 1),
         objective::penaltyCurvature,
-        model.hasIntercepts());
+        model.hasIntercepts(),
+        objective.interceptCurvature());
   }
 
   /** Runs the algorithm on these workers, from the initial weights unless a point is given. */

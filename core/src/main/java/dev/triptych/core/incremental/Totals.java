@@ -1,0 +1,53 @@
+package dev.triptych.core.incremental;
+
+import dev.triptych.core.conditioning.Standardization;
+import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.IncrementalPlan;
+import java.util.Arrays;
+import java.util.stream.IntStream;
+
+/**
+ * The part of a learner's state that belongs to no single weight.
+ *
+ * @param numFeatures the size of the vectors; 0 for ratings, whose features are any IDs
+ * @param centered the ascending features from which their means are subtracted
+ * @param age the half-lives that have passed
+ * @param precision of the estimated prior
+ */
+@SuppressWarnings("ArrayRecordComponent")
+public record Totals(
+    int numFeatures,
+    int[] centered,
+    double[] means,
+    LabelMoments labels,
+    double age,
+    double precision) {
+  /** Returns the state before the first batch, whose columns are these features. */
+  public static Totals first(Model model, int numFeatures, long[] keys, FeatureStatistics columns) {
+    int[] centered = IncrementalPlan.centered(model, columns, numFeatures);
+    return new Totals(
+        numFeatures,
+        Arrays.stream(centered).map(j -> (int) keys[j]).toArray(),
+        Arrays.stream(centered).mapToDouble(columns::mean).toArray(),
+        new LabelMoments(0, 0, 0),
+        0,
+        IncrementalPlan.FIRST_PRECISION);
+  }
+
+  /** Returns the features that a batch needs even if it does not store them. */
+  public int[] required(Model model) {
+    return IncrementalPlan.isCoupled(model, numFeatures)
+        ? IntStream.range(0, numFeatures).toArray()
+        : centered;
+  }
+
+  /**
+   * Returns the change of variables of a model over these features, which include the centered
+   * ones.
+   */
+  Standardization change(Model model, long[] keys, double[] factors, double labelUnit) {
+    int[] columns = Arrays.stream(centered).map(j -> Arrays.binarySearch(keys, j)).toArray();
+    return Standardization.of(model, factors, columns, means, labelUnit);
+  }
+}

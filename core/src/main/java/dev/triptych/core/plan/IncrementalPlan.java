@@ -1,0 +1,156 @@
+package dev.triptych.core.plan;
+
+import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.WeightDecay;
+import dev.triptych.core.training.Decision;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * The decisions of incremental training. Each batch is then planned like any fit, with a {@link
+ * Prior} that stands for the earlier ones.
+ */
+public final class IncrementalPlan {
+  /** The precision of the Gaussian prior on linear weights before any batch has estimated it. */
+  public static final double FIRST_PRECISION = 1;
+
+  /** Keeps an intercept finite while only one class has occurred. */
+  public static final double INTERCEPT_PRECISION = 0.01;
+
+  /** Takes the place of early stopping, which would keep held-out rows from the model for good. */
+  public static final double FACTOR_PRECISION = 4;
+
+  /** Initial factors of ratings, in units of their deviation. Smaller ones need more epochs. */
+  public static final double RATING_FACTOR_SCALE = 0.1;
+
+  /** The full Hessian costs up to the square of this number for each row. */
+  private static final int MAX_COUPLED_WEIGHTS = 256;
+
+  private static final int MIN_ROWS_FOR_FREQUENCIES = 30;
+  private static final double MIN_PRECISION = 0.01;
+  private static final double MAX_PRECISION = 1000;
+
+  private IncrementalPlan() {}
+
+  /** Returns true if the state has the full Hessian, not only its diagonal. */
+  public static boolean isCoupled(Model model, int numFeatures) {
+    long numWeights = (long) numFeatures * model.parametersPerFeature();
+    return numFeatures > 0 && numWeights <= MAX_COUPLED_WEIGHTS;
+  }
+
+  /** Returns the columns of the first batch that are centered from then on: common and numeric. */
+  public static int[] centered(Model model, FeatureStatistics columns, int numFeatures) {
+    boolean absorbsMeans =
+        model instanceof FactorizationMachine machine
+            ? machine.hasIntercept() && machine.hasLinear()
+            : model.hasIntercepts();
+    boolean showsFrequencies =
+        columns.numRows() >= MIN_ROWS_FOR_FREQUENCIES || isCoupled(model, numFeatures);
+    return IntStream.range(0, absorbsMeans && showsFrequencies ? columns.numFeatures() : 0)
+        .filter(j -> 2 * columns.numNonZeros(j) > columns.numRows())
+        .filter(j -> !(columns.isIndicator(j) && columns.max(j) == 1))
+        .toArray();
+  }
+
+  /**
+   * Estimates the prior's precision by MacKay's evidence update (Bayesian interpolation, 1992).
+   *
+   * @param determined the sum over the weights of the data's share in their curvature
+   * @param squares the sum of their squares
+   * @param noise the variance of a label around its prediction; 1 unless the loss is squared
+   */
+  public static double precision(double determined, double squares, double noise) {
+    double estimate = squares > 0 ? determined / squares : FIRST_PRECISION;
+    return noise * Math.max(MIN_PRECISION, Math.min(MAX_PRECISION, estimate));
+  }
+
+  /** Returns the weight decay of a factorization without {@code regParam}, as in a single fit. */
+  public static WeightDecay weightDecay(
+      Model model, int numFeatures, double valuesPerRow, double labelDeviation) {
+    if (numFeatures == 0) {
+      return new WeightDecay(Safeguards.DECAY_FOR_RATINGS * labelDeviation, 0);
+    } else if (valuesPerRow > Safeguards.MAX_EMBEDDING_DENSITY * numFeatures) {
+      return WeightDecay.NONE;
+    }
+    return new WeightDecay(
+        model.labelKind() == LabelKind.BINARY
+            ? Safeguards.DECAY_FOR_CLASSES
+            : Safeguards.DECAY_FOR_NUMBERS * labelDeviation,
+        0);
+  }
+
+  /** Returns the request for a batch, which holds out no rows and has its penalty already. */
+  public static Request ofBatch(Request request) {
+    Generalization asked = request.generalization();
+    return request.with(
+        request.method(),
+        new Generalization(
+            asked.isFlexible(),
+            false,
+            0.0,
+            null,
+            true,
+            asked.isAlgorithmSet(),
+            asked.maxPasses(),
+            null));
+  }
+
+  /**
+   * Describes the training of a batch.
+   *
+   * @param precision of the estimated prior; 0 if the params give the penalty
+   * @param halfLife in batches
+   */
+  public static List<Decision> decisions(
+      List<Decision> ofFit,
+      Objective objective,
+      int numCentered,
+      double precision,
+      double halfLife) {
+    boolean isCoupled = Objects.requireNonNull(objective.prior()).coupling() != null;
+    List<Decision> lines = new ArrayList<>(ofFit);
+    lines.removeIf(line -> Set.of("Validation", "Features", "Penalty").contains(line.topic()));
+    lines.add(
+        new Decision(
+            "Features",
+            Choice.text("scaled by all batches so far, %d centered", numCentered),
+            "the first batch shows which are common and numeric"));
+    lines.add(
+        new Decision(
+            "Memory",
+            (isCoupled ? "the full" : "the diagonal of the") + " Hessian of earlier batches",
+            Choice.text(
+                "%s %d weights",
+                isCoupled ? "at most" : "the model can exceed", MAX_COUPLED_WEIGHTS)));
+    lines.add(
+        Double.isFinite(halfLife)
+            ? new Decision(
+                "Fading", "half-life of " + PlanText.number(halfLife) + " batches", Choice.SET)
+            : new Decision("Fading", "none", "no half-life is set"));
+    lines.add(
+        precision == 0
+            ? new Decision("Penalty", "as in a fit of all batches", "MLlib's params")
+            : new Decision(
+                "Penalty",
+                "Gaussian prior of precision " + PlanText.number(precision),
+                "estimated, because an unpenalized batch would overfit"));
+    if (objective.model() instanceof FactorizationMachine machine) {
+      lines.add(
+          new Decision(
+              "Factors",
+              Choice.text(
+                  "Gaussian prior of precision %s, weight decay %s",
+                  PlanText.number(FACTOR_PRECISION),
+                  PlanText.number(machine.weightDecay().ofFactors())),
+              "no rows are held out for early stopping"));
+    }
+    return lines;
+  }
+}

@@ -1,0 +1,64 @@
+"""Incremental training from daily batches or a stream."""
+
+from __future__ import annotations
+
+import os
+from typing import Any
+
+from pyspark.ml.wrapper import JavaParams
+from pyspark.sql import DataFrame, SparkSession
+from pyspark.sql.utils import is_remote
+
+
+def _classic_session() -> Any:
+    if is_remote():
+        raise RuntimeError("incremental training needs classic PySpark, not Spark Connect")
+    return SparkSession.active()
+
+
+class IncrementalLearner:
+    """Keeps a model current in a folder that outlives the process. Get one from an estimator's ``incremental``."""
+
+    def __init__(self, java_learner: Any) -> None:
+        self._java = java_learner
+
+    @classmethod
+    def load(cls, folder: str | os.PathLike[str]) -> IncrementalLearner:
+        """Returns the learner in a folder, with the params of its latest batch."""
+        return cls(_classic_session()._jvm.dev.triptych.ml.IncrementalLearner.load(os.fspath(folder)))
+
+    def setHalfLife(self, batches: float) -> IncrementalLearner:
+        """Lets the weight of earlier rows halve with every so many batches; infinity keeps it."""
+        self._java.setHalfLife(float(batches))
+        return self
+
+    def update(self, batch: DataFrame, batch_id: int) -> None:
+        """Scores a batch, learns from it and saves the result, unless it is empty or its ID has been learned.
+
+        Pass this method to ``foreachBatch``. If it raises an error, the model is unchanged.
+        """
+        if not hasattr(batch_id, "__index__"):
+            raise TypeError(f"batch_id: expected a whole number such as 20261228, got {batch_id!r}")
+        self._java.update(batch._jdf, batch_id.__index__())
+
+    def model(self) -> Any:
+        """Returns the latest complete model in the folder, as PySpark's own class."""
+        return JavaParams._from_java(self._java.model())
+
+    def history(self) -> DataFrame:
+        """Returns batchId, rows, newFeatures, loss (before the batch was learned) and seconds of the latest batches."""
+        return DataFrame(self._java.history(), _classic_session())
+
+    def explain(self) -> str:
+        """Returns the plan that the latest batch followed."""
+        return str(self._java.explain())
+
+
+class Incremental(JavaParams):
+    """An estimator that can learn from one batch after another."""
+
+    def incremental(self, folder: str | os.PathLike[str], halfLife: float | None = None) -> IncrementalLearner:
+        """Returns a learner with the current params, which continues the model in the folder if there is one."""
+        _classic_session()
+        learner = IncrementalLearner(self._to_java().incremental(os.fspath(folder)))
+        return learner if halfLife is None else learner.setHalfLife(halfLife)

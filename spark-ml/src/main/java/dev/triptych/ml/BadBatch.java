@@ -1,0 +1,91 @@
+package dev.triptych.ml;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.ml.history.LearnedBatch;
+import dev.triptych.ml.history.LearnerFolder;
+import dev.triptych.ml.history.Version;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.apache.commons.lang3.exception.ExceptionUtils;
+import org.apache.spark.SparkThrowable;
+import org.apache.spark.sql.AnalysisException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Recognizes the batches that a learner must not learn from. */
+final class BadBatch {
+  private static final Logger LOG = LoggerFactory.getLogger(BadBatch.class);
+
+  private BadBatch() {}
+
+  /** Returns a summary that does not depend on the order or the partitions of the rows. */
+  static String checksum(DatasetStatistics seen) {
+    long nonZeros =
+        IntStream.range(0, seen.features().numFeatures())
+            .mapToLong(seen.features()::numNonZeros)
+            .sum();
+    return String.format(
+        Locale.ROOT,
+        "%d rows, %d values, mean square of the labels %.7g, of the features %.7g",
+        seen.numRows(),
+        nonZeros,
+        seen.labels().meanSquaredNorm(),
+        seen.features().meanSquaredNorm());
+  }
+
+  /**
+   * Returns true if a batch with this ID has been learned. Only a streaming query may replay it
+   * with other rows, since it could not continue otherwise.
+   */
+  static boolean isReplay(
+      List<LearnedBatch> history, long id, DatasetStatistics seen, @Nullable String query) {
+    Optional<LearnedBatch> learned = history.stream().filter(batch -> batch.id() == id).findAny();
+    if (learned.isEmpty()) {
+      require(
+          history.size() < LearnerFolder.MAX_HISTORY
+              || history.stream().anyMatch(batch -> batch.id() < id),
+          "its ID is older than the history, so it may have been learned; use a higher ID for new rows");
+    } else if (!learned.get().checksum().equals(checksum(seen))) {
+      require(
+          query != null && query.equals(learned.get().query()),
+          "other rows have been learned under this ID; use a new ID, and in a stream keep the checkpointLocation or add an offset to the IDs");
+      LOG.warn(
+          "skipping batch {}, which was learned with other rows before the query restarted", id);
+    }
+    return learned.isPresent();
+  }
+
+  static void requireShape(Version latest, DatasetStatistics seen) {
+    require(
+        seen.numFeatures() == latest.totals().numFeatures(),
+        "expected vectors of size %d as before, got %d; hash new features into a fixed size, as FeatureHasher does",
+        latest.totals().numFeatures(),
+        seen.numFeatures());
+    require(
+        seen.classWeights().length <= latest.numClasses(),
+        "expected labels below %d as in the first batch, got %d; start in a new folder with all classes in the first batch or in the label's metadata",
+        latest.numClasses(),
+        seen.classWeights().length - 1);
+  }
+
+  /** Throws one line if the batch caused the failure, and otherwise the failure. Never returns. */
+  static RuntimeException rethrow(long id, Exception failure) {
+    for (Throwable cause : ExceptionUtils.getThrowables(failure)) {
+      if (cause instanceof IllegalArgumentException
+          || cause instanceof AnalysisException
+          || (cause instanceof SparkThrowable spark
+              && "USER_RAISED_EXCEPTION".equals(spark.getCondition()))) {
+        String reason =
+            InvalidInputException.firstLine(cause)
+                .replaceAll("^\\[\\S+] |^requirement failed: | SQLSTATE.*", "");
+        throw new InvalidInputException("batch " + id + " was not learned: " + reason);
+      }
+    }
+    return ExceptionUtils.rethrow(failure);
+  }
+}

@@ -1,0 +1,219 @@
+package dev.triptych.ml;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.incremental.BatchProblem;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.training.Decision;
+import dev.triptych.ml.history.LearnedBatch;
+import dev.triptych.ml.history.LearnerFolder;
+import dev.triptych.ml.history.Version;
+import dev.triptych.ml.recommendation.ALS;
+import dev.triptych.ml.regression.GeneralizedLinearRegression;
+import dev.triptych.spark.model.MllibModels;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.apache.spark.ml.PipelineStage;
+import org.apache.spark.ml.classification.Classifier;
+import org.apache.spark.ml.linalg.Vectors;
+import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.ml.regression.GeneralizedLinearRegressionModel;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.RowFactory;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.types.StructType;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a model current from one batch after another, in a folder that outlives the process. Get
+ * one from an estimator's {@code incremental}. Needs an active Spark session. Thread-safe.
+ *
+ * <pre>
+ * IncrementalLearner&lt;LogisticRegressionModel&gt; learner = new LogisticRegression().incremental(folder);
+ * stream.writeStream().foreachBatch(learner::update).start();
+ * </pre>
+ *
+ * @param <M> MLlib's class of the model
+ */
+public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
+  private static final Logger LOG = LoggerFactory.getLogger(IncrementalLearner.class);
+
+  private final ModeParams<?> params;
+  private final Learnable learnable;
+  private final LearnerFolder folder;
+  private @Nullable Double halfLife;
+
+  IncrementalLearner(Incremental<M> estimator, String path) {
+    params = (ModeParams<?>) estimator.copy(ParamMap.empty());
+    learnable = ((Incremental<?>) params).learnable();
+    for (String name :
+        List.of("checkpointDir", "resumeFrom", "validationIndicatorCol", "validationFraction")) {
+      Learnable.refuse(params.isSet(params.getParam(name)), name);
+    }
+    Learnable.refuse(params.isModelParallel(), "syncParallelism model");
+    folder = folder(path, true);
+  }
+
+  private static LearnerFolder folder(String path, boolean hasRows) {
+    return new LearnerFolder(path, SparkSession.active().sessionState().newHadoopConf(), hasRows);
+  }
+
+  /** Returns the learner in a folder, with the params of its latest batch. */
+  @SuppressWarnings("unchecked") // The caller knows what the folder has.
+  public static <M extends org.apache.spark.ml.Model<M>> IncrementalLearner<M> load(String path) {
+    return ((Incremental<M>) SavedParams.estimator(folder(path, false).requireVersion()))
+        .incremental(path);
+  }
+
+  /**
+   * Lets the weight of earlier rows halve with every so many batches; infinity keeps it. If not
+   * set, as for the latest batch in the folder, and at first infinite.
+   */
+  public synchronized IncrementalLearner<M> setHalfLife(double batches) {
+    require(batches >= 0.1, "halfLife: expected at least 0.1 batches, got %s", batches);
+    halfLife = batches;
+    return this;
+  }
+
+  /**
+   * Scores a batch, learns from it and saves the result, unless it is empty or its ID has been
+   * learned. If this throws, the model is unchanged.
+   *
+   * @throws IllegalArgumentException if the batch is invalid
+   * @throws IllegalStateException if another learner has written since this one did
+   */
+  public synchronized void update(Dataset<?> batch, long batchId) {
+    Version latest = folder.refreshToWrite();
+    if (latest != null) {
+      kind(latest);
+    }
+    long begin = System.nanoTime();
+    try {
+      ((PipelineStage) params).transformSchema(batch.schema());
+      LearnerBatch rows =
+          learnable.rows() == null
+              ? new RatingBatch((ALS) params, batch)
+              : LearnerBatch.of(learnable.rows().apply(batch));
+      Solver.with(batch, rows, open -> learn(open, batch, batchId, latest, begin));
+    } catch (Exception e) { // Spark throws checked exceptions without declaring them.
+      throw BadBatch.rethrow(batchId, e);
+    }
+  }
+
+  private boolean learn(
+      LearnerBatch rows, Dataset<?> batch, long id, @Nullable Version latest, long begin) {
+    // Also a replay is read, because Spark commits a stateful query only after that.
+    DatasetStatistics seen = rows.statistics();
+    String query = batch.sparkSession().sparkContext().getLocalProperty("sql.streaming.queryId");
+    if (seen.numRows() == 0 || BadBatch.isReplay(folder.history(), id, seen, query)) {
+      LOG.info("{}: skipping batch {}, which is empty or has been learned", folder, id);
+      return false;
+    }
+    int numClasses = latest != null ? latest.numClasses() : numClasses(seen, batch);
+    if (latest != null) {
+      BadBatch.requireShape(latest, seen);
+    }
+    Model kind = learnable.model().apply(numClasses);
+    Double given = halfLife != null || latest == null ? halfLife : latest.halfLife();
+    double fading = Objects.requireNonNullElse(given, Double.POSITIVE_INFINITY);
+    BatchTraining.Result result =
+        new BatchTraining(params, learnable, fading)
+            .train(rows, kind, latest == null ? null : latest.totals(), folder.rows());
+    BatchProblem.Update update = result.update();
+    LearnedBatch line =
+        new LearnedBatch(
+            id,
+            seen.numRows(),
+            update.numNewFeatures(),
+            latest == null ? null : (Double) update.loss(),
+            (double) (System.nanoTime() - begin) / 1e9,
+            BadBatch.checksum(seen),
+            query);
+    folder.append(
+        new Version(
+            Version.FORMAT,
+            latest == null ? 1 : latest.number() + 1,
+            0,
+            params.getClass().getName(),
+            SavedParams.of(params),
+            SavedParams.describe(params, kind),
+            numClasses,
+            SavedParams.lossName(kind),
+            Double.isFinite(fading) ? (Double) fading : null,
+            update.totals(),
+            result.plan(),
+            List.of(line)),
+        update.rows());
+    return true;
+  }
+
+  private int numClasses(DatasetStatistics seen, Dataset<?> batch) {
+    return params instanceof Classifier<?, ?, ?> classifier
+        ? Math.max(2, seen.numClasses(batch.schema().apply(classifier.getLabelCol())))
+        : 0;
+  }
+
+  /** Returns the estimator's model, which must be the one in the folder. */
+  private Model kind(Version saved) {
+    Model kind = learnable.model().apply(Math.max(2, saved.numClasses()));
+    String own = SavedParams.describe(params, kind);
+    require(
+        own.equals(saved.model()),
+        "%s has a model of %s, but this is %s; use the same params, or another folder",
+        folder,
+        saved.model(),
+        own);
+    return kind;
+  }
+
+  /** Returns the latest complete model in the folder, which another process may be writing to. */
+  @SuppressWarnings("unchecked") // The estimator's kind of model determines the class.
+  public synchronized M model() {
+    Version latest = folder.requireVersion();
+    long[] keys = folder.rows().keys();
+    Model trained = kind(latest).withNumFeatures(keys.length);
+    double[] weights = folder.rows().weights(trained, keys, latest.totals());
+    org.apache.spark.ml.Model<?> model;
+    if (params instanceof ALS als) {
+      model = RatingBatch.model(als.uid(), als.getRank(), keys, weights, SparkSession.active());
+    } else {
+      int[] features = Arrays.stream(keys).mapToInt(key -> (int) key).toArray();
+      model =
+          params instanceof GeneralizedLinearRegression
+              ? new GeneralizedLinearRegressionModel(
+                  params.uid(),
+                  Vectors.dense(Arrays.copyOf(weights, keys.length)),
+                  trained.hasIntercepts() ? weights[keys.length] : 0)
+              : MllibModels.of(params.uid(), trained, weights).orElseThrow();
+      model = MllibModels.widened(model, features, latest.totals().numFeatures());
+    }
+    return (M) params.copyValues(model, ParamMap.empty());
+  }
+
+  /**
+   * Returns the latest 10,000 batches, in the order in which they were learned. The columns are
+   * {@code batchId}, {@code rows}, {@code newFeatures}, {@code loss} (before the batch was learned;
+   * null for the first) and {@code seconds}.
+   */
+  public synchronized Dataset<Row> history() {
+    folder.refresh();
+    return SparkSession.active()
+        .createDataFrame(
+            folder.history().stream()
+                .map(
+                    b ->
+                        RowFactory.create(b.id(), b.rows(), b.newFeatures(), b.loss(), b.seconds()))
+                .toList(),
+            StructType.fromDDL(
+                "batchId long, rows long, newFeatures int, loss double, seconds double"));
+  }
+
+  /** Returns the plan that the latest batch followed. */
+  public synchronized String explain() {
+    return Decision.text(folder.requireVersion().plan());
+  }
+}

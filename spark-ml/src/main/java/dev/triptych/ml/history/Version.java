@@ -1,0 +1,53 @@
+package dev.triptych.ml.history;
+
+import dev.triptych.core.incremental.Totals;
+import dev.triptych.core.training.Decision;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The header of one file in a learner's folder.
+ *
+ * @param number the batches learned so far
+ * @param snapshot the number of the latest version that has all features; the later ones have only
+ *     those of their batch
+ * @param estimator its class
+ * @param params those that were set, as MLlib's JSON
+ * @param model what must stay the same in all versions
+ * @param lossName such as {@code log loss}
+ * @param halfLife in batches; null without fading
+ * @param plan of the latest batch
+ * @param history of a snapshot; any other version has only its own batch
+ */
+public record Version(
+    int format,
+    long number,
+    long snapshot,
+    String estimator,
+    Map<String, String> params,
+    String model,
+    int numClasses,
+    String lossName,
+    @Nullable Double halfLife,
+    Totals totals,
+    List<Decision> plan,
+    List<LearnedBatch> history) {
+  public static final int FORMAT = 1;
+
+  Version with(long otherSnapshot, List<LearnedBatch> batches) {
+    return new Version(
+        format,
+        number,
+        otherSnapshot,
+        estimator,
+        params,
+        model,
+        numClasses,
+        lossName,
+        halfLife,
+        totals,
+        plan,
+        batches);
+  }
+}
