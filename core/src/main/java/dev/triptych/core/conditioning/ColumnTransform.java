@@ -124,25 +124,28 @@ final class ColumnTransform implements Serializable {
   /** Merges the stored columns of each row with the centered ones. */
   private ExampleBlock applySparse(ExampleBlock block, double[] labels) {
     int[] offsets = new int[labels.length + 1];
-    IntStream.Builder columns = IntStream.builder();
-    DoubleStream.Builder values = DoubleStream.builder();
+    int[] columns =
+        new int[Math.toIntExact(block.numStored() + (long) labels.length * centered.length)];
+    double[] values = new double[columns.length];
     for (int r = 0; r < labels.length; r++) {
-      offsets[r + 1] = offsets[r];
-      int length = block.rowLength(r);
-      int k = 0;
-      int c = 0;
-      while (k < length || c < centered.length) {
-        int stored = k < length ? block.columnAt(r, k) : Integer.MAX_VALUE;
+      // The row is copied behind room for the centered columns, and merged forward in place.
+      int next = offsets[r];
+      int k = next + centered.length;
+      int end = k + block.rowLength(r);
+      block.copyRow(r, columns, values, k);
+      for (int c = 0; k < end || c < centered.length; next++) {
+        int stored = k < end ? columns[k] : Integer.MAX_VALUE;
         int shifted = c < centered.length ? centered[c] : Integer.MAX_VALUE;
         int j = Math.min(stored, shifted);
-        double value = j == stored ? block.valueAt(r, k++) : 0;
+        double value = j == stored ? values[k++] : 0;
         double mean = j == shifted ? means[c++] : 0;
-        columns.add(j);
-        values.add((value - mean) * factors[j]);
-        offsets[r + 1]++;
+        columns[next] = j;
+        values[next] = (value - mean) * factors[j];
       }
+      offsets[r + 1] = next;
     }
+    int size = offsets[labels.length];
     return ExampleBlock.sparse(
-        factors.length, labels, offsets, columns.build().toArray(), values.build().toArray());
+        factors.length, labels, offsets, Arrays.copyOf(columns, size), Arrays.copyOf(values, size));
   }
 }

@@ -381,6 +381,11 @@ public final class ExampleBlock implements Serializable {
     rows().copyRow(row, columns, values, 0);
   }
 
+  /** The same to a position in them. */
+  public void copyRow(int row, int[] columns, double[] values, int at) {
+    rows().copyRow(row, columns, values, at);
+  }
+
   /** ‖x‖² of a row. */
   public double squaredNorm(int row) {
     double sum = 0;

@@ -32,7 +32,7 @@ public record Totals(
         Arrays.stream(centered).mapToDouble(columns::mean).toArray(),
         new LabelMoments(0, 0, 0),
         0,
-        IncrementalPlan.FIRST_PRECISION);
+        IncrementalPlan.firstPrecision(columns));
   }
 
   /** Returns the features that a batch needs even if it does not store them. */

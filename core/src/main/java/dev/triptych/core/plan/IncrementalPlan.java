@@ -18,9 +18,6 @@ import java.util.stream.IntStream;
  * Prior} that stands for the earlier ones.
  */
 public final class IncrementalPlan {
-  /** The precision of the Gaussian prior on linear weights before any batch has estimated it. */
-  public static final double FIRST_PRECISION = 1;
-
   /** Keeps an intercept finite while only one class has occurred. */
   public static final double INTERCEPT_PRECISION = 0.01;
 
@@ -60,6 +57,14 @@ public final class IncrementalPlan {
   }
 
   /**
+   * Returns the precision of the Gaussian prior on linear weights before any batch has estimated
+   * it. Scores then have a prior standard deviation of at most 2.
+   */
+  public static double firstPrecision(FeatureStatistics columns) {
+    return Math.max(1, (double) columns.numStored() / (double) columns.numRows() / 4);
+  }
+
+  /**
    * Estimates the prior's precision by MacKay's evidence update (Bayesian interpolation, 1992).
    *
    * @param determined the sum over the weights of the data's share in their curvature
@@ -67,7 +72,7 @@ public final class IncrementalPlan {
    * @param noise the variance of a label around its prediction; 1 unless the loss is squared
    */
   public static double precision(double determined, double squares, double noise) {
-    double estimate = squares > 0 ? determined / squares : FIRST_PRECISION;
+    double estimate = squares > 0 ? determined / squares : 1;
     return noise * Math.max(MIN_PRECISION, Math.min(MAX_PRECISION, estimate));
   }
 
