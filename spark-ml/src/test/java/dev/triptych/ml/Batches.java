@@ -5,12 +5,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.TimeoutException;
 import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.ml.linalg.SQLDataTypes;
 import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.RowFactory;
+import org.apache.spark.sql.streaming.StreamingQuery;
+import org.apache.spark.sql.streaming.Trigger;
 import org.apache.spark.sql.types.StructType;
 
 /** Generated batches for incremental learners. */
@@ -22,6 +25,10 @@ final class Batches {
 
   /** Clicks on one of 50 and one of {@code numRare} features, spread over vectors of any size. */
   static Dataset<Row> clicks(int numRows, int size, int numRare, double sign, long seed) {
+    return of(clickRows(numRows, size, numRare, sign, seed));
+  }
+
+  static List<Row> clickRows(int numRows, int size, int numRare, double sign, long seed) {
     Random random = new Random(seed);
     List<Row> rows = new ArrayList<>();
     for (int i = 0; i < numRows; i++) {
@@ -32,7 +39,7 @@ final class Batches {
       double label = random.nextDouble() < 1 / (1 + Math.exp(-score)) ? 1 : 0;
       rows.add(RowFactory.create(label, Vectors.sparse(size, features, new double[] {1, 1})));
     }
-    return of(rows);
+    return rows;
   }
 
   static Dataset<Row> of(List<Row> rows) {
@@ -46,6 +53,20 @@ final class Batches {
             rows ->
                 all.sparkSession().createDataFrame(new ArrayList<>(rows), all.schema()).coalesce(1))
         .toList();
+  }
+
+  /** Starts a query that learns one file of the folder {@code in} at a time, until none is left. */
+  static StreamingQuery stream(Path folder, IncrementalLearner<?> learner) throws TimeoutException {
+    return SparkSessions.local2()
+        .readStream()
+        .schema(SCHEMA)
+        .option("maxFilesPerTrigger", 1)
+        .parquet(folder + "/in")
+        .writeStream()
+        .option("checkpointLocation", folder + "/offsets")
+        .trigger(Trigger.AvailableNow())
+        .foreachBatch(learner::update)
+        .start();
   }
 
   /** Learns the batches, each in a new learner, as daily jobs do. */

@@ -149,7 +149,14 @@ public final class BatchProblem {
           centered >= 0 ? batchWeight : squares > 0 ? squares / columns.meanSquareOfNonZeros(k) : 0;
       rows[k][SUM] += batchWeight * mean;
       rows[k][SQUARES] += squares;
+      requireFinite(rows[k][SQUARES] + totals.labels().variance());
     }
+  }
+
+  private static void requireFinite(double value) {
+    require(
+        Double.isFinite(value),
+        "expected values whose squares are finite; rescale the features and labels");
   }
 
   private double meanSquare(int k) {
@@ -312,9 +319,7 @@ public final class BatchProblem {
     Map<Long, double[]> changed = new HashMap<>(2 * rows.length);
     for (int k = 0; k < rows.length; k++) {
       for (double value : rows[k]) {
-        require(
-            Double.isFinite(value),
-            "expected values whose squares are finite; rescale the features and labels");
+        requireFinite(value);
       }
       changed.put(k < keys.length ? keys[k] : SHARED, rows[k]);
     }

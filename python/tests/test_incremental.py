@@ -1,0 +1,43 @@
+import re
+from pathlib import Path
+
+import pytest
+from conftest import REMOTE, classic_only
+from pyspark.errors import IllegalArgumentException
+from pyspark.ml.classification import LogisticRegressionModel
+
+from triptych.ml import IncrementalLearner
+from triptych.ml.classification import LogisticRegression
+
+
+@classic_only
+def test_the_documented_programs_run(spark, tmp_path):
+    text = (Path(__file__).parents[2] / "docs" / "incremental.md").read_text(encoding="utf-8")
+    names = {}
+
+    for program in re.findall(r"```python\n(.*?)```", text, re.DOTALL):
+        exec(program.replace('"/tmp/', f'"{tmp_path}/'), names)
+
+    daily, streamed = (IncrementalLearner.load(tmp_path / name).history().collect() for name in ("daily", "streamed"))
+    assert [row.batchId for row in daily] == [20261201, 20261202, 20261203]
+    assert [row.rows for row in streamed] == [2000, 2000]
+    assert daily[2].loss < daily[1].loss < 0.69
+    assert type(names["model"]) is LogisticRegressionModel
+
+
+@classic_only
+def test_a_bad_batch_is_one_line(data, tmp_path):
+    learner = LogisticRegression(predictionCol="guess").incremental(tmp_path)
+    learner.update(data, 1)
+
+    with pytest.raises(IllegalArgumentException, match="^batch 2 was not learned: expected labels below 2[^\n]*$"):
+        learner.update(data.selectExpr("label + 1 AS label", "features"), 2)
+    with pytest.raises(TypeError, match="expected a whole number"):
+        learner.update(data, "2026-12-28")
+    assert IncrementalLearner.load(tmp_path).model().transform(data).where("guess != label").count() == 0
+
+
+@pytest.mark.skipif(not REMOTE, reason="needs Spark Connect")
+def test_spark_connect_is_refused(spark, tmp_path):
+    with pytest.raises(RuntimeError, match="needs classic PySpark"):
+        LogisticRegression().incremental(tmp_path)

@@ -1,0 +1,141 @@
+package dev.triptych.ml;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.triptych.ml.classification.LogisticRegression;
+import dev.triptych.testing.JavaProcess;
+import dev.triptych.testing.SparkSessions;
+import java.io.File;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.LongStream;
+import org.apache.commons.io.FileUtils;
+import org.apache.spark.ml.classification.LogisticRegressionModel;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.streaming.StreamingQuery;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A learner under crashes, and over a long time. */
+@Tag("drill")
+@Tag("extended")
+class IncrementalDrillIT {
+  private static final int NUM_FILES = 60;
+
+  @TempDir Path folder;
+
+  /** A streaming job, whose arguments are its folder and its mode. */
+  public static final class Driver {
+    private Driver() {}
+
+    public static void main(String[] arguments) throws Exception {
+      SparkSessions.local2();
+      Path home = Path.of(arguments[0]);
+      StreamingQuery query = Batches.stream(home, learner(home.resolve("model"), arguments[1]));
+      System.exit(query.awaitTermination(300_000) ? 0 : 1);
+    }
+  }
+
+  private static IncrementalLearner<LogisticRegressionModel> learner(Path folder, String mode) {
+    return new LogisticRegression()
+        .setMode(mode)
+        .setSeed(1)
+        .incremental(folder.toString())
+        .setHalfLife(20);
+  }
+
+  /** Each file has its own number of rows. */
+  @ParameterizedTest
+  @ValueSource(strings = {"sync", "async"})
+  void aDriverThatIsKilledTenTimesLearnsEachBatchOnce(String mode) throws Exception {
+    for (int file = 0; file < NUM_FILES; file++) {
+      Batches.clicks(300 + file, 1 << 20, 3000, 1, file)
+          .write()
+          .mode("append")
+          .parquet(folder + "/in");
+    }
+    IncrementalLearner<LogisticRegressionModel> reader = learner(folder.resolve("model"), mode);
+    JavaProcess.Builder driver =
+        JavaProcess.of("stream", Driver.class.getName()).arguments(folder.toString(), mode);
+    Random random = new Random(1);
+
+    for (int kill = 0; kill < 10; kill++) {
+      long learned = reader.history().collectAsList().size();
+      try (JavaProcess process = driver.start()) {
+        Awaitility.await()
+            .atMost(Duration.ofMinutes(2))
+            .pollInterval(Duration.ofMillis(20))
+            .until(() -> reader.history().collectAsList().size() > learned);
+        Thread.sleep(kill % 3 == 0 ? 0 : random.nextInt(600)); // 0 is before Spark's own commit.
+        assertThat(process.isAlive()).isTrue();
+      }
+    }
+    try (JavaProcess process = driver.start()) {
+      assertThat(process.awaitExit(Duration.ofMinutes(5))).as(process.output()).isZero();
+    }
+
+    assertThat(reader.history().collectAsList())
+        .extracting(row -> List.of(row.getLong(0), row.getLong(1)))
+        .containsExactlyElementsOf(
+            LongStream.range(0, NUM_FILES).mapToObj(id -> List.of(id, 300 + id)).toList());
+    if (mode.equals("sync")) {
+      FileUtils.deleteDirectory(folder.resolve("offsets").toFile());
+      IncrementalLearner<LogisticRegressionModel> undisturbed =
+          learner(folder.resolve("undisturbed"), mode);
+      assertThat(Batches.stream(folder, undisturbed).awaitTermination(300_000)).isTrue();
+      assertThat(reader.model().coefficients()).isEqualTo(undisturbed.model().coefficients());
+      assertThat(reader.model().intercept()).isEqualTo(undisturbed.model().intercept());
+    }
+  }
+
+  @Test
+  void heapThreadsAndDiskStayFlatOverAThousandBatches() throws Exception {
+    // Spark's own record of jobs would otherwise grow for a while.
+    Map<String, String> forgetful =
+        Map.of(
+            "spark.ui.retainedJobs",
+            "10",
+            "spark.ui.retainedStages",
+            "10",
+            "spark.sql.ui.retainedExecutions",
+            "10");
+    try (SparkSession spark = SparkSessions.local2(forgetful)) {
+      IncrementalLearner<LogisticRegressionModel> learner = learner(folder, "async");
+      File scratch = spark.sparkContext().env().blockManager().diskBlockManager().localDirs()[0];
+      long[][] usage = new long[5][3];
+      for (int id = 0; id < 1000; id++) {
+        learner.update(
+            spark.createDataFrame(Batches.clickRows(1000, 1 << 24, 20_000, 1, id), Batches.SCHEMA),
+            id);
+        long[] period = usage[id / 200];
+        period[0] = Math.max(period[0], FileUtils.sizeOfDirectory(folder.toFile()));
+        if (id % 200 == 199) {
+          for (int k = 0; k < 3; k++) {
+            System.gc();
+            Thread.sleep(1000); // Spark's cleaner follows a collection.
+          }
+          period[0] += FileUtils.sizeOfDirectory(scratch);
+          period[1] = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+          period[2] = ManagementFactory.getThreadMXBean().getThreadCount();
+        }
+      }
+
+      String shown = Arrays.deepToString(usage);
+      System.err.println("XX " + shown);
+      assertThat((double) usage[4][0])
+          .as("disk in " + shown)
+          .isLessThan(1.2 * (double) usage[1][0]);
+      assertThat(usage[4][1]).as("heap in " + shown).isLessThan(usage[1][1] + 5_000_000);
+      assertThat(usage[4][2]).as("threads in " + shown).isLessThan(usage[1][2] + 10);
+    }
+  }
+}

@@ -1,0 +1,201 @@
+package dev.triptych.ml;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.ml.classification.FMClassifier;
+import dev.triptych.ml.classification.LogisticRegression;
+import dev.triptych.ml.recommendation.ALS;
+import dev.triptych.ml.regression.LinearRegression;
+import dev.triptych.testing.KeyedFileSystem;
+import dev.triptych.testing.SparkSessions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.spark.ml.classification.LogisticRegressionModel;
+import org.apache.spark.ml.linalg.Vector;
+import org.apache.spark.ml.linalg.Vectors;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.RowFactory;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.functions;
+import org.apache.spark.sql.streaming.StreamingQuery;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a learner promises about batches and its folder. */
+class IncrementalLearnerIT {
+  private static final int SIZE = 1 << 20;
+
+  @TempDir Path folder;
+
+  @BeforeAll
+  static void startSpark() {
+    SparkSessions.local2();
+  }
+
+  private IncrementalLearner<LogisticRegressionModel> learner() {
+    return new LogisticRegression().setSeed(1).incremental(folder.toString());
+  }
+
+  private static Dataset<Row> batch(int seed) {
+    return Batches.clicks(200, SIZE, 2000, 1, seed);
+  }
+
+  private static List<Long> ids(IncrementalLearner<?> learner) {
+    return learner.history().collectAsList().stream().map(row -> row.getLong(0)).toList();
+  }
+
+  private List<String> files() throws IOException {
+    try (Stream<Path> all = Files.list(folder)) {
+      return all.map(file -> file.getFileName().toString()).sorted().toList();
+    }
+  }
+
+  @Test
+  void aBatchIsScoredByTheModelBeforeIt() {
+    IncrementalLearner<LogisticRegressionModel> learner = learner();
+    learner.update(batch(1), 20261227);
+    LogisticRegressionModel before = learner.model();
+
+    learner.update(batch(2), 20261228);
+
+    List<Row> history = learner.history().collectAsList();
+    assertThat(history.get(0).<Double>getAs("loss")).isNull();
+    assertThat(history.get(1).<Double>getAs("loss"))
+        .isCloseTo(Clicks.logLoss(before, batch(2)), within(1e-12));
+    assertThat(history.get(1).<Long>getAs("rows")).isEqualTo(200);
+    assertThat(history.get(1).<Integer>getAs("newFeatures"))
+        .isEqualTo(
+            learner.model().coefficients().numNonzeros() - before.coefficients().numNonzeros())
+        .isPositive();
+    assertThat(learner.explain())
+        .contains("sync, lbfgs", "the diagonal of the Hessian", "Gaussian prior");
+  }
+
+  @Test
+  void eachIdCountsOnceInAnyOrder() {
+    learner().update(batch(1), 1);
+    learner().update(batch(3), 3);
+    learner().update(batch(2), 2);
+    Vector learned = learner().model().coefficients();
+
+    learner().update(batch(1).repartition(2), 1);
+    learner().update(batch(4).limit(0), 4);
+
+    assertThat(ids(learner())).containsExactly(1L, 3L, 2L);
+    assertThat(learner().model().coefficients()).isEqualTo(learned);
+  }
+
+  @Test
+  void aBadBatchGetsOneLineAndChangesNothing() throws IOException {
+    IncrementalLearner<LogisticRegressionModel> learner = learner();
+    learner.update(batch(1), 1);
+    List<String> files = files();
+    Vector huge = Vectors.sparse(SIZE, new int[] {3}, new double[] {1e200});
+    Map<String, Dataset<Row>> bad =
+        Map.of(
+            "Labels MUST NOT be Null or NaN",
+                batch(2).withColumn("label", functions.lit(Double.NaN)),
+            "expected labels below 2", batch(2).withColumn("label", functions.lit(2.0)),
+            "expected vectors of size 1048576 as before, got 1000",
+                Batches.clicks(9, 1000, 9, 1, 2),
+            "features", batch(2).drop("features"),
+            "squares are finite", Batches.of(List.of(RowFactory.create(1.0, huge))));
+
+    bad.forEach(
+        (reason, batch) ->
+            assertThatThrownBy(() -> learner.update(batch, 2))
+                .isInstanceOf(InvalidInputException.class)
+                .hasMessageStartingWith("batch 2 was not learned: ")
+                .hasMessageContaining(reason)
+                .hasMessageNotContaining("\n"));
+    assertThatThrownBy(() -> learner.update(batch(2), 1))
+        .hasMessageContaining("other rows have been learned under this ID");
+
+    assertThat(files()).isEqualTo(files);
+    learner.update(batch(2), 2);
+    assertThat(learner.model().coefficients())
+        .isEqualTo(
+            Batches.learn(
+                    new LogisticRegression().setSeed(1),
+                    folder.resolve("undisturbed"),
+                    List.of(batch(1), batch(2)))
+                .coefficients());
+  }
+
+  @Test
+  void aSecondWriterFencesOffTheFirst() {
+    IncrementalLearner<LogisticRegressionModel> first = learner();
+    first.update(batch(1), 1);
+    learner().update(batch(2), 2);
+
+    assertThat(ids(first)).containsExactly(1L, 2L);
+    assertThatThrownBy(() -> first.update(batch(3), 3))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("another learner has written to this folder");
+    assertThat(ids(learner())).containsExactly(1L, 2L);
+  }
+
+  @Test
+  void anotherKindOfModelAndUnsupportedParamsAreRefused() {
+    assertThatThrownBy(learner()::model).hasMessageContaining("no batch has been learned here yet");
+    learner().update(batch(1), 1);
+
+    assertThatThrownBy(() -> new FMClassifier().incremental(folder.toString()).update(batch(2), 2))
+        .hasMessageContaining(
+            "has a model of LogisticRegression (log loss, with intercept), but this is FMClassifier");
+    assertThatThrownBy(() -> new ALS().setImplicitPrefs(true).incremental(folder.toString()))
+        .hasMessageContaining("does not support implicitPrefs");
+    assertThatThrownBy(
+            () -> new LinearRegression().setValidationFraction(0.1).incremental(folder.toString()))
+        .hasMessageContaining("does not support validationFraction");
+  }
+
+  @Test
+  void aLoadedLearnerHasTheParamsAndASessionsCredentials() {
+    SparkSession session = SparkSessions.local2().newSession();
+    KeyedFileSystem.SETTINGS.forEach(session.conf()::set);
+    session.conf().set(KeyedFileSystem.KEY, "secret");
+    String url = KeyedFileSystem.url(folder);
+
+    LogisticRegressionModel model =
+        session.withActive(
+            () -> {
+              new LogisticRegression()
+                  .setPredictionCol("click")
+                  .setThreshold(0.2)
+                  .incremental(url)
+                  .update(batch(1), 1);
+              return IncrementalLearner.<LogisticRegressionModel>load(url).model();
+            });
+
+    assertThat(model.getThreshold()).isEqualTo(0.2);
+    assertThat(model.transform(batch(2)).columns()).contains("click");
+  }
+
+  @Test
+  void aStreamLearnsEachFileOnce() throws Exception {
+    for (int file = 0; file < 3; file++) {
+      batch(file).write().mode("append").parquet(folder + "/in");
+    }
+    IncrementalLearner<LogisticRegressionModel> learner =
+        new LogisticRegression().setMode("async").incremental(folder + "/model");
+
+    for (int start = 0; start < 2; start++) {
+      StreamingQuery query = Batches.stream(folder, learner);
+      assertThat(query.awaitTermination(60_000)).isTrue();
+      Files.delete(folder.resolve("offsets/commits/2")); // As if the driver had died just before.
+      Files.delete(folder.resolve("offsets/commits/.2.crc"));
+    }
+
+    assertThat(ids(learner)).containsExactly(0L, 1L, 2L);
+  }
+}

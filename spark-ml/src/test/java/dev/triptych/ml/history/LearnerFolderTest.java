@@ -1,0 +1,140 @@
+package dev.triptych.ml.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.incremental.FeatureRows;
+import dev.triptych.core.incremental.LabelMoments;
+import dev.triptych.core.incremental.Totals;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.apache.commons.io.FileUtils;
+import org.apache.hadoop.conf.Configuration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LearnerFolderTest {
+  private static final Configuration HADOOP = new Configuration();
+
+  @TempDir Path folder;
+
+  private LearnerFolder open() {
+    return new LearnerFolder(folder.toString(), HADOOP, true);
+  }
+
+  /** Adds a version that sets some keys to its number. */
+  private static void append(LearnerFolder writer, LongStream keys) {
+    Version latest = writer.refreshToWrite();
+    append(writer, latest == null ? 1 : latest.number() + 1, keys);
+  }
+
+  private static void append(LearnerFolder writer, long number, LongStream keys) {
+    FeatureRows rows = new FeatureRows();
+    keys.forEach(key -> rows.byKey().put(key, new double[] {number}));
+    Totals totals = new Totals(1, new int[0], new double[0], new LabelMoments(1, 0, 0), 0, 1);
+    List<LearnedBatch> history = List.of(new LearnedBatch(number, 1, 0, null, 0, "", null));
+    writer.append(
+        new Version(
+            Version.FORMAT, number, 0, "", Map.of(), "", 2, "", null, totals, List.of(), history),
+        rows);
+  }
+
+  private long size() {
+    return FileUtils.sizeOfDirectory(folder.toFile());
+  }
+
+  @Test
+  void aSmallBatchWritesLittleAndOldVersionsArePruned() {
+    LearnerFolder writer = open();
+    append(writer, LongStream.range(0, 2000));
+    long whole = size();
+    append(writer, LongStream.range(0, 10));
+    assertThat(size() - whole).isLessThan(whole / 20);
+
+    for (int k = 0; k < 100; k++) {
+      append(writer, LongStream.range(20 * k, 20 * k + 20));
+    }
+
+    assertThat(size()).isLessThan(4 * whole);
+    LearnerFolder reader = open();
+    assertThat(reader.requireVersion().number()).isEqualTo(102);
+    assertThat(reader.history())
+        .extracting(LearnedBatch::id)
+        .containsExactlyElementsOf(LongStream.rangeClosed(1, 102).boxed().toList());
+    assertThat(reader.rows().byKey())
+        .hasSize(2000)
+        .allSatisfy((key, row) -> assertThat(row).containsExactly((double) (key / 20 + 3)));
+  }
+
+  @Test
+  void aReaderSeesOnlyCompleteVersionsWhileAnotherWrites() throws Exception {
+    LearnerFolder writer = open();
+    append(writer, LongStream.range(0, 500));
+    CompletableFuture<Void> writing =
+        CompletableFuture.runAsync(
+            () -> IntStream.range(0, 40).forEach(k -> append(writer, LongStream.range(0, 300))));
+
+    LearnerFolder reader = open();
+    do {
+      double number = (double) reader.requireVersion().number();
+      assertThat(reader.rows().byKey())
+          .hasSize(500)
+          .allSatisfy((key, row) -> assertThat(row[0]).isEqualTo(key < 300 ? number : 1));
+    } while (!writing.isDone());
+    writing.get(10, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void ofTwoWritersThatStartedFromOneVersionTheLaterFailsAndKeepsItsState() {
+    LearnerFolder first = open();
+    LearnerFolder second = open();
+    append(first, LongStream.of(1));
+    second.refreshToWrite();
+    append(first, LongStream.of(2));
+
+    assertThatThrownBy(() -> append(second, 2, LongStream.of(3)))
+        .hasMessageContaining("another learner");
+
+    assertThat(second.rows().byKey()).containsOnlyKeys(1L);
+    second.refresh();
+    assertThat(second.rows().byKey()).containsOnlyKeys(1L, 2L);
+  }
+
+  @Test
+  void whatACrashedWriterLeftIsIgnoredAndRemoved() throws IOException {
+    append(open(), LongStream.of(1));
+    Path left = Files.writeString(folder.resolve(".unfinished-0000000002-a"), "TRP");
+
+    append(open(), LongStream.of(2));
+
+    assertThat(left).doesNotExist();
+    assertThat(open().requireVersion().number()).isEqualTo(2);
+  }
+
+  @Test
+  void everyDamagedByteIsReported() throws IOException {
+    append(open(), LongStream.of(1, 2));
+    Path file = folder.resolve("version-0000000001");
+    byte[] whole = Files.readAllBytes(file);
+
+    for (int at = 0; at < whole.length; at++) {
+      byte[] flipped = whole.clone();
+      flipped[at] ^= 0x10;
+      for (byte[] damaged : List.of(flipped, Arrays.copyOf(whole, at))) {
+        Files.write(file, damaged);
+        assertThatThrownBy(open()::refresh)
+            .isInstanceOf(InvalidInputException.class)
+            .hasMessageContaining("version-0000000001 is damaged");
+      }
+    }
+  }
+}
