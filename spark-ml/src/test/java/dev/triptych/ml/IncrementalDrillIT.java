@@ -130,7 +130,6 @@ class IncrementalDrillIT {
       }
 
       String shown = Arrays.deepToString(usage);
-      System.err.println("XX " + shown);
       assertThat((double) usage[4][0])
           .as("disk in " + shown)
           .isLessThan(1.2 * (double) usage[1][0]);

@@ -47,6 +47,7 @@ public final class BatchProblem {
   private final Standardization change;
   private final Objective objective;
   private final boolean estimatesPrior;
+  private final double factorPrecision;
   // By parameter: the weights that score the batch, and the L2 penalty on the sum of all losses.
   private final double[] before;
   private final double[] ridge;
@@ -111,6 +112,7 @@ public final class BatchProblem {
 
     Regularizer regularizer = penalty.regularizer().apply(labels);
     estimatesPrior = regularizer.isNone();
+    factorPrecision = IncrementalPlan.factorPrecision(model, batch.columns);
     double[] penalized = new double[keys.length];
     Arrays.setAll(penalized, k -> factors[k] * (penalty.isStandardized() ? deviation(k) : 1));
     ridge = new double[size];
@@ -175,9 +177,7 @@ public final class BatchProblem {
     }
     double unit = change.unit(p) / factors[k] / change.labelUnit() * penalized[k];
     double precision =
-        isFactor(model, p)
-            ? IncrementalPlan.FACTOR_PRECISION
-            : estimatesPrior ? totals.precision() : 0;
+        isFactor(model, p) ? factorPrecision : estimatesPrior ? totals.precision() : 0;
     return l2 * totals.labels().weight() * unit * unit
         + precision * meanWeight * meanSquare(k) * factors[k] * factors[k];
   }
@@ -254,6 +254,7 @@ public final class BatchProblem {
         objective,
         totals.centered().length,
         estimatesPrior ? totals.precision() : 0,
+        factorPrecision,
         halfLife);
   }
 

@@ -21,9 +21,6 @@ public final class IncrementalPlan {
   /** Keeps an intercept finite while only one class has occurred. */
   public static final double INTERCEPT_PRECISION = 0.01;
 
-  /** Takes the place of early stopping, which would keep held-out rows from the model for good. */
-  public static final double FACTOR_PRECISION = 4;
-
   /** Initial factors of ratings, in units of their deviation. Smaller ones need more epochs. */
   public static final double RATING_FACTOR_SCALE = 0.1;
 
@@ -62,6 +59,17 @@ public final class IncrementalPlan {
    */
   public static double firstPrecision(FeatureStatistics columns) {
     return Math.max(1, (double) columns.numStored() / (double) columns.numRows() / 4);
+  }
+
+  /**
+   * Returns the precision of the prior on factors. It takes the place of early stopping, which
+   * would keep held-out rows from the model for good. The sum of a row's interactions then has a
+   * prior standard deviation of at most 2.
+   */
+  public static double factorPrecision(Model model, FeatureStatistics columns) {
+    int numFactors = model instanceof FactorizationMachine machine ? machine.numFactors() : 0;
+    return Math.max(
+        4, (double) columns.numStored() / (double) columns.numRows() * Math.sqrt(numFactors / 8.0));
   }
 
   /**
@@ -118,6 +126,7 @@ public final class IncrementalPlan {
       Objective objective,
       int numCentered,
       double precision,
+      double factorPrecision,
       double halfLife) {
     boolean isCoupled = Objects.requireNonNull(objective.prior()).coupling() != null;
     List<Decision> lines = new ArrayList<>(ofFit);
@@ -152,7 +161,7 @@ public final class IncrementalPlan {
               "Factors",
               Choice.text(
                   "Gaussian prior of precision %s, weight decay %s",
-                  PlanText.number(FACTOR_PRECISION),
+                  PlanText.number(factorPrecision),
                   PlanText.number(machine.weightDecay().ofFactors())),
               "no rows are held out for early stopping"));
     }
