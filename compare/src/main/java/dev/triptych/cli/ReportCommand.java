@@ -2,24 +2,34 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.cli.output.Location;
 import dev.triptych.cli.output.ResultFolder;
+import dev.triptych.ml.history.LearnerFolder;
+import dev.triptych.ml.history.Version;
+import dev.triptych.report.LearnerReport;
+import dev.triptych.report.LearnerReport.Learner;
 import dev.triptych.report.ReportFiles;
 import dev.triptych.report.RunsFile;
+import dev.triptych.spark.UrlPasswords;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.SparkConf;
+import org.apache.spark.deploy.SparkHadoopUtil;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Renders or merges {@code runs.json} files again; needs no Spark. */
+/** Renders or merges {@code runs.json} files again, or plots learners; needs no Spark session. */
 @Command(
     name = "report",
-    description = "Render a report from one or more runs.json files of the same problem.")
+    description = "Render a report from runs.json files of one problem, or from learner folders.")
 final class ReportCommand extends Subcommand {
   @Option(
       names = "--merge",
@@ -31,8 +41,8 @@ final class ReportCommand extends Subcommand {
       arity = "1..*",
       paramLabel = "RUNS",
       description =
-          "runs.json files, or their directories; LABEL=PATH names a file's runs in the"
-              + " report (default: the directory name).")
+          "runs.json files, or their directories, or folders of incremental learners (paths or"
+              + " Hadoop URLs); LABEL=PATH names each in the report (default: the directory name).")
   List<String> runs = List.of();
 
   @Option(
@@ -44,28 +54,74 @@ final class ReportCommand extends Subcommand {
   @Override
   public Integer call() throws Exception {
     require(!merge || runs.size() > 1, "--merge: expected at least two files, got 1");
-    RunsFile merged = ReportFiles.merge(labelled());
-    try (ResultFolder folder = ResultFolder.claim(out, new SparkConf())) {
-      ReportFiles.write(folder.local(), merged);
-      folder.publish();
-      out().println("Report: " + folder.shown(ReportFiles.REPORT_HTML));
+    SparkConf conf = new SparkConf();
+    Map<String, String> paths = labelled(conf);
+    List<Learner> learners = learners(paths, conf);
+    if (learners.isEmpty()) {
+      Map<String, Path> files = new LinkedHashMap<>();
+      paths.forEach((label, path) -> files.put(label, Location.localPath(path)));
+      RunsFile merged = ReportFiles.merge(files);
+      try (ResultFolder folder = ResultFolder.claim(out, conf)) {
+        ReportFiles.write(folder.local(), merged);
+        publish(folder);
+      }
+    } else {
+      LearnerReport report = new LearnerReport(learners);
+      try (ResultFolder folder = ResultFolder.claim(out, conf)) {
+        report.write(folder.local());
+        out().println(report.headline());
+        publish(folder);
+      }
     }
     return ExitStatus.OK;
   }
 
-  private Map<String, Path> labelled() {
-    Map<String, Path> files = new LinkedHashMap<>();
+  private void publish(ResultFolder folder) throws IOException {
+    folder.publish();
+    out().println("Report: " + folder.shown(ReportFiles.REPORT_HTML));
+  }
+
+  /** Returns a learner for every path, or none if all paths may be local runs. */
+  private static List<Learner> learners(Map<String, String> paths, SparkConf conf) {
+    Configuration hadoop = SparkHadoopUtil.get().newConfiguration(conf);
+    List<Learner> learners = new ArrayList<>();
+    List<String> others = new ArrayList<>();
+    paths.forEach(
+        (label, path) -> {
+          String url = Location.of("report", path.isEmpty() ? "." : path, conf).url();
+          LearnerFolder folder = new LearnerFolder(url, hadoop, false);
+          Version latest = Location.isRemote(path) ? folder.requireVersion() : folder.refresh();
+          if (latest == null) {
+            others.add(path);
+          } else {
+            learners.add(new Learner(label, latest, folder.history()));
+          }
+        });
+    require(
+        learners.isEmpty() || others.isEmpty(),
+        "report: no learner in %s; give either learner folders or runs.json files",
+        String.join(", ", others));
+    return learners;
+  }
+
+  private Map<String, String> labelled(SparkConf conf) {
+    Map<String, String> paths = new LinkedHashMap<>();
     for (String argument : runs) {
       int equals = argument.indexOf('=');
-      boolean named = equals > 0 && !Files.exists(Path.of(argument));
-      Path path = Path.of(named ? argument.substring(equals + 1) : argument);
-      String label = named ? argument.substring(0, equals) : folderName(path);
+      boolean isUrl = Location.isRemote(argument) || argument.startsWith("file:/");
+      boolean named = equals > 0 && !isUrl && !Files.exists(Path.of(argument));
+      String path = named ? argument.substring(equals + 1) : argument;
+      String label =
+          named
+              ? UrlPasswords.hidden(argument.substring(0, equals))
+              : folderName(
+                  Location.localPath(Location.isRemote(path) ? Secrets.hidden(path, conf) : path));
       require(
-          files.put(label, path) == null,
+          paths.put(label, path) == null,
           "report: two files are called %s; name them LABEL=PATH",
           label);
     }
-    return files;
+    return paths;
   }
 
   private static String folderName(Path path) {

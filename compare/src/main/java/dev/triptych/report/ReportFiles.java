@@ -161,7 +161,7 @@ public final class ReportFiles {
     return Files.isDirectory(runsJson) ? runsJson.resolve(RUNS_JSON) : runsJson;
   }
 
-  private static void writeWhole(Path file, String text) throws IOException {
+  static void writeWhole(Path file, String text) throws IOException {
     Path temporary = file.resolveSibling("." + file.getFileName() + ".tmp");
     try {
       Files.writeString(temporary, text);

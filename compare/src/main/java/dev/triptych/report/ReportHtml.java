@@ -43,6 +43,11 @@ public final class ReportHtml {
 
   /** A template with style sheet, chart library, scripts and data put into its slots. */
   static String page(String template, String data) {
+    return page(template, SCRIPTS, data);
+  }
+
+  /** As above, with the scripts of these names, which spaces separate. */
+  static String page(String template, String scripts, String data) {
     Properties library = new Properties();
     try {
       library.load(new StringReader(resource("echarts.properties")));
@@ -57,7 +62,7 @@ public final class ReportHtml {
             resource("/" + library.getProperty("script")),
             // One function, so that what the scripts declare is nobody else's.
             "script",
-            "\"use strict\";\n(() => {\n" + scripts() + "\n})();",
+            "\"use strict\";\n(() => {\n" + scripts(scripts) + "\n})();",
             "data",
             data);
     return SLOT.matcher(resource(template))
@@ -65,8 +70,8 @@ public final class ReportHtml {
             slot -> Matcher.quoteReplacement(Objects.requireNonNull(parts.get(slot.group(1)))));
   }
 
-  private static String scripts() {
-    return Arrays.stream(SCRIPTS.split(" "))
+  private static String scripts(String names) {
+    return Arrays.stream(names.split(" "))
         .map(name -> resource(name + ".js"))
         .collect(Collectors.joining("\n"));
   }

@@ -148,11 +148,11 @@ document.addEventListener("click", (event) => {
   }
 });
 
-/** RFC 4180: quotes where a field has a comma, a quote or a line break. */
+/** RFC 4180: quotes where a field has a quote, a line break or what a spreadsheet may split at. */
 function csv({ columns, rows }) {
   const field = (x) => {
     const text = x === undefined || x === null ? "" : String(x);
-    return /[",\r\n]/.test(text) ? '"' + text.replaceAll('"', '""') + '"' : text;
+    return /[",;\t\r\n]/.test(text) ? '"' + text.replaceAll('"', '""') + '"' : text;
   };
   return [columns, ...rows].map((row) => row.map(field).join(",")).join("\r\n") + "\r\n";
 }
