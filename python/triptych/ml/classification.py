@@ -2,6 +2,7 @@
 from pyspark.ml import classification as _mllib
 
 from triptych.ml._incremental import Incremental
+from triptych.ml._initial import InitialModel
 from triptych.ml._mode import ModeParams
 
 __all__ = ["FMClassifier", "LinearSVC", "LogisticRegression", "MultilayerPerceptronClassifier"]
@@ -9,25 +10,29 @@ __all__ = ["FMClassifier", "LinearSVC", "LogisticRegression", "MultilayerPercept
 _JAVA_PACKAGE = "dev.triptych.ml.classification"
 
 
-class LogisticRegression(ModeParams, Incremental, _mllib.LogisticRegression):
+class LogisticRegression(ModeParams, Incremental, InitialModel, _mllib.LogisticRegression):
     """Logistic regression, binary or multinomial; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE
+    _MODEL = _mllib.LogisticRegressionModel
 
 
-class LinearSVC(ModeParams, Incremental, _mllib.LinearSVC):
+class LinearSVC(ModeParams, Incremental, InitialModel, _mllib.LinearSVC):
     """A linear support vector machine; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE
+    _MODEL = _mllib.LinearSVCModel
 
 
-class FMClassifier(ModeParams, Incremental, _mllib.FMClassifier):
+class FMClassifier(ModeParams, Incremental, InitialModel, _mllib.FMClassifier):
     """A factorization machine for two classes; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE
+    _MODEL = _mllib.FMClassificationModel
 
 
-class MultilayerPerceptronClassifier(ModeParams, _mllib.MultilayerPerceptronClassifier):
+class MultilayerPerceptronClassifier(ModeParams, InitialModel, _mllib.MultilayerPerceptronClassifier):
     """A small neural network; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE
+    _MODEL = _mllib.MultilayerPerceptronClassificationModel

@@ -2,6 +2,7 @@
 from pyspark.ml import recommendation as _mllib
 
 from triptych.ml._incremental import Incremental
+from triptych.ml._initial import InitialModel
 from triptych.ml._mode import ModeParams
 
 __all__ = ["ALS"]
@@ -9,7 +10,8 @@ __all__ = ["ALS"]
 _JAVA_PACKAGE = "dev.triptych.ml.recommendation"
 
 
-class ALS(ModeParams, Incremental, _mllib.ALS):
+class ALS(ModeParams, Incremental, InitialModel, _mllib.ALS):
     """Matrix factorization of ratings; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE
+    _MODEL = _mllib.ALSModel

@@ -2,6 +2,7 @@
 from pyspark.ml import regression as _mllib
 
 from triptych.ml._incremental import Incremental
+from triptych.ml._initial import InitialModel
 from triptych.ml._mode import ModeParams
 
 __all__ = ["FMRegressor", "GeneralizedLinearRegression", "LinearRegression"]
@@ -9,16 +10,18 @@ __all__ = ["FMRegressor", "GeneralizedLinearRegression", "LinearRegression"]
 _JAVA_PACKAGE = "dev.triptych.ml.regression"
 
 
-class LinearRegression(ModeParams, Incremental, _mllib.LinearRegression):
+class LinearRegression(ModeParams, Incremental, InitialModel, _mllib.LinearRegression):
     """Linear regression; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE
+    _MODEL = _mllib.LinearRegressionModel
 
 
-class FMRegressor(ModeParams, Incremental, _mllib.FMRegressor):
+class FMRegressor(ModeParams, Incremental, InitialModel, _mllib.FMRegressor):
     """A factorization machine; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE
+    _MODEL = _mllib.FMRegressionModel
 
 
 class GeneralizedLinearRegression(ModeParams, Incremental, _mllib.GeneralizedLinearRegression):

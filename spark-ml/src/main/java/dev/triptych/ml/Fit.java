@@ -12,6 +12,7 @@ import dev.triptych.ml.training.Residuals;
 import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.model.MllibModels;
 import java.util.Arrays;
+import java.util.List;
 import org.apache.spark.ml.param.shared.HasStandardization;
 import org.apache.spark.ml.regression.FactorizationMachinesParams;
 import org.apache.spark.ml.regression.LinearRegression;
@@ -63,6 +64,24 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
       Objective objective,
       double @Nullable [] start,
       double[] factors) {
+    return of(params, rows, objective, start, factors, false);
+  }
+
+  /** Trains a factorization machine or a network, starting from the weights of a trained one. */
+  public static Solver<Fit> continuing(
+      ModeParams<?> params, DatasetRows rows, Objective objective, double[] start) {
+    double[] factors = new double[rows.statistics().features().numFeatures()];
+    Arrays.fill(factors, 1);
+    return of(params, rows, objective, start, factors, true);
+  }
+
+  private static Solver<Fit> of(
+      ModeParams<?> params,
+      DatasetRows rows,
+      Objective objective,
+      double @Nullable [] start,
+      double[] factors,
+      boolean isContinued) {
     Model model = objective.model();
     boolean isCompact = model.numFeatures() == factors.length;
     if (!isCompact) { // The result has every feature, and MLlib's model copies it.
@@ -84,7 +103,9 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
     return new ModeTraining(
             params,
             weightDecay(params, rows.statistics().labelDeviation()),
-            () -> rows.validation(problem.model()))
+            () -> rows.validation(problem.model()),
+            List.of(),
+            isContinued)
         .solver(
             problem,
             request -> rows.assign(request, problem.model()),

@@ -73,19 +73,24 @@ import org.slf4j.LoggerFactory;
  * @param weightDecay what {@code regParam} means for a factorization, or null for an L2 penalty
  * @param validation loads the rows of {@code validationIndicatorCol}, or returns null
  * @param earlier decisions that precede the plan
+ * @param isContinued whether the objective starts from an initial model
  */
 record ModeTraining(
     ModeParams<?> params,
     @Nullable WeightDecay weightDecay,
     Supplier<@Nullable JavaRDD<ExampleBlock>> validation,
-    List<Decision> earlier) {
+    List<Decision> earlier,
+    boolean isContinued) {
+  /** The line of a plan that starts from an initial model. */
+  static final Decision START = new Decision("Start", "the initial model", Choice.SET);
+
   private static final Logger LOG = LoggerFactory.getLogger(ModeTraining.class);
 
   ModeTraining(
       ModeParams<?> params,
       @Nullable WeightDecay weightDecay,
       Supplier<@Nullable JavaRDD<ExampleBlock>> validation) {
-    this(params, weightDecay, validation, List.of());
+    this(params, weightDecay, validation, List.of(), false);
   }
 
   /**
@@ -107,7 +112,8 @@ record ModeTraining(
   }
 
   private List<Decision> decisions(PlannedRun run) {
-    return ListUtils.union(earlier, run.plan().decisions());
+    List<Decision> lines = ListUtils.union(earlier, run.plan().decisions());
+    return isContinued ? ListUtils.union(lines, List.of(START)) : lines;
   }
 
   /** Prepares the data, whose caches last until the action returns. */
@@ -129,7 +135,7 @@ record ModeTraining(
     TrainingData data = input.data();
     try (TrainingSession session =
         new TrainingSession(objective, input, factors, params.getSeed())) {
-      session.withValidation(validation.get());
+      session.withValidation(validation.get()).withTrainedStart(isContinued);
       TrainingMethod method =
           switch (params.getMode()) {
             case "sync" ->

@@ -35,6 +35,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.recommendation.ALSModel;
@@ -48,10 +49,17 @@ public final class RatingFits implements AutoCloseable {
   private final ALS als;
   private final Dataset<?> dataset;
   private final List<Runnable> releases = new ArrayList<>();
+  private @Nullable ALSModel initialModel;
 
   public RatingFits(ALS als, Dataset<?> dataset) {
     this.als = als;
     this.dataset = dataset;
+  }
+
+  /** Sets the model to start from, or null for none. */
+  public RatingFits startingFrom(@Nullable ALSModel model) {
+    initialModel = model;
+    return this;
   }
 
   /**
@@ -68,11 +76,25 @@ public final class RatingFits implements AutoCloseable {
                 als.getImplicitPrefs(),
                 EarlierCheckpoints.haveUserFactors(als, spark()));
     return switch (choice.value()) {
-      case MLLIB -> Solver.mllib(als, choice.reason(), mllib);
+      case MLLIB -> byMllib(choice.reason(), mllib);
       case ALTERNATING -> alternating(mllib);
       case BY_USER -> byUser(RatingsPlan.line(choice));
       case BY_RATING -> byRating(RatingsPlan.line(choice));
     };
+  }
+
+  private Solver<ALSModel> byMllib(String reason, Supplier<ALSModel> mllib) {
+    require(
+        initialModel == null,
+        "%s: expected no initial model, because MLlib's solver runs (%s) and cannot start from one; fit without it, or %s",
+        als.uid(),
+        reason,
+        als.getNonnegative() ? "set nonnegative to false" : "add memory");
+    return Solver.mllib(als, reason, mllib);
+  }
+
+  private @Nullable InitialRatings initial() {
+    return initialModel == null ? null : InitialRatings.read(als, initialModel);
   }
 
   private Solver<ALSModel> alternating(Supplier<ALSModel> mllib) {
@@ -85,11 +107,12 @@ public final class RatingFits implements AutoCloseable {
             spark().isLocal() ? heap : Math.min(heap, (long) spark().executorMemory() << 20));
     if (choice.value() == RatingsPlan.Solver.MLLIB) {
       table.close();
-      return Solver.mllib(als, choice.reason(), mllib);
+      return byMllib(choice.reason(), mllib);
     }
     RatingTable given = validation();
     Choice<Integer> workers = workers(table);
-    AlternatingPlan plan =
+    InitialRatings initial = initial();
+    AlternatingPlan cold =
         AlternatingPlan.of(
             request(),
             new AlternatingPlan.Candidate(mllibLoss(), als.getRank()),
@@ -97,8 +120,18 @@ public final class RatingFits implements AutoCloseable {
             table.numRatings(),
             table.numItems(),
             als.getMaxIter());
+    AlternatingPlan plan =
+        initial == null
+            ? cold
+            : cold.continuing(
+                new AlternatingPlan.Candidate(
+                    initial.hasBiases() ? biasedLoss(table) : mllibLoss(), initial.rank()));
+    AlternatingPlan.Candidate first = plan.candidates().value().get(0);
+    KnownFactors known = initial == null ? null : initial.as(first.loss(), first.rank());
     List<Decision> lines =
-        plan.decisions(table.numRatings(), table.numUsers(), table.numItems(), workers);
+        ListUtils.union(
+            plan.decisions(table.numRatings(), table.numUsers(), table.numItems(), workers),
+            known == null ? List.of() : List.of(ModeTraining.START));
     return new Solver<>(
         () -> {
           Solver.log(als, lines);
@@ -107,13 +140,18 @@ public final class RatingFits implements AutoCloseable {
               plan,
               matrix(table, workers),
               given,
+              known,
               (double) plan.heldOut().value() / (double) table.numRatings());
         },
         () -> lines);
   }
 
   private ALSModel alternate(
-      AlternatingPlan plan, RatingMatrix matrix, @Nullable RatingTable given, double fraction) {
+      AlternatingPlan plan,
+      RatingMatrix matrix,
+      @Nullable RatingTable given,
+      @Nullable KnownFactors known,
+      double fraction) {
     int numUsers = matrix.users().length;
     JavaRDD<ExampleBlock> all = matrix.byUser();
     JavaRDD<ExampleBlock> allByItem = matrix.byItem();
@@ -130,6 +168,10 @@ public final class RatingFits implements AutoCloseable {
         InitialFactors.ofUsers(matrix.users(), als.getNumUserBlocks(), als.getSeed());
     InitialFactors ofItems =
         InitialFactors.ofItems(matrix.items(), als.getNumItemBlocks(), als.getSeed());
+    if (known != null) {
+      ofUsers = ofUsers.with(drawn -> known.users().overwrite(matrix.users(), drawn));
+      ofItems = ofItems.with(drawn -> known.items().overwrite(matrix.items(), drawn));
+    }
     AlternatingLeastSquares best = null;
     AlternatingLeastSquares.Result result = null;
     for (AlternatingPlan.Candidate each : plan.candidates().value()) {
@@ -152,7 +194,7 @@ public final class RatingFits implements AutoCloseable {
     } else if (fraction > 0) {
       result = best.complete(result, matrix.byWorker(all), matrix.byWorker(allByItem), ofItems);
     }
-    return model(best.loss(), matrix, result.users(), result.items());
+    return model(best.loss(), matrix, result.users(), result.items(), known);
   }
 
   private Request request() {
@@ -185,9 +227,14 @@ public final class RatingFits implements AutoCloseable {
                     byUser
                         .zip(matrix.byUser(given))
                         .map(both -> RatingRows.withContext(both._1(), both._2())));
-    return new ModeTraining(als, null, validation, List.of(solver))
+    InitialRatings initial = initial();
+    KnownFactors known = initial == null ? null : initial.as(loss, als.getRank());
+    Objective objective = new Objective(model, 0);
+    return new ModeTraining(als, null, validation, List.of(solver), known != null)
         .solver(
-            new Objective(model, 0),
+            known == null
+                ? objective
+                : objective.startingFrom(known.start(model, als.getSeed(), matrix.items())),
             request -> matrix.forWorkers(byUser, workers),
             null,
             (planned, run) -> {
@@ -203,7 +250,8 @@ public final class RatingFits implements AutoCloseable {
                   matrix,
                   AlternatingLeastSquares.solve(
                       matrix.byWorker(byUser), trained, als.getRank(), items),
-                  items);
+                  items,
+                  known);
             });
   }
 
@@ -249,10 +297,22 @@ public final class RatingFits implements AutoCloseable {
             data.rowsPerWorker(),
             data.numStored(),
             data.meanSquaredNorm());
+    InitialRatings initial = initial();
+    KnownFactors known =
+        initial == null
+            ? null
+            : initial.as(RatingLoss.withBiases(ratings.mean(), 1, 0), als.getRank());
+    Objective objective = new Objective(model, als.getRegParam() / (double) data.numRows());
     return new ModeTraining(
-            als, new WeightDecay(als.getRegParam(), als.getRegParam()), data::test, List.of(solver))
+            als,
+            new WeightDecay(als.getRegParam(), als.getRegParam()),
+            data::test,
+            List.of(solver),
+            known != null)
         .solver(
-            new Objective(model, als.getRegParam() / (double) data.numRows()),
+            known == null
+                ? objective
+                : objective.startingFrom(known.start(model, als.getSeed(), ratings)),
             request -> SummarizedData.of(training, "ratings"),
             factors,
             (planned, run) -> {
@@ -260,6 +320,9 @@ public final class RatingFits implements AutoCloseable {
               if (factors != null
                   && planned.plan().request().generalization().weightDecay() == null) {
                 weights = new TrainedColumns(null, factors).weightsTo(weights, model);
+              }
+              if (known != null) {
+                return known.updated(als.uid(), ratings, weights, dataset.sparkSession());
               }
               return MllibModels.als(
                   als.uid(),
@@ -327,12 +390,19 @@ public final class RatingFits implements AutoCloseable {
     return matrix;
   }
 
-  private ALSModel model(RatingLoss loss, RatingMatrix matrix, float[] users, float[] items) {
+  private ALSModel model(
+      RatingLoss loss,
+      RatingMatrix matrix,
+      float[] users,
+      float[] items,
+      @Nullable KnownFactors known) {
+    AlsModels.Side ofUsers = new AlsModels.Side(matrix.users(), users);
+    AlsModels.Side ofItems = new AlsModels.Side(matrix.items(), items);
     return AlsModels.of(
         als.uid(),
         loss,
-        new AlsModels.Side(matrix.users(), users),
-        new AlsModels.Side(matrix.items(), items),
+        known == null ? ofUsers : known.users().updated(ofUsers),
+        known == null ? ofItems : known.items().updated(ofItems),
         dataset.sparkSession());
   }
 

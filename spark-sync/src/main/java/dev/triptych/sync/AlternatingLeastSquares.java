@@ -17,6 +17,7 @@ import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -55,9 +56,14 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank, int maxIteratio
       InitialFactors ofItems,
       @Nullable JavaRDD<ExampleBlock> validation) {
     double length = initialLength();
-    float[] users = ofUsers.draw(loss.width(rank), length);
-    Result best =
-        new Result(loss, users, ofItems.draw(loss.width(rank), length), Double.POSITIVE_INFINITY);
+    float[] start = ofItems.draw(loss.width(rank), length);
+    // Items are solved first, and would lose their known factors to new users with random ones.
+    UnaryOperator<float[]> known = ofUsers.known();
+    float[] users =
+        known == null
+            ? ofUsers.draw(loss.width(rank), length)
+            : known.apply(solve(byUser, loss, rank, start));
+    Result best = new Result(loss, users, start, Double.POSITIVE_INFINITY);
     List<EarlyStopping.Check> checks = new ArrayList<>();
     for (int k = 1; k <= maxIterations && !EarlyStopping.isOver(checks, PATIENCE, 0); k++) {
       float[] items = solve(byItem, loss, rank, users);

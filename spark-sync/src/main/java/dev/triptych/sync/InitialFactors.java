@@ -5,7 +5,9 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.UnaryOperator;
 import org.apache.spark.util.random.XORShiftRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Draws the initial factors that MLlib's ALS draws for one side, so that the same seed gives the
@@ -13,9 +15,16 @@ import org.apache.spark.util.random.XORShiftRandom;
  *
  * @param ids of the users or items, by their numbers
  * @param numBlocks MLlib's; each has its own random sequence
+ * @param known null, or overwrites the weights of the IDs that an initial model has
  */
 @SuppressWarnings("ArrayRecordComponent")
-public record InitialFactors(int[] ids, int numBlocks, long seed) {
+public record InitialFactors(
+    int[] ids, int numBlocks, long seed, @Nullable UnaryOperator<float[]> known) {
+
+  public InitialFactors(int[] ids, int numBlocks, long seed) {
+    this(ids, numBlocks, seed, null);
+  }
+
   public static InitialFactors ofUsers(int[] ids, int numBlocks, long seed) {
     return new InitialFactors(ids, numBlocks, new XORShiftRandom(seed).nextLong());
   }
@@ -26,7 +35,12 @@ public record InitialFactors(int[] ids, int numBlocks, long seed) {
     return new InitialFactors(ids, numBlocks, seeds.nextLong());
   }
 
-  /** Returns a random direction of this length for each ID. */
+  /** Returns the same draws for the IDs that an initial model lacks. */
+  public InitialFactors with(UnaryOperator<float[]> initial) {
+    return new InitialFactors(ids, numBlocks, seed, initial);
+  }
+
+  /** Returns a random direction of this length for each ID that is not known. */
   float[] draw(int width, double length) {
     long[] order = new long[ids.length];
     Arrays.setAll(order, number -> ((long) ids[number] << 32) | number);
@@ -47,6 +61,6 @@ public record InitialFactors(int[] ids, int numBlocks, long seed) {
         factors[number * width + f] = (float) (scale * direction[f]);
       }
     }
-    return factors;
+    return known == null ? factors : known.apply(factors);
   }
 }

@@ -52,6 +52,7 @@ public final class FeatureTransform {
   private final Objective scaled;
   private final boolean rescalesWeights;
   private final Objective objective;
+  private final boolean hasTrainedStart;
 
   private FeatureTransform(
       @Nullable Recipe recipe, Rows rows, Objective original, double @Nullable [] weightFactors) {
@@ -64,6 +65,33 @@ public final class FeatureTransform {
         rows.change != null
             ? rows.change.apply(scaled)
             : rescalesWeights ? scaled.withoutUnusedScale() : scaled;
+    this.hasTrainedStart = false;
+  }
+
+  private FeatureTransform(FeatureTransform other, Objective withTrainedStart) {
+    this.recipe = other.recipe;
+    this.rows = other.rows;
+    this.original = other.original;
+    this.rescalesWeights = other.rescalesWeights;
+    this.scaled = other.scaled;
+    this.objective = withTrainedStart;
+    this.hasTrainedStart = true;
+  }
+
+  /**
+   * Returns the same transform for an objective that starts from a trained model. Its weights are
+   * converted, where a standardization would otherwise draw new ones.
+   */
+  public FeatureTransform withTrainedStart() {
+    if (rows.change == null) {
+      return new FeatureTransform(this, objective);
+    }
+    double[] start = scaled.initialWeights(0).toArray(scaled.model().numParameters());
+    return new FeatureTransform(this, objective.startingFrom(rows.change.standardized(start)));
+  }
+
+  public boolean hasTrainedStart() {
+    return hasTrainedStart;
   }
 
   /** Leaves the problem as it is. */

@@ -208,7 +208,8 @@ public final class Standardization implements Serializable {
     return weights;
   }
 
-  private double[] standardized(double[] original) {
+  /** The inverse of {@link #original}. */
+  double[] standardized(double[] original) {
     double[] weights = original.clone();
     shift(weights, -1);
     Arrays.setAll(weights, j -> weights[j] / unit(j));

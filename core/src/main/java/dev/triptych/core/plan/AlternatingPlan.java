@@ -53,6 +53,19 @@ public record AlternatingPlan(
         : new AlternatingPlan(only, new Choice<>(0L, "as in MLlib"), false, maxIterations);
   }
 
+  /** Returns the plan for an initial model's form alone, with the penalty planned for that form. */
+  public AlternatingPlan continuing(Candidate initial) {
+    RatingLoss loss =
+        candidates.value().stream()
+            .map(Candidate::loss)
+            .filter(planned -> planned.hasBiases() == initial.loss.hasBiases())
+            .findFirst()
+            .orElse(initial.loss);
+    List<Candidate> only = List.of(new Candidate(loss, initial.rank));
+    return new AlternatingPlan(
+        new Choice<>(only, "as the initial model"), heldOut, isValidated, maxIterations);
+  }
+
   /** Returns the plan as the lines that users read. */
   public List<Decision> decisions(
       long numRatings, int numUsers, int numItems, Choice<Integer> workers) {
@@ -67,7 +80,7 @@ public record AlternatingPlan(
         candidates.line(
             "Model",
             candidates.value().size() == 1
-                ? "MLlib's"
+                ? candidates.value().get(0).loss.hasBiases() ? "with biases" : "MLlib's"
                 : "MLlib's, or one with biases in its last two factors if that has a lower validation error"),
         new Decision(
             "Main run",

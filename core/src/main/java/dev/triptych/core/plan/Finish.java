@@ -58,7 +58,8 @@ public record Finish(
       Workload work,
       Resources resources,
       Optimizer optimizer,
-      MainRun main) {
+      MainRun main,
+      boolean hasTrainedStart) {
     Request request = safeguards.request();
     boolean isLong = CostModel.isLongPass(work.data().numStored());
     double iteration = CostModel.LBFGS_WEIGHT * work.numWeights();
@@ -107,7 +108,8 @@ public record Finish(
         obstacle == null
             && work.objective().prior() == null
             && hasCanonicalIntercept(work.objective().model()),
-        isRatings && validation != null,
+        // It rotates the factors, away from those that an initial model has for other IDs.
+        isRatings && validation != null && !hasTrainedStart,
         isCheap && !isRatings,
         !request.method().isLbfgs() && !isRatings && Preparation.isOutOfReach(work));
   }

@@ -113,6 +113,13 @@ public final class Planner {
             : null,
         isAsync ? Messages.areSparse(work, steps, method.pushEvery()) : null,
         main,
-        Finish.of(safeguards, validation, work, resources, steps.optimizer(), main));
+        Finish.of(
+            safeguards,
+            validation,
+            work,
+            resources,
+            steps.optimizer(),
+            main,
+            preparation.transform().value().hasTrainedStart()));
   }
 }

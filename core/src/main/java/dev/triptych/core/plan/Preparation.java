@@ -47,6 +47,12 @@ public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
     return new Preparation(transform, scalesOnRead ? Storage.SCALED_ON_READ : Storage.ROW_ORDER);
   }
 
+  /** See {@link FeatureTransform#withTrainedStart}. */
+  public Preparation withTrainedStart() {
+    return new Preparation(
+        new Choice<>(transform.value().withTrainedStart(), transform.reason()), storage);
+  }
+
   /**
    * Returns true if full passes are faster in column order, which reads the weights in sequence.
    */

@@ -9,6 +9,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.Incremental;
+import dev.triptych.ml.InitialMachine;
 import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
@@ -20,6 +21,7 @@ import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.ml.util.MLWriter;
 import org.apache.spark.sql.Dataset;
+import org.jspecify.annotations.Nullable;
 import scala.collection.immutable.Seq;
 
 /**
@@ -36,6 +38,8 @@ import scala.collection.immutable.Seq;
 public class FMClassifier extends org.apache.spark.ml.classification.FMClassifier
     implements ModeParams<FMClassifier>, Incremental<FMClassificationModel> {
   private static final long serialVersionUID = 1L;
+
+  private @Nullable FMClassificationModel initialModel;
 
   public FMClassifier() {
     this(Identifiable.randomUID("fmc"));
@@ -66,7 +70,8 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
     Dataset<?> dataset = ValidationColumn.training(this, given);
 
     DatasetStatistics statistics = rows.statistics();
-    if (statistics.hasOnlyConstantFeatures()) {
+    FMClassificationModel first = initialModel;
+    if (first == null && statistics.hasOnlyConstantFeatures()) {
       return Solver.mllib(this, "all features are constant", () -> super.train(dataset));
     }
     FactorizationMachine machine =
@@ -78,12 +83,32 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
             getFitIntercept(),
             0,
             Math.sqrt(3) * getInitStd());
-    return Fit.of(this, rows, new Objective(machine, getRegParam()), null)
-        .map(fit -> withSummary(dataset, rows, fit));
+    Objective objective = new Objective(machine, getRegParam());
+    if (first != null) {
+      InitialMachine initial =
+          new InitialMachine(first.intercept(), first.linear(), first.factors());
+      return initial
+          .solver(this, rows, objective)
+          .map(
+              fit ->
+                  withSummary(
+                      (FMClassificationModel) initial.updated(uid(), rows, fit),
+                      dataset,
+                      rows,
+                      fit));
+    }
+    return Fit.of(this, rows, objective, null)
+        .map(
+            fit ->
+                withSummary(
+                    rows.widened((FMClassificationModel) fit.mllibModel(uid())),
+                    dataset,
+                    rows,
+                    fit));
   }
 
-  private FMClassificationModel withSummary(Dataset<?> dataset, DatasetRows rows, Fit fit) {
-    FMClassificationModel model = rows.widened((FMClassificationModel) fit.mllibModel(uid()));
+  private FMClassificationModel withSummary(
+      FMClassificationModel model, Dataset<?> dataset, DatasetRows rows, Fit fit) {
     var summaryModel =
         copyValues(model.copy(ParamMap.empty()), ParamMap.empty()).findSummaryModel();
     return (FMClassificationModel)
@@ -103,13 +128,25 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
                         fit.objectiveHistory())));
   }
 
+  /**
+   * Starts from a model of as many features and factors. Features that no row has keep their
+   * weights.
+   */
+  public FMClassifier setInitialModel(FMClassificationModel model) {
+    initialModel = model;
+    return this;
+  }
+
   @Override
   public FMClassifier copy(ParamMap extra) {
-    return defaultCopy(extra);
+    FMClassifier copy = defaultCopy(extra);
+    copy.initialModel = initialModel;
+    return copy;
   }
 
   @Override
   public Learnable learnable() {
+    Learnable.refuse(initialModel != null, "an initial model");
     return Learnable.machine(this, new LogisticLoss(), getRegParam());
   }
 

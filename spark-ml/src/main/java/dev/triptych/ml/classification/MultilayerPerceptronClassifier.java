@@ -11,6 +11,7 @@ import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.ValidationColumn;
+import java.util.function.Supplier;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationModel;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationTrainingSummaryImpl;
 import org.apache.spark.ml.linalg.Vector;
@@ -18,6 +19,7 @@ import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.ml.util.MLWriter;
 import org.apache.spark.sql.Dataset;
+import org.jspecify.annotations.Nullable;
 import scala.collection.immutable.Seq;
 
 /**
@@ -34,6 +36,8 @@ public class MultilayerPerceptronClassifier
     extends org.apache.spark.ml.classification.MultilayerPerceptronClassifier
     implements ModeParams<MultilayerPerceptronClassifier> {
   private static final long serialVersionUID = 1L;
+
+  private @Nullable MultilayerPerceptronClassificationModel initialModel;
 
   public MultilayerPerceptronClassifier() {
     this(Identifiable.randomUID("mlpc"));
@@ -71,9 +75,13 @@ public class MultilayerPerceptronClassifier
       Dataset<?> given, DatasetRows rows) {
     Dataset<?> dataset = ValidationColumn.training(this, given);
     int[] layers = getLayers();
+    Vector start = initialModel == null ? null : InitialNetwork.weights(this, initialModel);
+    Supplier<MultilayerPerceptronClassificationModel> mllib =
+        () ->
+            start == null ? super.train(dataset) : InitialNetwork.mllib(this, start).train(dataset);
     if (isDefined(initialWeights()) || layers.length == 2) {
       requireModeSync("initialWeights and networks without hidden layers");
-      return Solver.mllib(this, "initial weights, or no hidden layer", () -> super.train(dataset));
+      return Solver.mllib(this, "initial weights, or no hidden layer", mllib);
     }
 
     DatasetStatistics statistics = rows.statistics();
@@ -83,10 +91,15 @@ public class MultilayerPerceptronClassifier
               .formatted(uid(), layers[0], statistics.numFeatures()));
     }
     if (statistics.hasOnlyConstantFeatures()) {
-      return Solver.mllib(this, "all features are constant", () -> super.train(dataset));
+      return Solver.mllib(this, "all features are constant", mllib);
     }
-    Objective objective = new Objective(new MultilayerPerceptron(layers), 0);
-    return Fit.of(this, rows, objective, null).map(fit -> withSummary(dataset, rows, fit));
+    MultilayerPerceptron network = new MultilayerPerceptron(layers);
+    Objective objective = new Objective(network, 0);
+    Solver<Fit> solver =
+        start == null
+            ? Fit.of(this, rows, objective, null)
+            : Fit.continuing(this, rows, objective, InitialNetwork.reordered(start, network));
+    return solver.map(fit -> withSummary(dataset, rows, fit));
   }
 
   private MultilayerPerceptronClassificationModel withSummary(
@@ -107,9 +120,18 @@ public class MultilayerPerceptronClassifier
                         predictions, summaryModel._3(), labels, weights, fit.objectiveHistory())));
   }
 
+  /** Starts from a model with the same layers instead of from random weights. */
+  public MultilayerPerceptronClassifier setInitialModel(
+      MultilayerPerceptronClassificationModel model) {
+    initialModel = model;
+    return this;
+  }
+
   @Override
   public MultilayerPerceptronClassifier copy(ParamMap extra) {
-    return defaultCopy(extra);
+    MultilayerPerceptronClassifier copy = defaultCopy(extra);
+    copy.initialModel = initialModel;
+    return copy;
   }
 
   @Override

@@ -12,6 +12,7 @@ import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.ml.util.MLWriter;
 import org.apache.spark.sql.Dataset;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Matrix factorization of ratings: MLlib's estimator with all its params. Sync mode runs
@@ -30,6 +31,8 @@ import org.apache.spark.sql.Dataset;
 public class ALS extends org.apache.spark.ml.recommendation.ALS
     implements ModeParams<ALS>, Incremental<ALSModel> {
   private static final long serialVersionUID = 1L;
+
+  private @Nullable ALSModel initialModel;
 
   public ALS() {
     this(Identifiable.randomUID("als"));
@@ -55,7 +58,8 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
       requireModeSync("nonnegative factors");
     }
     transformSchema(dataset.schema());
-    return fits.solver(() -> super.fit(ValidationColumn.training(this, dataset)))
+    return fits.startingFrom(initialModel)
+        .solver(() -> super.fit(ValidationColumn.training(this, dataset)))
         .map(model -> copyValues(model.setParent(this), ParamMap.empty()));
   }
 
@@ -64,13 +68,25 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
     return isSet(epochs()) ? ModeParams.super.getEpochs() : getMaxIter();
   }
 
+  /**
+   * Starts from the factors of a model, matched by ID. Users and items without a rating keep
+   * theirs.
+   */
+  public ALS setInitialModel(ALSModel model) {
+    initialModel = model;
+    return this;
+  }
+
   @Override
   public ALS copy(ParamMap extra) {
-    return defaultCopy(extra);
+    ALS copy = defaultCopy(extra);
+    copy.initialModel = initialModel;
+    return copy;
   }
 
   @Override
   public Learnable learnable() {
+    Learnable.refuse(initialModel != null, "an initial model");
     Learnable.refuse(getImplicitPrefs(), "implicitPrefs");
     Learnable.refuse(getNonnegative(), "nonnegative factors");
     return Learnable.ratings(this);

@@ -8,6 +8,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.Incremental;
+import dev.triptych.ml.InitialMachine;
 import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
@@ -18,6 +19,7 @@ import org.apache.spark.ml.regression.FMRegressionModel;
 import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.ml.util.MLWriter;
 import org.apache.spark.sql.Dataset;
+import org.jspecify.annotations.Nullable;
 import scala.collection.immutable.Seq;
 
 /**
@@ -33,6 +35,8 @@ import scala.collection.immutable.Seq;
 public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
     implements ModeParams<FMRegressor>, Incremental<FMRegressionModel> {
   private static final long serialVersionUID = 1L;
+
+  private @Nullable FMRegressionModel initialModel;
 
   public FMRegressor() {
     this(Identifiable.randomUID("fmr"));
@@ -64,7 +68,8 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
     Dataset<?> dataset = ValidationColumn.training(this, given);
 
     DatasetStatistics statistics = rows.statistics();
-    if (statistics.hasOnlyConstantFeatures()) {
+    FMRegressionModel first = initialModel;
+    if (first == null && statistics.hasOnlyConstantFeatures()) {
       return Solver.mllib(this, "all features are constant", () -> super.train(dataset));
     }
     FactorizationMachine machine =
@@ -76,22 +81,41 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
             getFitIntercept(),
             0,
             Math.sqrt(3) * getInitStd());
+    Objective objective = new Objective(machine, getRegParam() / 2);
+    if (first != null) {
+      InitialMachine initial =
+          new InitialMachine(first.intercept(), first.linear(), first.factors());
+      return initial
+          .solver(this, rows, objective)
+          .map(fit -> (FMRegressionModel) initial.updated(uid(), rows, fit));
+    }
     double[] start = machine.initialWeights(getSeed()).toArray(machine.numParameters());
     if (getFitIntercept()) {
       start[machine.numPenalized()] = statistics.labelMean();
     }
-    Objective objective = new Objective(machine, getRegParam() / 2);
     return Fit.of(this, rows, objective, start)
         .map(fit -> rows.widened((FMRegressionModel) fit.mllibModel(uid())));
   }
 
+  /**
+   * Starts from a model of as many features and factors. Features that no row has keep their
+   * weights.
+   */
+  public FMRegressor setInitialModel(FMRegressionModel model) {
+    initialModel = model;
+    return this;
+  }
+
   @Override
   public FMRegressor copy(ParamMap extra) {
-    return defaultCopy(extra);
+    FMRegressor copy = defaultCopy(extra);
+    copy.initialModel = initialModel;
+    return copy;
   }
 
   @Override
   public Learnable learnable() {
+    Learnable.refuse(initialModel != null, "an initial model");
     return Learnable.machine(this, new SquaredLoss(), getRegParam() / 2);
   }
 

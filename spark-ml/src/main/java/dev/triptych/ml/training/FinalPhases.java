@@ -99,7 +99,8 @@ record FinalPhases(
       return result;
     }
     result = plan.finish().selectsRank() ? validated.withBestRank(result) : result;
-    return validated.withFinalResult(validated.atLeastConstant(result, warnings));
+    return validated.withFinalResult(
+        validated.atLeastConstant(result, plan.transform().hasTrainedStart(), warnings));
   }
 
   /** Continues a refinement from its checkpoint, which has no trace of the main run. */

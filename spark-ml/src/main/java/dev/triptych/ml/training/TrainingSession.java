@@ -66,6 +66,7 @@ public final class TrainingSession implements AutoCloseable {
   private SummarizedData input;
   private @Nullable JavaRDD<ExampleBlock> givenValidation;
   private @Nullable JavaRDD<ExampleBlock> tracedTest;
+  private boolean hasTrainedStart;
 
   private record Prepared(TrainingData data, Workload work) {}
 
@@ -101,6 +102,12 @@ public final class TrainingSession implements AutoCloseable {
   /** Supplies the validation rows of requests that have some, encoded like the training rows. */
   public TrainingSession withValidation(@Nullable JavaRDD<ExampleBlock> rows) {
     givenValidation = rows;
+    return this;
+  }
+
+  /** Says whether the objective starts from a trained model, whose weights every plan must keep. */
+  public TrainingSession withTrainedStart(boolean isTrained) {
+    hasTrainedStart = isTrained;
     return this;
   }
 
@@ -140,6 +147,9 @@ public final class TrainingSession implements AutoCloseable {
                 ? input.holdOutRatings(numHeldOut, seed)
                 : input.holdOut(numHeldOut, seed);
     Variables variables = variables(safeguards, saved, split == null ? input : split.training());
+    if (hasTrainedStart) {
+      variables = new Variables(variables.rows, variables.preparation.withTrainedStart());
+    }
     // Before the preparation releases the cache that held-out rows come from.
     ValidationRows validation =
         validationRows(

@@ -194,15 +194,17 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
 
   /**
    * Warns about a model that is no better than a constant. A factorization machine or a network is
-   * replaced by it, whereas a convex model is what its params define.
+   * replaced by it, whereas a convex model is what its params define, and a continued one has
+   * learned from rows that this fit does not see.
    */
-  TrainingRun atLeastConstant(TrainingRun run, Consumer<SettingMessage> warnings) {
+  TrainingRun atLeastConstant(
+      TrainingRun run, boolean isContinued, Consumer<SettingMessage> warnings) {
     Model model = phases.objective().model();
     double[] constant =
         run.weights() == null ? null : rows.labels(model.labelKind()).constantWeights(model);
     if (constant == null || validator.bestLoss() < validator.evaluate(constant).loss()) {
       return run;
-    } else if (Standardization.isAffine(model)) {
+    } else if (isContinued || Standardization.isAffine(model)) {
       warnings.accept(
           new SettingMessage(
               "the validation loss is no lower than that of a constant; try a stronger penalty or more informative features"));

@@ -1,0 +1,111 @@
+package dev.triptych.ml;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.model.RatingLoss;
+import dev.triptych.ml.recommendation.ALS;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import scala.Tuple2;
+
+/**
+ * The model that an {@link ALS} fit starts from.
+ *
+ * @param users the factors of MLlib's model, by ascending ID
+ * @param hasBiases whether the last two are biases, as in {@link
+ *     dev.triptych.spark.model.AlsModels}
+ * @param rank the factors beside any biases
+ */
+record InitialRatings(
+    List<Tuple2<Integer, float[]>> users,
+    List<Tuple2<Integer, float[]>> items,
+    boolean hasBiases,
+    int rank) {
+
+  /** Collects the factors, and checks that they suit the estimator. */
+  static InitialRatings read(ALS als, ALSModel model) {
+    var users = collect(model.userFactors());
+    var items = collect(model.itemFactors());
+    int size = model.rank();
+    boolean hasBiases =
+        size > 2
+            && users.stream().allMatch(user -> user._2()[size - 1] == 1)
+            && items.stream().allMatch(item -> item._2()[size - 2] == 1);
+    int rank = hasBiases ? size - 2 : size;
+    require(
+        !(hasBiases && als.getImplicitPrefs()),
+        "%s: expected an initial model of implicit feedback, got one with the biases of explicit ratings; set implicitPrefs to false, or fit without it",
+        als.uid());
+    // Sync mode counts the biases as two of its factors, and the other modes add them.
+    require(
+        als.getRank() == size || als.getRank() == rank,
+        "%s: expected an initial model of rank %d, or %d with biases, got %d %s; set rank to %d, or fit without it",
+        als.uid(),
+        als.getRank(),
+        als.getRank() + 2,
+        size,
+        hasBiases ? "with biases" : "without",
+        rank);
+    return new InitialRatings(users, items, hasBiases, rank);
+  }
+
+  private static List<Tuple2<Integer, float[]>> collect(Dataset<Row> factors) {
+    return factors
+        .javaRDD()
+        .map(
+            row -> {
+              List<Float> boxed = row.getList(1);
+              float[] values = new float[boxed.size()];
+              for (int f = 0; f < values.length; f++) {
+                values[f] = boxed.get(f);
+              }
+              return new Tuple2<>(row.getInt(0), values);
+            })
+        .collect()
+        .stream()
+        .sorted(Comparator.comparingInt(Tuple2::_1))
+        .toList();
+  }
+
+  /**
+   * Returns the weights that predict the same ratings under a loss. Where only the loss has biases,
+   * the factors are centered: p·q = p·q̄ + p̄·(q − q̄) + (p − p̄)·(q − q̄).
+   *
+   * @param numFactors at least {@link #rank}; further ones are 0
+   */
+  KnownFactors as(RatingLoss loss, int numFactors) {
+    return new KnownFactors(loss, side(loss, numFactors, true), side(loss, numFactors, false));
+  }
+
+  private KnownFactors.Side side(RatingLoss loss, int numFactors, boolean areUsers) {
+    var rows = areUsers ? users : items;
+    boolean centers = loss.hasBiases() && !hasBiases;
+    double[] center = centers ? mean(rows) : new double[rank];
+    double[] otherCenter = centers ? mean(areUsers ? items : users) : new double[rank];
+    int width = loss.width(numFactors);
+    float[] weights = new float[Math.multiplyExact(rows.size(), width)];
+    for (int k = 0; k < rows.size(); k++) {
+      float[] given = rows.get(k)._2();
+      double bias = hasBiases ? given[areUsers ? rank : rank + 1] : 0;
+      for (int f = 0; f < rank; f++) {
+        weights[k * width + f] = (float) ((given[f] - center[f]) / Math.sqrt(loss.unit()));
+        bias += otherCenter[f] * (areUsers ? given[f] : given[f] - center[f]);
+      }
+      if (loss.hasBiases()) {
+        weights[k * width + numFactors] =
+            (float) ((areUsers ? bias - loss.mean() : bias) / loss.unit());
+      }
+    }
+    return new KnownFactors.Side(rows.stream().mapToInt(Tuple2::_1).toArray(), weights, width);
+  }
+
+  private double[] mean(List<Tuple2<Integer, float[]>> rows) {
+    double[] mean = new double[rank];
+    Arrays.setAll(mean, f -> rows.stream().mapToDouble(row -> row._2()[f]).average().orElse(0));
+    return mean;
+  }
+}
