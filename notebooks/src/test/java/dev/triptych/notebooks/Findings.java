@@ -27,6 +27,7 @@ final class Findings {
           case "2TRIPTYC3" -> graph();
           case "2TRIPTYC4" -> mllib();
           case "2TRIPTYC5" -> python();
+          case "2TRIPTYC6" -> incremental();
           default -> throw new BrokenNoteException(note.name(), "Findings has no entry for it");
         };
     findings.forEach(finding -> finding.check(note));
@@ -270,6 +271,56 @@ final class Findings {
         inTable(
             "Every mode reaches 1% relative suboptimality",
             SECONDS, Findings::assertEveryModeArrives));
+  }
+
+  private static List<Finding> incremental() {
+    String losses = "Log loss by day";
+    return List.of(
+        inTable(
+            "The first day has no loss",
+            "History with a half-life",
+            table ->
+                assertThat(table.texts("loss"))
+                    .hasSize(8)
+                    .startsWith("null")
+                    .containsOnlyOnce("null")),
+        inTable(
+            "from day 3 on, its log loss is lower on every day",
+            losses,
+            table -> {
+              for (int day = 3; day <= 8; day++) {
+                assertThat(loss(table, "half-life 1", day))
+                    .isLessThan(loss(table, "no half-life", day));
+              }
+            }),
+        inTable(
+            "the loss rises by more than 0.1 from day 2 to day 8",
+            losses,
+            table ->
+                assertThat(loss(table, "no half-life", 8) - loss(table, "no half-life", 2))
+                    .isGreaterThan(0.1)),
+        inTable(
+            "the history and the weights stay the same",
+            "Before and after the replay",
+            table -> {
+              assertThat(table.texts("batches")).containsExactly("8", "8");
+              assertThat(table.range("intercept")).isZero();
+              assertThat(table.range("weightNorm")).isZero();
+            }),
+        inTable(
+            "Its IDs start at 0, and its losses match those of the daily batches to within 0.001",
+            "The stream against the daily batches",
+            table -> {
+              assertThat(table.texts("batchId")).containsExactly("0", "1", "2", "3");
+              for (String id : List.of("1", "2", "3")) {
+                Table batch = table.where("batchId", id);
+                assertThat(batch.first("loss")).isCloseTo(batch.first("dailyLoss"), within(0.001));
+              }
+            }));
+  }
+
+  private static double loss(Table table, String learner, int day) {
+    return table.where("learner", learner).where("day", String.valueOf(day)).first("loss");
   }
 
   private static Finding sameAuc() {
