@@ -9,7 +9,7 @@ import dev.triptych.ml.history.Version;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.stream.IntStream;
+import java.util.SplittableRandom;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.apache.spark.SparkThrowable;
 import org.apache.spark.sql.AnalysisException;
@@ -24,16 +24,18 @@ final class BadBatch {
   private BadBatch() {}
 
   /** Returns a summary that does not depend on the order or the partitions of the rows. */
-  static String checksum(DatasetStatistics seen) {
-    long nonZeros =
-        IntStream.range(0, seen.features().numFeatures())
-            .mapToLong(seen.features()::numNonZeros)
-            .sum();
+  static String checksum(LearnerBatch batch) {
+    long[] keys = batch.keys(new int[0]);
+    DatasetStatistics seen = batch.statistics();
+    long occurrences = 0;
+    for (int j = 0; j < keys.length; j++) {
+      occurrences += new SplittableRandom(keys[j]).nextLong() * seen.features().numNonZeros(j);
+    }
     return String.format(
         Locale.ROOT,
-        "%d rows, %d values, mean square of the labels %.7g, of the features %.7g",
+        "%d %016x %.7g %.7g",
         seen.numRows(),
-        nonZeros,
+        occurrences,
         seen.labels().meanSquaredNorm(),
         seen.features().meanSquaredNorm());
   }
@@ -43,14 +45,14 @@ final class BadBatch {
    * with other rows, since it could not continue otherwise.
    */
   static boolean isReplay(
-      List<LearnedBatch> history, long id, DatasetStatistics seen, @Nullable String query) {
+      List<LearnedBatch> history, long id, String checksum, @Nullable String query) {
     Optional<LearnedBatch> learned = history.stream().filter(batch -> batch.id() == id).findAny();
     if (learned.isEmpty()) {
       require(
           history.size() < LearnerFolder.MAX_HISTORY
               || history.stream().anyMatch(batch -> batch.id() < id),
           "its ID is older than the history, so it may have been learned; use a higher ID for new rows");
-    } else if (!learned.get().checksum().equals(checksum(seen))) {
+    } else if (!learned.get().checksum().equals(checksum)) {
       require(
           query != null && query.equals(learned.get().query()),
           "other rows have been learned under this ID; use a new ID, and in a stream keep the checkpointLocation or add an offset to the IDs");

@@ -109,7 +109,8 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
     // Also a replay is read, because Spark commits a stateful query only after that.
     DatasetStatistics seen = rows.statistics();
     String query = batch.sparkSession().sparkContext().getLocalProperty("sql.streaming.queryId");
-    if (seen.numRows() == 0 || BadBatch.isReplay(folder.history(), id, seen, query)) {
+    String checksum = seen.numRows() == 0 ? "" : BadBatch.checksum(rows);
+    if (seen.numRows() == 0 || BadBatch.isReplay(folder.history(), id, checksum, query)) {
       LOG.info("{}: skipping batch {}, which is empty or has been learned", folder, id);
       return false;
     }
@@ -131,7 +132,7 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
             update.numNewFeatures(),
             latest == null ? null : (Double) update.loss(),
             (double) (System.nanoTime() - begin) / 1e9,
-            BadBatch.checksum(seen),
+            checksum,
             query);
     folder.append(
         new Version(

@@ -120,6 +120,17 @@ class IncrementalLearnerIT {
     assertThatThrownBy(() -> learner.update(batch(2), 1))
         .hasMessageContaining("other rows have been learned under this ID");
 
+    Dataset<Row> sameLabels =
+        Batches.of(
+            batch(1).collectAsList().stream()
+                .map(
+                    row ->
+                        RowFactory.create(
+                            row.get(0),
+                            Vectors.sparse(SIZE, new int[] {1, 2}, new double[] {1, 1})))
+                .toList());
+    assertThatThrownBy(() -> learner.update(sameLabels, 1)).hasMessageContaining("other rows");
+
     assertThat(files()).isEqualTo(files);
     learner.update(batch(2), 2);
     assertThat(learner.model().coefficients())

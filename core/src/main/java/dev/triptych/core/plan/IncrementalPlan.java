@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * The decisions of incremental training. Each batch is then planned like any fit, with a {@link
- * Prior} that stands for the earlier ones.
+ * The decisions of incremental training. Each batch is then planned like any fit, with a prior that
+ * stands for the earlier ones.
  */
 public final class IncrementalPlan {
   /** Keeps an intercept finite while only one class has occurred. */
