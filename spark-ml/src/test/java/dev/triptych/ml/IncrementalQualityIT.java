@@ -34,6 +34,7 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.RowFactory;
 import org.apache.spark.sql.types.StructType;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -111,6 +112,7 @@ class IncrementalQualityIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("drill")
   void aWideModelPredictsLikeAFitOfAllRows(String mode) {
     Dataset<Row> all = Batches.clicks(8000, 1 << 20, 400, 1, 1);
     Dataset<Row> test = Batches.clicks(4000, 1 << 20, 400, 1, 2);
@@ -127,6 +129,7 @@ class IncrementalQualityIT {
   }
 
   @Test
+  @Tag("drill")
   void withoutRegParamThePenaltyIsEstimated() {
     Dataset<Row> all = Batches.clicks(6000, 1 << 20, 2000, 1, 1);
     Dataset<Row> test = Batches.clicks(4000, 1 << 20, 2000, 1, 2);
@@ -173,6 +176,7 @@ class IncrementalQualityIT {
   }
 
   @Test
+  @Tag("drill")
   void aSupportVectorMachineHasTheWeightsOfAFitOfAllRows() {
     Dataset<Row> all = Frames.halves(3000, 1);
     LinearSVC estimator = new LinearSVC().setRegParam(0.01);
@@ -184,6 +188,7 @@ class IncrementalQualityIT {
   }
 
   @Test
+  @Tag("drill")
   void poissonRatesWithOffsetsMatchMllib() {
     Dataset<Row> all =
         Frames.numbers(2000, 1, 1)
@@ -221,6 +226,7 @@ class IncrementalQualityIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("drill")
   void aFactorizationMachineLearnsInteractions(String mode) {
     Clicks.Taste taste = (user, item) -> 3 * Math.sin(user) * Math.cos(item);
     Dataset<Row> test = Clicks.of(3000, 40, 2, taste);
@@ -272,6 +278,7 @@ class IncrementalQualityIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("drill")
   void alsLearnsNewUsersAndItems(String mode) {
     List<Dataset<Row>> batches = IntStream.range(0, 3).mapToObj(b -> ratings(2500, b, b)).toList();
 
