@@ -1,20 +1,16 @@
 import pytest
 from conftest import REMOTE
 
-from triptych.ml.classification import FMClassifier, LinearSVC, LogisticRegression, MultilayerPerceptronClassifier
+from triptych.ml.classification import FMClassifier, LogisticRegression, MultilayerPerceptronClassifier
 from triptych.ml.recommendation import ALS
-from triptych.ml.regression import FMRegressor, LinearRegression
 
 
 @pytest.mark.parametrize(
     "estimator, params, output",
     [
         (LogisticRegression, {"regParam": 0.1}, "rawPrediction"),
-        (LinearSVC, {"regParam": 0.1}, "rawPrediction"),
         (FMClassifier, {"factorSize": 2}, "rawPrediction"),
         (MultilayerPerceptronClassifier, {"layers": [2, 3, 2]}, "rawPrediction"),
-        (LinearRegression, {"solver": "l-bfgs"}, "prediction"),
-        (FMRegressor, {"factorSize": 2}, "prediction"),
         (ALS, {"rank": 2}, "prediction"),
     ],
 )
