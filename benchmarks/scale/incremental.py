@@ -26,7 +26,7 @@ SOLVERS = [*MODES, "refit", "warm-start", "vw", "widths"]
 DRIFT = 0.02
 # The precision of the true weights. As a penalty on the sum of the losses, it is the best one for a refit.
 PRECISION = 1 / 0.3**2
-VW_RATES = [0.1, 0.25, 0.5]
+VW_RATES = [0.25, 0.5, 1]
 Days = list[Path]
 # The seconds that a day took, and a function that returns the next day's scores.
 Step = tuple[float, Callable[[], Any]]
@@ -150,8 +150,8 @@ def main(arguments: list[str], jar: Path, cache: Path) -> int:
     options = parse(arguments)
     spark = solvers.session(str(jar), options)
     days = [] if options.solvers == ["widths"] else prepare(options, cache)
-    for _ in learner(spark, days[:2], "sync", None):
-        pass  # Warms up the JVM.
+    for _ in learner(spark, days[:4], "sync", None):
+        pass  # Warms up the JVM, whose compiler needs about three fits.
     for name in options.solvers:
         if name == "widths":
             widths(spark)

@@ -65,7 +65,7 @@ class LearnerFixturesIT {
                 .fit(all)
                 .coefficients()
                 .toArray(),
-            within(1e-5));
+            within(1e-4)); // Both batches have the default tolerance.
   }
 
   @Test

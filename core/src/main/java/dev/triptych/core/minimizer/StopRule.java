@@ -21,13 +21,16 @@ import org.jspecify.annotations.Nullable;
  *     first steps are then short, so values count as converged only after 20 of them
  * @param minTrialGain the run ends if its first {@link #TRIAL_PASSES} passes lower F by less than
  *     this share; 0 for no trial
+ * @param gradientShare the run also ends when ‖∂F‖ is this share of both its first value and √F,
+ *     which suits a warm start with a preconditioner; 0 for never
  */
 public record StopRule(
     int maxIterations,
     double tolerance,
     boolean extrapolates,
     boolean isRestart,
-    double minTrialGain)
+    double minTrialGain,
+    double gradientShare)
     implements Serializable {
   /** Passes of L-BFGS that show whether a point is far from the minimum. */
   public static final int TRIAL_PASSES = 6;
@@ -40,7 +43,7 @@ public record StopRule(
 
   /** The rule without a trial. */
   public StopRule(int maxIterations, double tolerance, boolean extrapolates, boolean isRestart) {
-    this(maxIterations, tolerance, extrapolates, isRestart, 0);
+    this(maxIterations, tolerance, extrapolates, isRestart, 0, 0);
   }
 
   /** The rule for a minimizer that starts afresh. */
@@ -60,7 +63,12 @@ public record StopRule(
 
   /** Returns the same rule with a trial. */
   public StopRule withTrial(double minGain) {
-    return new StopRule(maxIterations, tolerance, extrapolates, isRestart, minGain);
+    return new StopRule(maxIterations, tolerance, extrapolates, isRestart, minGain, gradientShare);
+  }
+
+  /** Returns the same rule with a {@link #gradientShare}. */
+  public StopRule withGradientShare(double share) {
+    return new StopRule(maxIterations, tolerance, extrapolates, isRestart, minTrialGain, share);
   }
 
   /** Returns true if the trial is over and has gained too little. */
@@ -84,6 +92,7 @@ public record StopRule(
     private final StopRule rule;
     private final double[] values = new double[REMEMBERED];
     private double first;
+    private double firstNorm;
     private int count;
 
     History(StopRule rule) {
@@ -94,6 +103,7 @@ public record StopRule(
     Minimum.@Nullable Ending ending(int iterations, double value, double gradientNorm) {
       if (count == 0) {
         first = value;
+        firstNorm = gradientNorm;
       }
       double largest = Double.NEGATIVE_INFINITY;
       for (int k = 0; k < Math.min(count, values.length); k++) {
@@ -112,10 +122,9 @@ public record StopRule(
         return Minimum.Ending.VALUES_CONVERGED;
       }
       double unit = unit(first);
-      return gradientNorm
-              <= Math.max(rule.tolerance * Math.abs(value) / unit, SMALLEST_GRADIENT * unit)
-          ? Minimum.Ending.GRADIENT_CONVERGED
-          : null;
+      double small = Math.max(rule.tolerance * Math.abs(value) / unit, SMALLEST_GRADIENT * unit);
+      double reduced = rule.gradientShare * Math.min(firstNorm, Math.sqrt(Math.abs(value)));
+      return gradientNorm <= Math.max(small, reduced) ? Minimum.Ending.GRADIENT_CONVERGED : null;
     }
 
     private boolean hasNegligibleTail(double value) {

@@ -5,6 +5,7 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Prior;
 import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.training.Decision;
 import java.util.ArrayList;
@@ -97,6 +98,15 @@ public final class IncrementalPlan {
             ? Safeguards.DECAY_FOR_CLASSES
             : Safeguards.DECAY_FOR_NUMBERS * labelDeviation,
         0);
+  }
+
+  /**
+   * Returns the share of its gradient that a large batch may leave. A diagonal Hessian loses more
+   * than that, whereas a full one can be exact.
+   */
+  static double gradientShare(Objective objective) {
+    Prior prior = objective.prior();
+    return prior != null && prior.coupling() == null ? 0.01 : 0;
   }
 
   /** Returns the request for a batch, which holds out no rows and has its penalty already. */

@@ -81,8 +81,9 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
         unlimited,
         DEFAULT_PLATEAU_TOLERANCE,
         new StopRule(
-            given.maxIterations(),
-            given.tolerance(),
-            objective.lambda() > 0 || objective.prior() != null));
+                given.maxIterations(),
+                given.tolerance(),
+                objective.lambda() > 0 || objective.prior() != null)
+            .withGradientShare(IncrementalPlan.gradientShare(objective)));
   }
 }

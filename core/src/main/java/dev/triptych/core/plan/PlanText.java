@@ -227,9 +227,12 @@ record PlanText(Plan plan) {
 
   private static String limit(StopRule stop, double maxPasses) {
     return text(
-        "to tolerance %s%s, at most %s",
+        "to tolerance %s%s%s, at most %s",
         number(stop.tolerance()),
         stop.extrapolates() ? " over 5 iterations" : "",
+        stop.gradientShare() > 0
+            ? text(" or %s%% of the first gradient", number(100 * stop.gradientShare()))
+            : "",
         stop.maxIterations() < maxPasses
             ? stop.maxIterations() + " iterations"
             : number(maxPasses) + " passes");

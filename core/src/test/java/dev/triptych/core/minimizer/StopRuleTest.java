@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.function.IntToDoubleFunction;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class StopRuleTest {
   private static int iterations(boolean extrapolates, IntToDoubleFunction objective) {
@@ -32,6 +34,18 @@ class StopRuleTest {
     IntToDoubleFunction withinToleranceAtSeven = k -> 1 + 0.5 * Math.pow(0.14, k);
     assertThat(iterations(true, withinToleranceAtSeven)).isEqualTo(12);
     assertThat(iterations(false, withinToleranceAtSeven)).isEqualTo(27);
+  }
+
+  /** The gradient halves in each iteration. */
+  @ParameterizedTest
+  @CsvSource({"0.001, 1, 7", "0.1, 1, 7", "1, 0.0001, 14"})
+  void aShareOfTheGradientIsRelativeToTheStartAndToTheLoss(double first, double loss, int last) {
+    StopRule.History history = new StopRule.History(new StopRule(100, 0).withGradientShare(0.01));
+    int k = 0;
+    while (history.ending(k, loss * (1 - 1e-6 * k), first * Math.pow(0.5, k)) == null) {
+      k++;
+    }
+    assertThat(k).isEqualTo(last);
   }
 
   @Test
