@@ -289,15 +289,21 @@ final class Findings {
             losses,
             table -> {
               for (int day = 3; day <= 8; day++) {
-                assertThat(loss(table, "half-life 1", day))
-                    .isLessThan(loss(table, "no half-life", day));
+                assertThat(loss(table, "all days", day))
+                    .isGreaterThan(loss(table, "half-life 1", day));
               }
             }),
+        inTable(
+            "on day 8 it is within 0.01 of the half-life",
+            losses,
+            table ->
+                assertThat(loss(table, "estimated drift", 8))
+                    .isCloseTo(loss(table, "half-life 1", 8), within(0.01))),
         inTable(
             "the loss rises by more than 0.1 from day 2 to day 8",
             losses,
             table ->
-                assertThat(loss(table, "no half-life", 8) - loss(table, "no half-life", 2))
+                assertThat(loss(table, "all days", 8) - loss(table, "all days", 2))
                     .isGreaterThan(0.1)),
         inTable(
             "the history and the weights stay the same",

@@ -209,9 +209,9 @@ class IncrementalQualityIT {
   @Test
   void aHalfLifeFollowsDrift() {
     IncrementalLearner<LogisticRegressionModel> fading =
-        new LogisticRegression().incremental(folder + "/a").setHalfLife(0.5);
+        new LogisticRegression().setRegParam(0.001).incremental(folder + "/a").setHalfLife(0.5);
     IncrementalLearner<LogisticRegressionModel> steady =
-        new LogisticRegression().incremental(folder + "/b");
+        new LogisticRegression().setRegParam(0.001).incremental(folder + "/b");
     for (int id = 0; id < 4; id++) {
       Dataset<Row> batch = Batches.clicks(2000, 1000, 20, id < 2 ? 1 : -1, id);
       fading.update(batch, id);
@@ -222,6 +222,22 @@ class IncrementalQualityIT {
     Dataset<Row> test = Batches.clicks(2000, 1000, 20, -1, 9);
     assertThat(Clicks.logLoss(steady.model(), test)).isCloseTo(Math.log(2), within(0.03));
     assertThat(Clicks.logLoss(fading.model(), test)).isLessThan(0.58);
+  }
+
+  @Test
+  void withoutAPenaltyTheLearnerForgetsOnlyAfterTheWeightsHaveDrifted() {
+    IncrementalLearner<LogisticRegressionModel> learner =
+        new LogisticRegression().incremental(folder.toString());
+    for (int id = 0; id < 6; id++) {
+      learner.update(Batches.clicks(2000, 1000, 20, id < 3 ? 1 : -1, id), id);
+      if (id <= 3) {
+        assertThat(learner.explain())
+            .containsPattern(id < 3 ? "Drift: +none" : "Drift: +standard deviation");
+      }
+    }
+
+    assertThat(Clicks.logLoss(learner.model(), Batches.clicks(2000, 1000, 20, -1, 9)))
+        .isLessThan(0.62); // A fit of all batches has log 2.
   }
 
   @ParameterizedTest

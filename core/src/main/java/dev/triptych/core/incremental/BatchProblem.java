@@ -21,6 +21,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Prior;
 import dev.triptych.core.model.Regularizer;
+import dev.triptych.core.plan.Drift;
 import dev.triptych.core.plan.IncrementalPlan;
 import dev.triptych.core.training.Decision;
 import java.util.Arrays;
@@ -52,6 +53,7 @@ public final class BatchProblem {
   private final double[] before;
   private final double[] ridge;
   private int numNewFeatures;
+  private @Nullable Drift drift;
 
   /**
    * A batch's features and their statistics.
@@ -247,7 +249,7 @@ public final class BatchProblem {
     return FeatureTransform.standardizedBy(change, objective.model());
   }
 
-  /** Completes the lines of the batch's plan. */
+  /** Completes the lines of the batch's plan, after {@link #finish}. */
   public List<Decision> decisions(List<Decision> ofFit, double halfLife) {
     return IncrementalPlan.decisions(
         ofFit,
@@ -255,7 +257,8 @@ public final class BatchProblem {
         totals.centered().length,
         estimatesPrior ? totals.precision() : 0,
         factorPrecision,
-        halfLife);
+        halfLife,
+        drift);
   }
 
   /** Returns what {@link #finish} needs to know about the batch, given the trained weights. */
@@ -273,6 +276,10 @@ public final class BatchProblem {
     double[] weights = of.weights();
     double[] l1 = objective.l1Factors();
     Prior prior = Objects.requireNonNull(objective.prior());
+    if (IncrementalPlan.followsDrift(objective.model(), totals.numFeatures(), estimatesPrior)) {
+      drift = drift(weights, sums);
+    }
+    double spread = drift == null ? 0 : drift.variance() / meanWeight;
     double determined = 0;
     double squares = 0;
     for (int p = 0; p < weights.length; p++) {
@@ -287,6 +294,7 @@ public final class BatchProblem {
       row[at] = weights[p] * change.unit(p);
       row[at + SLOPE] = slope * change.labelUnit() / unit(p);
       row[at + CURVATURE] += meanWeight * sums[p] / (unit(p) * unit(p));
+      row[at + CURVATURE] /= 1 + spread * row[at + CURVATURE] * unit(p) * unit(p);
       if (estimatesPrior && p / width < keys.length && !isFactor(objective.model(), p)) {
         double curvature = row[at + CURVATURE] * unit(p) * unit(p);
         determined += curvature / (curvature + ridge[p]);
@@ -314,6 +322,17 @@ public final class BatchProblem {
         changedRows(),
         numNewFeatures,
         loss * change.labelUnit() * change.labelUnit());
+  }
+
+  private Drift drift(double[] weights, double[] sums) {
+    Drift seen = new Drift(BatchSums.dispersion(sums));
+    for (int p = 0; p < weights.length; p++) {
+      double earlier = rows[p][weightAt(0) + CURVATURE] * unit(p) * unit(p);
+      if (earlier > 0) {
+        seen.add(weights[p] - before[p], (earlier + ridge[p]) / meanWeight, sums[p]);
+      }
+    }
+    return seen;
   }
 
   private FeatureRows changedRows() {

@@ -26,9 +26,20 @@ public record BatchSums(
   /** The hinge has no second derivative, so its kink is spread over this distance to each side. */
   private static final double HINGE_WIDTH = 0.5;
 
-  /** The diagonal, the lower triangle in a square if coupled, any gradient, and the loss. */
+  /**
+   * The diagonal, the lower triangle in a square if coupled, any gradient, the two parts of the
+   * {@link #dispersion}, and the loss.
+   */
   public int length() {
-    return gradientAt() + (hasGradient ? weights.length : 0) + 1;
+    return gradientAt() + (hasGradient ? weights.length : 0) + 3;
+  }
+
+  /**
+   * Returns the variance of the loss's slope over its curvature, which is 1 for a likelihood that
+   * fits. It is NaN unless the model is linear and not coupled.
+   */
+  static double dispersion(double[] sums) {
+    return sums[sums.length - 3] / sums[sums.length - 2];
   }
 
   int gradientAt() {
@@ -43,13 +54,13 @@ public record BatchSums(
         model instanceof FactorizationMachine m ? m.withWeightDecay(WeightDecay.NONE) : model;
     while (blocks.hasNext()) {
       ExampleBlock block = blocks.next();
-      sums[sums.length - 1] += scored.lossSum(block, before);
       if (hasGradient) {
         model.addLossGradient(block, weights, 1, gradient);
       }
       if (model instanceof LinearModel linear && !isCoupled) {
         addDiagonal(linear, block, sums);
       } else {
+        sums[sums.length - 1] += scored.lossSum(block, before);
         addRows(block, sums);
       }
     }
@@ -63,10 +74,18 @@ public record BatchSums(
     double[] scores = new double[Math.min(block.numRows(), block.rowsAtOnce())];
     for (int from = 0; from < block.numRows(); from += scores.length) {
       int to = Math.min(block.numRows(), from + scores.length);
+      block.scores(from, to, before, scores);
+      for (int r = from; r < to; r++) {
+        double score = scores[r - from] + (linear.hasIntercepts() ? before[intercept] : 0);
+        double slope = block.weight(r) * linear.loss().derivative(score, block.label(r));
+        sums[sums.length - 3] += slope * slope;
+        sums[sums.length - 1] += block.weight(r) * linear.loss().value(score, block.label(r));
+      }
       block.scores(from, to, weights, scores);
       for (int r = from; r < to; r++) {
         double score = scores[r - from] + (linear.hasIntercepts() ? weights[intercept] : 0);
         scores[r - from] = block.weight(r) * curvature(linear.loss(), score, block.label(r));
+        sums[sums.length - 2] += scores[r - from];
         if (linear.hasIntercepts()) {
           sums[intercept] += scores[r - from];
         }

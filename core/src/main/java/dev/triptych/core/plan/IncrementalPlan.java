@@ -3,6 +3,7 @@ package dev.triptych.core.plan;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Prior;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The decisions of incremental training. Each batch is then planned like any fit, with a prior that
@@ -109,6 +111,14 @@ public final class IncrementalPlan {
     return prior != null && prior.coupling() == null ? 0.01 : 0;
   }
 
+  /**
+   * Returns true if a batch estimates {@link Drift}. With a given penalty or the full Hessian, the
+   * model is meant to equal a fit of all batches.
+   */
+  public static boolean followsDrift(Model model, int numFeatures, boolean estimatesPrior) {
+    return estimatesPrior && model instanceof LinearModel && !isCoupled(model, numFeatures);
+  }
+
   /** Returns the request for a batch, which holds out no rows and has its penalty already. */
   public static Request ofBatch(Request request) {
     Generalization asked = request.generalization();
@@ -130,6 +140,7 @@ public final class IncrementalPlan {
    *
    * @param precision of the estimated prior; 0 if the params give the penalty
    * @param halfLife in batches
+   * @param drift null unless it was estimated
    */
   public static List<Decision> decisions(
       List<Decision> ofFit,
@@ -137,7 +148,8 @@ public final class IncrementalPlan {
       int numCentered,
       double precision,
       double factorPrecision,
-      double halfLife) {
+      double halfLife,
+      @Nullable Drift drift) {
     boolean isCoupled = Objects.requireNonNull(objective.prior()).coupling() != null;
     List<Decision> lines = new ArrayList<>(ofFit);
     lines.removeIf(line -> Set.of("Validation", "Features", "Penalty").contains(line.topic()));
@@ -158,6 +170,9 @@ public final class IncrementalPlan {
             ? new Decision(
                 "Fading", "half-life of " + PlanText.number(halfLife) + " batches", Choice.SET)
             : new Decision("Fading", "none", "no half-life is set"));
+    if (drift != null) {
+      lines.add(drift.decision());
+    }
     lines.add(
         precision == 0
             ? new Decision("Penalty", "as in a fit of all batches", "MLlib's params")

@@ -176,6 +176,13 @@ record PlanText(Plan plan) {
     lines.add(
         main.epochs()
             .line("Main run", run + (target == null ? "" : ", or to objective " + number(target))));
+    if (lbfgs != null && main.lbfgs().gradientShare() > 0) {
+      lines.add(
+          new Decision(
+              "Early end",
+              "at " + number(100 * main.lbfgs().gradientShare()) + "% of the first gradient",
+              "the diagonal Hessian of earlier batches is less exact than that"));
+    }
     Finish finish = plan.finish();
     boolean refines = finish.refinement().value() != Finish.Refinement.NEVER;
     if (lbfgs == null) {
@@ -227,12 +234,9 @@ record PlanText(Plan plan) {
 
   private static String limit(StopRule stop, double maxPasses) {
     return text(
-        "to tolerance %s%s%s, at most %s",
+        "to tolerance %s%s, at most %s",
         number(stop.tolerance()),
         stop.extrapolates() ? " over 5 iterations" : "",
-        stop.gradientShare() > 0
-            ? text(" or %s%% of the first gradient", number(100 * stop.gradientShare()))
-            : "",
         stop.maxIterations() < maxPasses
             ? stop.maxIterations() + " iterations"
             : number(maxPasses) + " passes");
