@@ -61,7 +61,7 @@ class LearnerFolderTest {
     assertThat(size() - whole).isLessThan(whole / 20);
 
     for (int k = 0; k < 100; k++) {
-      append(writer, LongStream.range(20 * k, 20 * k + 20));
+      append(writer, LongStream.range(20L * k, 20L * k + 20));
     }
 
     assertThat(size()).isLessThan(4 * whole);
