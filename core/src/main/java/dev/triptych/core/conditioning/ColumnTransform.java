@@ -4,7 +4,6 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Objective;
 import java.io.Serializable;
-import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
@@ -94,58 +93,8 @@ final class ColumnTransform implements Serializable {
   }
 
   ExampleBlock apply(ExampleBlock block) {
-    if (centered.length == 0 || block.numRows() == 0) {
-      return block.scaleColumns(factors);
-    }
-    int numRows = block.numRows();
-    double[] labels = new double[numRows];
-    double[] weights = new double[numRows];
-    Arrays.setAll(labels, block::label);
-    Arrays.setAll(weights, block::weight);
-    return (block.isDense() ? applyDense(block, labels) : applySparse(block, labels))
-        .withWeights(weights);
-  }
-
-  private ExampleBlock applyDense(ExampleBlock block, double[] labels) {
-    int width = factors.length;
-    double[] shifts = new double[width];
-    for (int c = 0; c < centered.length; c++) {
-      shifts[centered[c]] = means[c];
-    }
-    double[] values = new double[labels.length * width];
-    for (int r = 0; r < labels.length; r++) {
-      for (int j = 0; j < width; j++) {
-        values[r * width + j] = (block.valueAt(r, j) - shifts[j]) * factors[j];
-      }
-    }
-    return ExampleBlock.dense(width, labels, values);
-  }
-
-  /** Merges the stored columns of each row with the centered ones. */
-  private ExampleBlock applySparse(ExampleBlock block, double[] labels) {
-    int[] offsets = new int[labels.length + 1];
-    int[] columns =
-        new int[Math.toIntExact(block.numStored() + (long) labels.length * centered.length)];
-    double[] values = new double[columns.length];
-    for (int r = 0; r < labels.length; r++) {
-      // The row is copied behind room for the centered columns, and merged forward in place.
-      int next = offsets[r];
-      int k = next + centered.length;
-      int end = k + block.rowLength(r);
-      block.copyRow(r, columns, values, k);
-      for (int c = 0; k < end || c < centered.length; next++) {
-        int stored = k < end ? columns[k] : Integer.MAX_VALUE;
-        int shifted = c < centered.length ? centered[c] : Integer.MAX_VALUE;
-        int j = Math.min(stored, shifted);
-        double value = j == stored ? values[k++] : 0;
-        double mean = j == shifted ? means[c++] : 0;
-        columns[next] = j;
-        values[next] = (value - mean) * factors[j];
-      }
-      offsets[r + 1] = next;
-    }
-    int size = offsets[labels.length];
-    return ExampleBlock.sparse(
-        factors.length, labels, offsets, Arrays.copyOf(columns, size), Arrays.copyOf(values, size));
+    return centered.length == 0 || block.numRows() == 0
+        ? block.scaleColumns(factors)
+        : block.standardizeColumns(centered, means, factors);
   }
 }

@@ -256,12 +256,7 @@ public final class ExampleBlock implements Serializable {
       slab.forEach(0, (row, column, value) -> target[column] += scales[row] * value * value);
       return;
     }
-    for (int r = from; r < to; r++) {
-      for (int k = 0; k < rowLength(r); k++) {
-        double value = valueAt(r, k);
-        target[columnAt(r, k)] += scales[r - from] * value * value;
-      }
-    }
+    RowKernels.addSquaredRows(rows(), from, to, scales, target);
   }
 
   /** target += scale * x. {@code target} may be longer than {@code numFeatures}. */
@@ -410,6 +405,16 @@ public final class ExampleBlock implements Serializable {
   /** The same examples with every stored value of column j multiplied by {@code factors[j]}. */
   public ExampleBlock scaleColumns(double[] factors) {
     return withRows(BlockTransforms.scaleColumns(rows(), factors));
+  }
+
+  /**
+   * Like {@link #scaleColumns}, after subtracting means. Every row then stores the centered
+   * columns.
+   *
+   * @param centered ascending, one for each of the means
+   */
+  public ExampleBlock standardizeColumns(int[] centered, double[] means, double[] factors) {
+    return withRows(CenteredRows.of(rows(), centered, means, factors));
   }
 
   /**

@@ -79,6 +79,17 @@ final class RowKernels {
     }
   }
 
+  static void addSquaredRows(RowStorage rows, int from, int to, double[] scales, double[] target) {
+    int[] columns = rows.columns;
+    for (int row = from; row < to; row++) {
+      double scale = scales[row - from];
+      for (int start = rows.start(row), e = start, end = rows.start(row + 1); e < end; e++) {
+        double value = rows.values.get(e);
+        target[columns == null ? e - start : columns[e]] += scale * value * value;
+      }
+    }
+  }
+
   /** y ← beta y + X x, where the columns of X (or of its transpose) are the rows from..to. */
   private static void multiplyDense(
       RowStorage rows, String transpose, int from, int to, double[] x, double beta, double[] y) {
