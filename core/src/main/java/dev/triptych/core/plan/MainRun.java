@@ -49,6 +49,12 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
         : new Choice<>(limits.defaultEpochs(), "default for non-convex models");
   }
 
+  /** Returns true if L-BFGS leaves a share of its first gradient, which takes few passes. */
+  static boolean endsEarly(Request.Limits limits, Objective objective, DataSummary data) {
+    MainRun rules = rules(objective, data.numStored(), limits.lbfgs(), limits.isToleranceSet());
+    return rules.lbfgs.gradientShare() > 0;
+  }
+
   static MainRun of(Request request, Workload work, Choice<Double> epochs, boolean averages) {
     Request.Limits limits = request.limits();
     MainRun rules =

@@ -181,7 +181,7 @@ record PlanText(Plan plan) {
           new Decision(
               "Early end",
               "at " + number(100 * main.lbfgs().gradientShare()) + "% of the first gradient",
-              "the diagonal Hessian of earlier batches is less exact than that"));
+              "the diagonal Hessian of earlier batches is less exact than that; so few passes need no column order"));
     }
     Finish finish = plan.finish();
     boolean refines = finish.refinement().value() != Finish.Refinement.NEVER;

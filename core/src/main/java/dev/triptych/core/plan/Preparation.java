@@ -33,6 +33,7 @@ public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
     if (request.method().isLbfgs()
         && !request.method().isModelParallel()
         && request.frontEnd() != Request.FrontEnd.SIMULATE
+        && !MainRun.endsEarly(request.limits(), objective, data) // Too few passes to repay it.
         && LbfgsPlan.obstacleToWarmStart(
                 objective, data.layout().inPlace().value(), request.maxLocalPasses())
             != null

@@ -116,6 +116,18 @@ class PlannerTest {
   }
 
   @Test
+  void aLargeBatchEndsEarlyAndIsNotTransposedUnlessAToleranceIsSet() {
+    Scenario batch = Scenario.clicks(LBFGS).with(s -> s.isBatch = true);
+
+    assertThat(Decision.text(batch.plan().decisions()))
+        .contains("at 1% of the first gradient")
+        .doesNotContain("in column order");
+    assertThat(Decision.text(batch.with(s -> s.tolerance = 1e-8).plan().decisions()))
+        .contains("in column order")
+        .doesNotContain("Early end");
+  }
+
+  @Test
   void aResumedRunTakesItsStepsFromTheCheckpoint() {
     Steps saved = new Steps(77, StepSize.constant(0.123), new AveragedAdaGrad(5));
 

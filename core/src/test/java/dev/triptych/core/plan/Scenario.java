@@ -12,6 +12,7 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Prior;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Method.Family;
 import dev.triptych.core.plan.Request.FrontEnd;
@@ -62,6 +63,7 @@ final class Scenario {
   ValidationPlan.Size validationRows;
   boolean isAlgorithmSet;
   boolean isRace;
+  boolean isBatch;
   QualityTarget qualityTarget;
 
   private final long numRows;
@@ -139,10 +141,17 @@ final class Scenario {
               .map(s -> s == 0 ? 1 : 1 / s)
               .toArray();
     }
+    Objective objective = new Objective(model, penalty);
+    if (isBatch) {
+      double[] ones = new double[model.numParameters()];
+      Arrays.fill(ones, 1);
+      objective =
+          objective.withPrior(new Prior(ones, ones, ones, null), Arrays.copyOf(ones, numFeatures));
+    }
     Preparation preparation =
         Planner.prepare(
             request,
-            safeguards.objective(new Objective(model, penalty), summary(layout, rows)),
+            safeguards.objective(objective, summary(layout, rows)),
             factors,
             summary(layout, rows));
     FeatureTransform transform = preparation.transform().value();
