@@ -11,8 +11,10 @@ import static dev.triptych.core.incremental.FeatureRows.SQUARES;
 import static dev.triptych.core.incremental.FeatureRows.SUM;
 import static dev.triptych.core.incremental.FeatureRows.weightAt;
 
+import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.conditioning.Standardization;
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.FactorizationMachine;
@@ -25,9 +27,7 @@ import dev.triptych.core.plan.Drift;
 import dev.triptych.core.plan.IncrementalPlan;
 import dev.triptych.core.training.Decision;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +38,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BatchProblem {
   private final long[] keys;
-  // One for each key, then that of the intercepts.
-  private final double[][] rows;
+  // The row of each key, then that of the intercepts.
+  private final double[] rows;
+  private final int rowLength;
   private final double @Nullable [] coupling;
   private final Totals totals;
   private final int width;
@@ -100,12 +101,22 @@ public final class BatchProblem {
             earlier.precision());
     Model model = withDecay(kind.withNumFeatures(keys.length), penalty, totals, batch.columns);
     int size = model.numParameters();
-    rows = new double[keys.length + 1][];
-    Arrays.setAll(rows, k -> known.at(k < keys.length ? keys[k] : SHARED, weightAt(width), age));
+    rowLength = weightAt(width);
+    require(
+        (keys.length + 1L) * rowLength <= ExampleBlock.MAX_ENTRIES,
+        "expected at most %,d different features; split the batch",
+        ExampleBlock.MAX_ENTRIES / rowLength - 1);
+    rows = new double[(keys.length + 1) * rowLength];
+    for (int k = 0; k <= keys.length; k++) {
+      known.copyFaded(keyOf(k), age, rows, k * rowLength);
+    }
     coupling =
         IncrementalPlan.isCoupled(model, totals.numFeatures())
-            ? known.at(COUPLING, HEAD + size * size, age)
+            ? new double[HEAD + size * size]
             : null;
+    if (coupling != null) {
+      known.copyFaded(COUPLING, age, coupling, 0);
+    }
     addMoments(batch.columns);
     // Powers of two keep indicators as they are, and convert the state without rounding.
     double[] factors = new double[keys.length];
@@ -120,7 +131,7 @@ public final class BatchProblem {
     ridge = new double[size];
     Arrays.setAll(ridge, p -> ridge(model, p, regularizer.l2(), factors, penalized));
     before = new double[size];
-    Arrays.setAll(before, p -> rows[p / width][weightAt(p % width)] / change.unit(p));
+    Arrays.setAll(before, p -> rows[at(p)] / change.unit(p));
     if (earlier.labels().weight() == 0 && size > model.numFeatureParameters()) {
       before[size - 1] = firstIntercept(model, labels.mean()) / change.labelUnit();
     }
@@ -128,6 +139,15 @@ public final class BatchProblem {
     objective =
         new Objective(change.standardizedModel(), new Regularizer(0, l1))
             .withPrior(prior(start(model, seed)), penalized);
+  }
+
+  private long keyOf(int k) {
+    return k < keys.length ? keys[k] : SHARED;
+  }
+
+  /** Returns the position of a parameter's weight in the rows. */
+  private int at(int p) {
+    return p / width * rowLength + weightAt(p % width);
   }
 
   private static Model withDecay(
@@ -148,28 +168,35 @@ public final class BatchProblem {
       int centered = Arrays.binarySearch(totals.centered(), (int) keys[k]);
       double mean = columns.mean(k) - (centered < 0 ? 0 : totals.means()[centered]);
       double squares = batchWeight * (columns.variance(k) + mean * mean);
-      numNewFeatures += rows[k][COUNT] == 0 && (centered >= 0 || squares > 0) ? 1 : 0;
-      rows[k][COUNT] +=
+      numNewFeatures += rows[k * rowLength + COUNT] == 0 && (centered >= 0 || squares > 0) ? 1 : 0;
+      rows[k * rowLength + COUNT] +=
           centered >= 0 ? batchWeight : squares > 0 ? squares / columns.meanSquareOfNonZeros(k) : 0;
-      rows[k][SUM] += batchWeight * mean;
-      rows[k][SQUARES] += squares;
-      requireFinite(rows[k][SQUARES] + totals.labels().variance());
+      rows[k * rowLength + SUM] += batchWeight * mean;
+      rows[k * rowLength + SQUARES] += squares;
+      requireFinite(rows[k * rowLength + SQUARES] + totals.labels().variance());
     }
   }
 
   private static void requireFinite(double value) {
-    require(
-        Double.isFinite(value),
-        "expected values whose squares are finite; rescale the features and labels");
+    if (!Double.isFinite(value)) {
+      throw new InvalidInputException(
+          "expected values whose squares are finite; rescale the features and labels");
+    }
   }
 
   private double meanSquare(int k) {
-    return rows[k][SQUARES] > 0 && rows[k][COUNT] > 0 ? rows[k][SQUARES] / rows[k][COUNT] : 1;
+    return rows[k * rowLength + SQUARES] > 0 && rows[k * rowLength + COUNT] > 0
+        ? rows[k * rowLength + SQUARES] / rows[k * rowLength + COUNT]
+        : 1;
   }
 
   private double deviation(int k) {
     double weight = totals.labels().weight();
-    return Math.sqrt(Math.max(0, rows[k][SQUARES] / weight - Math.pow(rows[k][SUM] / weight, 2)));
+    return Math.sqrt(
+        Math.max(
+            0,
+            rows[k * rowLength + SQUARES] / weight
+                - Math.pow(rows[k * rowLength + SUM] / weight, 2)));
   }
 
   private double ridge(Model model, int p, double l2, double[] factors, double[] penalized) {
@@ -228,11 +255,10 @@ public final class BatchProblem {
     double[] diagonal = new double[size];
     double[] others = coupling == null ? null : new double[size * size];
     for (int p = 0; p < size; p++) {
-      double[] row = rows[p / width];
-      int at = weightAt(p % width);
+      int at = at(p);
       slope[p] =
-          (row[at + SLOPE] * unit(p) / change.labelUnit() + ridge[p] * center[p]) / batchWeight;
-      diagonal[p] = (row[at + CURVATURE] * unit(p) * unit(p) + ridge[p]) / batchWeight;
+          (rows[at + SLOPE] * unit(p) / change.labelUnit() + ridge[p] * center[p]) / batchWeight;
+      diagonal[p] = (rows[at + CURVATURE] * unit(p) * unit(p) + ridge[p]) / batchWeight;
       for (int r = 0; coupling != null && others != null && r < size; r++) {
         others[p * size + r] = coupling[HEAD + p * size + r] * unit(p) * unit(r) / batchWeight;
       }
@@ -283,20 +309,19 @@ public final class BatchProblem {
     double determined = 0;
     double squares = 0;
     for (int p = 0; p < weights.length; p++) {
-      double[] row = rows[p / width];
-      int at = weightAt(p % width);
+      int at = at(p);
       double slope = -ridge[p] * weights[p] - batchWeight * l1[p] * Math.signum(weights[p]);
       if (weights[p] == 0 && l1[p] > 0) { // Its evidence adds up until it outweighs the penalty.
         double measured =
             prior.derivative(weights, p) + sums[of.gradientAt() + p] * meanWeight / batchWeight;
         slope = batchWeight * Math.max(-l1[p], Math.min(l1[p], measured));
       }
-      row[at] = weights[p] * change.unit(p);
-      row[at + SLOPE] = slope * change.labelUnit() / unit(p);
-      row[at + CURVATURE] += meanWeight * sums[p] / (unit(p) * unit(p));
-      row[at + CURVATURE] /= 1 + spread * row[at + CURVATURE] * unit(p) * unit(p);
+      rows[at] = weights[p] * change.unit(p);
+      rows[at + SLOPE] = slope * change.labelUnit() / unit(p);
+      rows[at + CURVATURE] += meanWeight * sums[p] / (unit(p) * unit(p));
+      rows[at + CURVATURE] /= 1 + spread * rows[at + CURVATURE] * unit(p) * unit(p);
       if (estimatesPrior && p / width < keys.length && !isFactor(objective.model(), p)) {
-        double curvature = row[at + CURVATURE] * unit(p) * unit(p);
+        double curvature = rows[at + CURVATURE] * unit(p) * unit(p);
         determined += curvature / (curvature + ridge[p]);
         squares += weights[p] * weights[p] * ridge[p] / (totals.precision() * meanWeight);
       }
@@ -327,7 +352,7 @@ public final class BatchProblem {
   private Drift drift(double[] weights, double[] sums) {
     Drift seen = new Drift(BatchSums.dispersion(sums));
     for (int p = 0; p < weights.length; p++) {
-      double earlier = rows[p][weightAt(0) + CURVATURE] * unit(p) * unit(p);
+      double earlier = rows[at(p) + CURVATURE] * unit(p) * unit(p);
       if (earlier > 0) {
         seen.add(weights[p] - before[p], (earlier + ridge[p]) / meanWeight, sums[p]);
       }
@@ -336,16 +361,14 @@ public final class BatchProblem {
   }
 
   private FeatureRows changedRows() {
-    Map<Long, double[]> changed = new HashMap<>(2 * rows.length);
-    for (int k = 0; k < rows.length; k++) {
-      for (double value : rows[k]) {
-        requireFinite(value);
-      }
-      changed.put(k < keys.length ? keys[k] : SHARED, rows[k]);
+    Arrays.stream(rows).forEach(BatchProblem::requireFinite);
+    FeatureRows changed = new FeatureRows();
+    for (int k = 0; k <= keys.length; k++) {
+      changed.put(keyOf(k), rows, k * rowLength, rowLength);
     }
     if (coupling != null) {
-      changed.put(COUPLING, coupling);
+      changed.put(COUPLING, coupling, 0, coupling.length);
     }
-    return new FeatureRows(changed);
+    return changed;
   }
 }

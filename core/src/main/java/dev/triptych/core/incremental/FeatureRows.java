@@ -1,20 +1,23 @@
 package dev.triptych.core.incremental;
 
 import dev.triptych.core.model.Model;
+import dev.triptych.core.state.DamagedStateException;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Objects;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What a learner knows about each feature, as one array per key. An array has four numbers about
- * the feature, then three for each of its weights: the weight, and the slope and curvature there of
- * the loss of all rows so far. Sums are as of the array's age. The arrays never change.
+ * What a learner knows about each feature, as one row per key. A row has four numbers about the
+ * feature, then three for each of its weights: the weight, and the slope and curvature there of the
+ * loss of all examples so far. Sums are as of the row's age. Rows share large arrays, because
+ * millions of small objects would keep the garbage collector busy. Not thread-safe.
  */
-public record FeatureRows(Map<Long, double[]> byKey) {
+public final class FeatureRows {
   /** The key of the intercepts. */
   static final long SHARED = -1;
 
@@ -32,30 +35,93 @@ public record FeatureRows(Map<Long, double[]> byKey) {
   static final int SLOPE = 1;
   static final int CURVATURE = 2;
 
-  public FeatureRows() {
-    this(new HashMap<>());
-  }
+  private static final int PAGE_LENGTH = 1 << 13;
 
-  /** Returns the position of a feature's weight in its array. */
+  private final KeyPositions positions = new KeyPositions();
+  private final List<double[]> pages = new ArrayList<>();
+  // Of every row except the coupling.
+  private int length;
+  private int rowsPerPage = 1;
+  private double @Nullable [] coupling;
+
+  /** Returns the position of a feature's weight in its row. */
   static int weightAt(int slot) {
     return HEAD + 3 * slot;
   }
 
-  /** Returns a copy whose sums have faded until this age; zeros for a new key. */
-  double[] at(long key, int length, double age) {
-    double[] row = byKey.get(key);
-    row = row == null ? new double[length] : row.clone();
-    double fade = row[AGE] == age ? 1 : Math.pow(2, row[AGE] - age);
-    for (int k = COUNT; k < length; k++) {
-      row[k] *= key != COUPLING && k >= HEAD && (k - HEAD) % 3 == 0 ? 1 : fade;
+  /** Returns the number of rows. */
+  public int size() {
+    return positions.size() + (coupling == null ? 0 : 1);
+  }
+
+  /** Returns a copy of a row, or null if the key is new. */
+  public double @Nullable [] get(long key) {
+    if (key == COUPLING) {
+      return coupling == null ? null : coupling.clone();
     }
-    row[AGE] = age;
-    return row;
+    int position = positions.positionOf(key);
+    return position < 0 ? null : row(position);
+  }
+
+  private double[] row(int position) {
+    return Arrays.copyOfRange(page(position), start(position), start(position) + length);
+  }
+
+  private double[] page(int position) {
+    return pages.get(position / rowsPerPage);
+  }
+
+  private int start(int position) {
+    return position % rowsPerPage * length;
+  }
+
+  /** Sets a row to {@code count} values, which must be as many as for the other features. */
+  public void put(long key, double[] values, int from, int count) {
+    if (key == COUPLING) {
+      coupling = Arrays.copyOfRange(values, from, from + count);
+      return;
+    } else if (!accepts(count)) {
+      throw new IllegalArgumentException("expected a row of " + length + " numbers, got " + count);
+    }
+    length = count;
+    rowsPerPage = Math.max(1, PAGE_LENGTH / Math.max(1, length));
+    int position = positions.add(key);
+    if (position / rowsPerPage == pages.size()) {
+      pages.add(new double[rowsPerPage * length]);
+    }
+    System.arraycopy(values, from, page(position), start(position), length);
+  }
+
+  private boolean accepts(int count) {
+    return positions.size() == 0 || count == length;
+  }
+
+  /** Sets all rows that the other has. */
+  public void putAll(FeatureRows other) {
+    for (int k = 0; k < other.positions.size(); k++) {
+      put(other.positions.keyAt(k), other.page(k), other.start(k), other.length);
+    }
+    coupling = other.coupling == null ? coupling : other.coupling;
+  }
+
+  /** Copies a row into zeros, with its sums faded until this age. A new key only gets the age. */
+  void copyFaded(long key, double age, double[] into, int at) {
+    double[] row = get(key);
+    double fade = row == null || row[AGE] == age ? 1 : Math.pow(2, row[AGE] - age);
+    for (int k = COUNT; row != null && k < row.length; k++) {
+      boolean isWeight = key != COUPLING && k >= HEAD && (k - HEAD) % 3 == 0;
+      into[at + k] = isWeight ? row[k] : row[k] * fade;
+    }
+    into[at + AGE] = age;
   }
 
   /** Returns the features in ascending order. */
   public long[] keys() {
-    return byKey.keySet().stream().mapToLong(key -> key).filter(key -> key >= 0).sorted().toArray();
+    return IntStream.range(0, positions.size())
+        .mapToLong(positions::keyAt)
+        .filter(key -> key >= 0)
+        .sorted()
+        .toArray();
   }
 
   /** Returns the weights of a model over all {@link #keys}, for uncentered features. */
@@ -63,9 +129,9 @@ public record FeatureRows(Map<Long, double[]> byKey) {
     int width = model.parametersPerFeature();
     double[] weights = new double[model.numParameters()];
     for (int k = 0; k <= keys.length; k++) {
-      double[] row = Objects.requireNonNull(byKey.get(k < keys.length ? keys[k] : SHARED));
+      int position = positions.positionOf(k < keys.length ? keys[k] : SHARED);
       for (int slot = 0; slot < width && k * width + slot < weights.length; slot++) {
-        weights[k * width + slot] = row[weightAt(slot)];
+        weights[k * width + slot] = page(position)[start(position) + weightAt(slot)];
       }
     }
     double[] ones = new double[keys.length];
@@ -73,10 +139,22 @@ public record FeatureRows(Map<Long, double[]> byKey) {
     return totals.change(model, keys, ones, 1).original(weights);
   }
 
-  public void writeTo(StateWriter out) throws IOException {
-    out.putInt(byKey.size());
-    for (Map.Entry<Long, double[]> row : byKey.entrySet()) {
-      out.putLong(row.getKey()).putVector(row.getValue());
+  /** Writes these rows, and those of an earlier state that they do not replace. */
+  public void writeTo(StateWriter out, FeatureRows earlier) throws IOException {
+    int[] kept =
+        IntStream.range(0, earlier.positions.size())
+            .filter(k -> positions.positionOf(earlier.positions.keyAt(k)) < 0)
+            .toArray();
+    double[] latest = coupling == null ? earlier.coupling : coupling;
+    out.putInt(positions.size() + kept.length + (latest == null ? 0 : 1));
+    for (int k = 0; k < positions.size(); k++) {
+      out.putLong(positions.keyAt(k)).putVector(row(k));
+    }
+    for (int k : kept) {
+      out.putLong(earlier.positions.keyAt(k)).putVector(earlier.row(k));
+    }
+    if (latest != null) {
+      out.putLong(COUPLING).putVector(latest);
     }
     out.finish();
   }
@@ -85,7 +163,12 @@ public record FeatureRows(Map<Long, double[]> byKey) {
   public static FeatureRows read(StateReader in) throws IOException {
     FeatureRows rows = new FeatureRows();
     for (int left = in.readCount(Integer.MAX_VALUE); left > 0; left--) {
-      rows.byKey.put(in.readLong(), in.readVector(1 << 24));
+      long key = in.readLong();
+      double[] row = in.readVector(1 << 24);
+      if (key != COUPLING && !rows.accepts(row.length)) {
+        throw new DamagedStateException("its rows differ in length");
+      }
+      rows.put(key, row, 0, row.length);
     }
     in.finish();
     return rows;

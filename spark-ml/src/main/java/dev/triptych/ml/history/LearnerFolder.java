@@ -5,7 +5,6 @@ import dev.triptych.core.incremental.FeatureRows;
 import dev.triptych.spark.UrlPasswords;
 import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.List;
 import org.apache.commons.collections4.ListUtils;
 import org.apache.hadoop.conf.Configuration;
@@ -16,8 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A learner's state in memory, kept equal to a log of versions in a folder. A version has only the
- * features of its batch, until such versions add up to the whole model; then a snapshot follows. So
- * saving costs time in proportion to the batch, on average. Not thread-safe.
+ * features of its batch, until such versions add up to half of the model; then a snapshot follows.
+ * So saving costs time in proportion to the batch, on average. Not thread-safe.
  */
 public final class LearnerFolder {
   /** The batches that the history keeps. */
@@ -107,8 +106,12 @@ public final class LearnerFolder {
   }
 
   private void add(FeatureRows changed) {
-    rows.byKey().putAll(changed.byKey());
-    sinceSnapshot += changed.byKey().size() + FEATURES_PER_FILE;
+    sinceSnapshot += changed.size() + FEATURES_PER_FILE;
+    if (rows.size() == 0) {
+      rows = changed;
+    } else {
+      rows.putAll(changed);
+    }
   }
 
   private void apply(Version version) {
@@ -123,22 +126,19 @@ public final class LearnerFolder {
     return List.copyOf(all.subList(Math.max(0, all.size() - MAX_HISTORY), all.size()));
   }
 
-  /** Saves the version after the latest one. If this fails, the state stays as it was. */
+  /**
+   * Saves the version after the latest one, and takes over its rows. If this fails, the state stays
+   * as it was.
+   */
   public void append(Version next, FeatureRows changed) {
     long base = latest == null ? 0 : latest.snapshot();
-    boolean isSnapshot =
-        sinceSnapshot + changed.byKey().size() >= rows.byKey().size() + history.size();
+    boolean isSnapshot = 2 * (sinceSnapshot + changed.size()) >= rows.size() + history.size();
     Version version =
         isSnapshot
             ? next.with(next.number(), extended(next.history()))
             : next.with(base, next.history());
-    FeatureRows saved = changed;
-    if (isSnapshot && latest != null) {
-      saved = new FeatureRows(new HashMap<>(rows.byKey()));
-      saved.byKey().putAll(changed.byKey());
-    }
     try {
-      requireOnlyWriter(files.add(version, saved));
+      requireOnlyWriter(files.add(version, changed, isSnapshot ? rows : new FeatureRows()));
       latestTime = files.time(version.number());
     } catch (IOException | FSError e) { // Hadoop's local file system throws FSError on a full disk.
       throw failure("cannot save to", e);

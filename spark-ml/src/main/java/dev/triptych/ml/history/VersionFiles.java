@@ -114,14 +114,17 @@ final class VersionFiles {
     }
   }
 
-  /** Adds a version; returns false if another writer has added this one or a later one. */
-  boolean add(Version version, FeatureRows rows) throws IOException {
+  /**
+   * Adds a version with these rows and the earlier ones that they do not replace. Returns false if
+   * another writer has added this version or a later one.
+   */
+  boolean add(Version version, FeatureRows rows, FeatureRows earlier) throws IOException {
     Path unfinished = path(".unfinished-%010d-" + UUID.randomUUID(), version.number());
     try {
       try (FSDataOutputStream file = files.create(unfinished, false)) {
         OutputStream out = new BufferedOutputStream(file, BUFFER);
         new StateWriter(out).putBytes(JSON.writeValueAsBytes(version)).finish();
-        rows.writeTo(new StateWriter(out));
+        rows.writeTo(new StateWriter(out), earlier);
         out.flush();
         if (file.hasCapability(StreamCapabilities.HSYNC)) {
           file.hsync();

@@ -39,7 +39,7 @@ class LearnerFolderTest {
 
   private static void append(LearnerFolder writer, long number, LongStream keys) {
     FeatureRows rows = new FeatureRows();
-    keys.forEach(key -> rows.byKey().put(key, new double[] {number}));
+    keys.forEach(key -> rows.put(key, new double[] {number}, 0, 1));
     Totals totals = new Totals(1, new int[0], new double[0], new LabelMoments(1, 0, 0), 0, 1);
     List<LearnedBatch> history = List.of(new LearnedBatch(number, 1, 0, null, 0, "", null));
     writer.append(
@@ -70,9 +70,10 @@ class LearnerFolderTest {
     assertThat(reader.history())
         .extracting(LearnedBatch::id)
         .containsExactlyElementsOf(LongStream.rangeClosed(1, 102).boxed().toList());
-    assertThat(reader.rows().byKey())
+    assertThat(LongStream.of(reader.rows().keys()))
         .hasSize(2000)
-        .allSatisfy((key, row) -> assertThat(row).containsExactly((double) (key / 20 + 3)));
+        .allSatisfy(
+            key -> assertThat(reader.rows().get(key)).containsExactly((double) (key / 20 + 3)));
   }
 
   @Test
@@ -86,9 +87,10 @@ class LearnerFolderTest {
     LearnerFolder reader = open();
     do {
       double number = (double) reader.requireVersion().number();
-      assertThat(reader.rows().byKey())
+      assertThat(LongStream.of(reader.rows().keys()))
           .hasSize(500)
-          .allSatisfy((key, row) -> assertThat(row[0]).isEqualTo(key < 300 ? number : 1));
+          .allSatisfy(
+              key -> assertThat(reader.rows().get(key)).containsExactly(key < 300 ? number : 1));
     } while (!writing.isDone());
     writing.get(10, TimeUnit.SECONDS);
   }
@@ -104,9 +106,9 @@ class LearnerFolderTest {
     assertThatThrownBy(() -> append(second, 2, LongStream.of(3)))
         .hasMessageContaining("another learner");
 
-    assertThat(second.rows().byKey()).containsOnlyKeys(1L);
+    assertThat(second.rows().keys()).containsExactly(1L);
     second.refresh();
-    assertThat(second.rows().byKey()).containsOnlyKeys(1L, 2L);
+    assertThat(second.rows().keys()).containsExactly(1L, 2L);
   }
 
   @Test
