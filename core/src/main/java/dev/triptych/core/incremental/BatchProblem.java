@@ -364,10 +364,10 @@ public final class BatchProblem {
     Arrays.stream(rows).forEach(BatchProblem::requireFinite);
     FeatureRows changed = new FeatureRows();
     for (int k = 0; k <= keys.length; k++) {
-      changed.put(keyOf(k), rows, k * rowLength, rowLength);
+      changed.append(keyOf(k), rows, k * rowLength, rowLength);
     }
     if (coupling != null) {
-      changed.put(COUPLING, coupling, 0, coupling.length);
+      changed.append(COUPLING, coupling, 0, coupling.length);
     }
     return changed;
   }

@@ -7,6 +7,7 @@ import dev.triptych.core.state.StateWriter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -75,17 +76,23 @@ public final class FeatureRows {
     return position % rowsPerPage * length;
   }
 
-  /** Sets a row to {@code count} values, which must be as many as for the other features. */
-  public void put(long key, double[] values, int from, int count) {
+  /** Adds the row of a new key, with as many values as the other features have. */
+  public void append(long key, double[] values, int from, int count) {
     if (key == COUPLING) {
       coupling = Arrays.copyOfRange(values, from, from + count);
-      return;
-    } else if (!accepts(count)) {
+    } else {
+      set(-1, key, values, from, count);
+    }
+  }
+
+  /** Replaces the row at a position, or adds one for −1. */
+  private void set(int known, long key, double[] values, int from, int count) {
+    if (!accepts(count)) {
       throw new IllegalArgumentException("expected a row of " + length + " numbers, got " + count);
     }
     length = count;
     rowsPerPage = Math.max(1, PAGE_LENGTH / Math.max(1, length));
-    int position = positions.add(key);
+    int position = known < 0 ? positions.append(key) : known;
     if (position / rowsPerPage == pages.size()) {
       pages.add(new double[rowsPerPage * length]);
     }
@@ -99,7 +106,8 @@ public final class FeatureRows {
   /** Sets all rows that the other has. */
   public void putAll(FeatureRows other) {
     for (int k = 0; k < other.positions.size(); k++) {
-      put(other.positions.keyAt(k), other.page(k), other.start(k), other.length);
+      long key = other.positions.keyAt(k);
+      set(positions.positionOf(key), key, other.page(k), other.start(k), other.length);
     }
     coupling = other.coupling == null ? coupling : other.coupling;
   }
@@ -141,16 +149,20 @@ public final class FeatureRows {
 
   /** Writes these rows, and those of an earlier state that they do not replace. */
   public void writeTo(StateWriter out, FeatureRows earlier) throws IOException {
-    int[] kept =
-        IntStream.range(0, earlier.positions.size())
-            .filter(k -> positions.positionOf(earlier.positions.keyAt(k)) < 0)
-            .toArray();
+    BitSet kept = new BitSet();
+    kept.set(0, earlier.positions.size());
+    for (int k = 0; k < positions.size(); k++) {
+      int replaced = earlier.positions.positionOf(positions.keyAt(k));
+      if (replaced >= 0) {
+        kept.clear(replaced);
+      }
+    }
     double[] latest = coupling == null ? earlier.coupling : coupling;
-    out.putInt(positions.size() + kept.length + (latest == null ? 0 : 1));
+    out.putInt(positions.size() + kept.cardinality() + (latest == null ? 0 : 1));
     for (int k = 0; k < positions.size(); k++) {
       out.putLong(positions.keyAt(k)).putVector(row(k));
     }
-    for (int k : kept) {
+    for (int k = kept.nextSetBit(0); k >= 0; k = kept.nextSetBit(k + 1)) {
       out.putLong(earlier.positions.keyAt(k)).putVector(earlier.row(k));
     }
     if (latest != null) {
@@ -168,7 +180,7 @@ public final class FeatureRows {
       if (key != COUPLING && !rows.accepts(row.length)) {
         throw new DamagedStateException("its rows differ in length");
       }
-      rows.put(key, row, 0, row.length);
+      rows.append(key, row, 0, row.length);
     }
     in.finish();
     return rows;

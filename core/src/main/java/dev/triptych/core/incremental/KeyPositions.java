@@ -3,12 +3,18 @@ package dev.triptych.core.incremental;
 import dev.triptych.core.data.IndexPermutation;
 import java.util.Arrays;
 
-/** Numbers keys in the order in which they are added, by open addressing. Not thread-safe. */
+/**
+ * Numbers keys in the order in which they are added. Hashing costs a cache miss for each key, so
+ * keys are hashed only when one is looked up out of that order. Not thread-safe, even for lookups.
+ */
 final class KeyPositions {
   private long[] keys = new long[8];
-  // One more than a key's position, or 0 if free. At most half of the slots are used.
-  private int[] slots = new int[16];
   private int size;
+  // By open addressing, one more than a key's position, or 0 if free. At most half are used.
+  private int[] slots = new int[2];
+  private int numHashed;
+  // The position after the latest one that was found.
+  private int next;
 
   int size() {
     return size;
@@ -18,22 +24,34 @@ final class KeyPositions {
     return keys[position];
   }
 
-  /** Returns −1 for an unknown key. */
-  int positionOf(long key) {
-    return slots[slotOf(key)] - 1;
+  /** Adds a key, which must be new, and returns its position. */
+  int append(long key) {
+    if (size == keys.length) {
+      keys = Arrays.copyOf(keys, Math.multiplyExact(2, size));
+    }
+    keys[size] = key;
+    return size++;
   }
 
-  /** Returns the key's position, which is the next one if the key is new. */
-  int add(long key) {
-    if (size == keys.length) {
-      grow();
+  /** Returns −1 for an unknown key. */
+  int positionOf(long key) {
+    if (next < size && keys[next] == key) {
+      return next++;
     }
-    int slot = slotOf(key);
-    if (slots[slot] == 0) {
-      keys[size++] = key;
-      slots[slot] = size;
+    hashAll();
+    int position = slots[slotOf(key)] - 1;
+    next = position < 0 ? next : position + 1;
+    return position;
+  }
+
+  private void hashAll() {
+    if (size > slots.length / 2) {
+      slots = new int[Math.multiplyExact(4, Integer.highestOneBit(size))];
+      numHashed = 0;
     }
-    return slots[slot] - 1;
+    for (; numHashed < size; numHashed++) {
+      slots[slotOf(keys[numHashed])] = numHashed + 1;
+    }
   }
 
   private int slotOf(long key) {
@@ -43,13 +61,5 @@ final class KeyPositions {
       slot = (slot + 1) & mask;
     }
     return slot;
-  }
-
-  private void grow() {
-    slots = new int[Math.multiplyExact(4, size)];
-    keys = Arrays.copyOf(keys, 2 * size);
-    for (int position = 0; position < size; position++) {
-      slots[slotOf(keys[position])] = position + 1;
-    }
   }
 }

@@ -39,7 +39,7 @@ class LearnerFolderTest {
 
   private static void append(LearnerFolder writer, long number, LongStream keys) {
     FeatureRows rows = new FeatureRows();
-    keys.forEach(key -> rows.put(key, new double[] {number}, 0, 1));
+    keys.forEach(key -> rows.append(key, new double[] {number}, 0, 1));
     Totals totals = new Totals(1, new int[0], new double[0], new LabelMoments(1, 0, 0), 0, 1);
     List<LearnedBatch> history = List.of(new LearnedBatch(number, 1, 0, null, 0, "", null));
     writer.append(
