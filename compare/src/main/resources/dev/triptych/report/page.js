@@ -51,6 +51,9 @@ function prose(text) {
   return text.split(pattern).map((part, i) => (i % 2 ? name(labels.indexOf(part)) : part));
 }
 
+/** A command whose lines do not break inside a flag. */
+const flagged = (text) => text.split(/(--[\w-]+)/).map((part, i) => (i % 2 ? element("span", { class: "flag" }, part) : part));
+
 const SYMBOLS = { sync: "circle", async: "triangle", gossip: "diamond", mllib: "rect" };
 const DASHES = ["solid", [8, 4], [2, 3], [10, 3, 2, 3]];
 const css = (property) => getComputedStyle(document.documentElement).getPropertyValue("--" + property).trim();

@@ -82,7 +82,7 @@ function drawFacts() {
 function drawCommand() {
   if (!file.command) return;
   byId("command-section").hidden = false;
-  byId("command").textContent = file.command;
+  byId("command").replaceChildren(...flagged(file.command));
   byId("copy-command").addEventListener("click", async (event) => {
     const button = event.currentTarget;
     try {

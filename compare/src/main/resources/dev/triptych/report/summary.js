@@ -47,6 +47,6 @@ function drawBreakdown() {
 function drawNextSteps() {
   byId("train").hidden = verdict.commands.length === 0;
   for (const { title, text } of verdict.commands) {
-    byId("next").append(element("h2", {}, title), element("pre", { class: "card", tabindex: "0" }, text));
+    byId("next").append(element("h2", {}, title), element("pre", { class: "card", tabindex: "0" }, ...flagged(text)));
   }
 }
