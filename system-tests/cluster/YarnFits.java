@@ -1,3 +1,4 @@
+import dev.triptych.ml.IncrementalLearner;
 import dev.triptych.ml.RunSummary;
 import dev.triptych.ml.classification.LogisticRegression;
 import java.util.List;
@@ -5,6 +6,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.apache.hadoop.fs.Path;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.ml.classification.LogisticRegressionModel;
 import org.apache.spark.ml.evaluation.MulticlassClassificationEvaluator;
@@ -32,6 +34,7 @@ public final class YarnFits {
   private static final int VALIDATION_ROWS = 2_000;
   private static final double LAMBDA = 1e-3;
   private static final int MAX_MISSES = 5;
+  private static final int NUM_BATCHES = 4;
 
   private final SparkSession spark = SparkSession.builder().getOrCreate();
   private final ExecutorKiller killer = new ExecutorKiller(spark.sparkContext());
@@ -56,6 +59,7 @@ public final class YarnFits {
               case "kills" -> fits.survivedKills(fit, false);
               case "kills-any-stage" -> fits.survivedKills(fit, true);
               case "checkpoints" -> fits.resumedFits(fit);
+              case "learner" -> fits.currentLearners(fit);
               default -> fits.finishedValidations(fit);
             };
         print("%s: %d of %d passed".formatted(task, numPassed, fits.repeat));
@@ -109,6 +113,41 @@ public final class YarnFits {
         double error = Math.abs(objective(model) / expected - 1);
         print("%s: %s: resumed %b, objective off by %.1e".formatted(fit, store, resumed, error));
         passed &= resumed && error <= objectiveTolerance(fit);
+      }
+      numPassed += passed ? 1 : 0;
+    }
+    return numPassed;
+  }
+
+  /** Each batch gets a new learner, and comes twice. The first learner must then be fenced off. */
+  private int currentLearners(String fit) throws Exception {
+    Dataset<Row> data = table(KILL_ROWS);
+    double expected = objective(estimator("default").fit(data));
+    LogisticRegression estimator = (LogisticRegression) estimator(fit);
+    int numPassed = 0;
+    for (int attempt = 0; attempt < repeat; attempt++) {
+      boolean passed = true;
+      for (String store : List.of("hdfs:///test", "s3a://test")) {
+        String folder = store + "/learners/" + UUID.randomUUID();
+        var first = estimator.incremental(folder);
+        for (int id = 0; id < NUM_BATCHES; id++) {
+          Dataset<Row> batch = data.where("pmod(hash(features), %d) = %d".formatted(NUM_BATCHES, id));
+          (id == 0 ? first : estimator.incremental(folder)).update(batch, id);
+          estimator.incremental(folder).update(batch, id);
+        }
+        boolean isFenced = false;
+        try {
+          first.update(data, NUM_BATCHES);
+        } catch (IllegalStateException e) {
+          isFenced = e.getMessage().contains("another learner");
+        }
+        IncrementalLearner<LogisticRegressionModel> reader = IncrementalLearner.load(folder);
+        long numRows = reader.history().selectExpr("sum(rows)").head().getLong(0);
+        double error = Math.abs(objective(reader.model()) / expected - 1);
+        Path path = new Path(folder);
+        int numFiles = path.getFileSystem(spark.sparkContext().hadoopConfiguration()).listStatus(path).length;
+        print("%s: %s: %d rows, %d files, fenced %b, objective off by %.1e".formatted(fit, store, numRows, numFiles, isFenced, error));
+        passed &= numRows == KILL_ROWS && numFiles < NUM_BATCHES && isFenced && error < 2e-3;
       }
       numPassed += passed ? 1 : 0;
     }

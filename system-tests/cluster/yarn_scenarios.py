@@ -9,10 +9,11 @@ scenarios:
   kills                  SIGKILL to an executor that runs training tasks, at a random moment of a fit
   kills-any-stage        the same for any task of a fit, such as loading or evaluation
   checkpoints            an estimator resumes from its checkpoints on HDFS and on S3
+  learner                an incremental learner keeps its folder on HDFS and on S3
   cross-validation       CrossValidator(parallelism=4) on four task slots, with FIFO scheduling
   cross-validation-fair  the same with FAIR scheduling
 
-The last five take a list of fits, as in kills:async,gossip. The fits are default (sync, one worker),
+The last six take a list of fits, as in kills:async,gossip. The fits are default (sync, one worker),
 tree, all-reduce, model-parallel, async, gossip (four workers each) and mllib.
 
 Needs Linux, JDK 17, Maven, and for S3 either weed or micromamba. Downloads go to target/clusters, as
@@ -45,11 +46,12 @@ FIT_SCENARIOS = {
     "kills": FITS,
     "kills-any-stage": FITS,
     "checkpoints": ["default", "tree", "async", "gossip"],
+    "learner": ["default", "async", "gossip"],
     "cross-validation": ["gossip", "all-reduce", "async"],
     "cross-validation-fair": ["gossip", "all-reduce", "async"],
 }
 JOB_SCENARIOS = [*STORES, *(f"{store}-resume" for store in STORES), "driver-kill", "catalog"]
-DEFAULT_SCENARIOS = ["s3", "hdfs", "driver-kill", "kills:default,all-reduce", "cross-validation:gossip"]
+DEFAULT_SCENARIOS = ["s3", "hdfs", "driver-kill", "kills:default,all-reduce", "learner", "cross-validation:gossip"]
 SKIPPED = 77
 SIGNALS = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
 # Spark logs this when YARN stops a container of a finished application.
@@ -216,7 +218,7 @@ class Scenarios:
             "spark.yarn.scheduler.heartbeat.interval-ms": 500,
             "spark.sql.shuffle.partitions": 4,
         }
-        if name == "checkpoints":
+        if name in ("checkpoints", "learner"):
             settings |= self._cluster.s3
         if name.endswith("-fair"):
             # Without this file, jobs in the default pool still run in FIFO order.
@@ -265,6 +267,8 @@ def parse_arguments() -> argparse.Namespace:
     ]
     if any(re.fullmatch("checkpoints:.*mllib.*", name) for name in arguments.scenarios):
         problems.append("checkpoints: MLlib has none; name other fits")
+    if any(re.fullmatch("learner:.*(mllib|model-parallel).*", name) for name in arguments.scenarios):
+        problems.append("learner: mllib and model-parallel have none; name other fits")
     if arguments.repeat < 1:
         problems.append(f"--repeat: expected at least 1, got {arguments.repeat}")
     if not arguments.jar.is_file():
