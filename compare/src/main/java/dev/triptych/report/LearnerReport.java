@@ -35,6 +35,14 @@ public final class LearnerReport {
       List<Double> seconds,
       List<Decision> plan) {}
 
+  /** The losses whose name cannot follow the word "mean". */
+  private static final Map<String, String> MEANS =
+      Map.of(
+          "mean squared error",
+          "mean squared error",
+          "half the Poisson deviance",
+          "mean Poisson loss");
+
   private final List<Learner> learners;
   private final String lossName;
 
@@ -86,12 +94,11 @@ public final class LearnerReport {
     List<Learner> best = best();
     String claim =
         learners.size() == 1
-            ? ", the only learner, has a mean %s of %s over %d %s."
-            : (best.size() == 1 ? " has" : " tie for")
-                + " the lowest mean %s: %s over %d shared %s.";
+            ? ", the only learner, has a %s of %s over %d %s."
+            : (best.size() == 1 ? " has" : " tie for") + " the lowest %s: %s over %d shared %s.";
     return Words.and(best.stream().map(Learner::label).toList())
         + claim.formatted(
-            lossName,
+            MEANS.getOrDefault(lossName, "mean " + lossName),
             shownLoss(best.get(0)),
             shared.size(),
             shared.size() == 1 ? "batch" : "batches");

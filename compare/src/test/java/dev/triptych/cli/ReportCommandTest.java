@@ -52,6 +52,12 @@ class ReportCommandTest {
         .startsWith("a, the only learner, has a mean log loss of 0.5 over 1 batch.");
     assertThat(report(learner("new", batch(1, 10, null))).out())
         .startsWith("new has not scored a batch yet.");
+    assertThat(
+            report(
+                    LearnerFolders.write(
+                        folder.resolve("r"), "mean squared error", batch(1, 10, 2.5)))
+                .out())
+        .startsWith("r, the only learner, has a mean squared error of 2.5 over 1 batch.");
   }
 
   @Test
