@@ -34,6 +34,8 @@ def test_a_bad_batch_is_one_line(data, tmp_path):
         learner.update(data.selectExpr("label + 1 AS label", "features"), 2)
     with pytest.raises(TypeError, match="expected a whole number"):
         learner.update(data, "2026-12-28")
+    with pytest.raises(TypeError, match="expected a Spark DataFrame, got list"):
+        learner.update(data.collect(), 2)
     assert IncrementalLearner.load(tmp_path).model().transform(data).where("guess != label").count() == 0
 
 

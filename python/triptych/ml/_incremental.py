@@ -37,6 +37,8 @@ class IncrementalLearner:
 
         Pass this method to ``foreachBatch``. If it raises an error, the model is unchanged.
         """
+        if not isinstance(batch, DataFrame):
+            raise TypeError(f"batch: expected a Spark DataFrame, got {type(batch).__name__}; see spark.createDataFrame")
         if not hasattr(batch_id, "__index__"):
             raise TypeError(f"batch_id: expected a whole number such as 20261228, got {batch_id!r}")
         self._java.update(batch._jdf, batch_id.__index__())
