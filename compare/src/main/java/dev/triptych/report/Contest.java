@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The ranking of the modes at one level, on one kind of workers. A mode that is not clearly behind
- * the fastest ties with it.
+ * the fastest ties with it, unless its median is behind that of one that is.
  *
  * @param question absent if the comparison did not distinguish the questions
  * @param workers such as {@code homogeneous workers}, with everything that is throttled or
@@ -164,6 +164,13 @@ public record Contest(
         first.add(entry);
       }
     }
+    double bestLoser =
+        entries.stream()
+            .filter(entry -> entry.contends && !first.contains(entry))
+            .mapToDouble(Entry::orNever)
+            .min()
+            .orElse(Double.POSITIVE_INFINITY);
+    first.removeIf(entry -> entry.orNever() > bestLoser);
     first.sort(Comparator.comparingDouble(Entry::orNever));
     return new Contest(
         question, workers, slowed, entries, first.stream().map(Entry::label).toList());

@@ -68,6 +68,17 @@ class VerdictTest {
   }
 
   @Test
+  void anErraticModeDoesNotTieFromBehindOneThatLost() {
+    HandMade[] runs = {
+      run("sync", 1, .01).seed(1), run("gossip", 1.3, .01).seed(1), run("async", 0.9, .01).seed(1),
+      run("sync", 1, .01).seed(2), run("gossip", 1.3, .01).seed(2), run("async", 1.5, .01).seed(2),
+      run("sync", 1, .01).seed(3), run("gossip", 1.3, .01).seed(3), run("async", 2.0, .01).seed(3),
+    };
+
+    assertThat(first(runs)).containsExactly("sync");
+  }
+
+  @Test
   void notReachedIsAResult() {
     Verdict verdict = Verdict.of(file(null, 0.0, run("sync", 1, .01), run("gossip", 2, .5, .3)));
 
