@@ -4,7 +4,10 @@ import dev.triptych.core.training.Phase;
 import dev.triptych.report.RunsFile.Run;
 import dev.triptych.sync.ModelParallelTrainer;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +22,11 @@ final class Notes {
 
   /** Returns the notes; {@code main} is the contest behind the recommendation, if there is one. */
   static List<String> of(
-      RunsFile file, List<Series> all, List<Level> levels, @Nullable Contest main) {
+      RunsFile file,
+      List<Series> all,
+      List<Level> levels,
+      List<Contest> contests,
+      @Nullable Contest main) {
     List<String> notes = new ArrayList<>();
     List<Run> runs = all.stream().map(Series::representative).toList();
     if (file.protocol() != null) {
@@ -35,6 +42,7 @@ final class Notes {
             ? "One run per mode: only differences of 1.5 times or more count. Use --seeds 5 to"
                 + " resolve smaller ones."
             : "Times are medians of up to " + mostRuns + " runs with different seeds.");
+    addNoise(notes, contests);
     if (main != null) {
       levels.stream()
           .filter(level -> !Precision.isMeasured(all, level, main))
@@ -79,6 +87,26 @@ final class Notes {
           "MLlib is an unranked baseline, timed as one fit without throttling or stragglers.");
     }
     return notes.stream().distinct().toList();
+  }
+
+  private static void addNoise(List<String> notes, List<Contest> contests) {
+    Set<String> faster = new LinkedHashSet<>();
+    for (Contest control : contests) {
+      Map<String, Double> seconds = new HashMap<>();
+      control.entries().stream()
+          .filter(entry -> control.isPlain() && entry.contends() && entry.seconds() != null)
+          .forEach(entry -> seconds.put(entry.label(), entry.orNever()));
+      contests.stream()
+          .filter(contest -> contest.slowed() && contest.question() == control.question())
+          .flatMap(contest -> contest.entries().stream())
+          .filter(entry -> entry.orNever() < 0.95 * seconds.getOrDefault(entry.label(), 0.0))
+          .forEach(entry -> faster.add(entry.label()));
+    }
+    if (!faster.isEmpty()) {
+      notes.add(
+          Words.and(List.copyOf(faster))
+              + " took less time with a straggler than without, which suggests noise; more rows or more --seeds reduce it.");
+    }
   }
 
   /** Returns a sentence about everything that is not real time, or an empty string. */

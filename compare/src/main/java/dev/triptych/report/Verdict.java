@@ -79,7 +79,7 @@ public record Verdict(
             : TextTable.ofBreakdown(main == null ? contests.get(0) : main, runs),
         Notes.hardware(file, runs),
         Notes.conditions(file, runs),
-        Notes.of(file, all, levels, main),
+        Notes.of(file, all, levels, contests, main),
         main == null ? List.of() : commands(Objects.requireNonNull(answers), main));
   }
 

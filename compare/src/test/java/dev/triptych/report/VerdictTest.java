@@ -184,6 +184,25 @@ class VerdictTest {
   }
 
   @Test
+  void aModeThatIsFasterWithAStragglerIsCalledNoisy() {
+    Verdict verdict =
+        Verdict.of(
+            file(
+                null,
+                0.0,
+                run("async", 2, .01),
+                run("sync", 1, .01),
+                run("async", 1.5, .01).settings(SLOW),
+                run("sync", 0.99, .01).settings(SLOW)));
+
+    assertThat(verdict.notes())
+        .filteredOn(note -> note.contains("suggests noise"))
+        .singleElement()
+        .asString()
+        .startsWith("async took less time with a straggler than without");
+  }
+
+  @Test
   void aClearDifferenceSettlesAfterThreeRunsASmallOneAfterFiveAndAnExactTieAfterNine() {
     assertThat(List.of(isSettled(2, 2), isSettled(1.2, 4), isSettled(1, 8))).containsOnly(false);
     assertThat(List.of(isSettled(2, 3), isSettled(1.2, 5), isSettled(1, 9))).containsOnly(true);
