@@ -23,7 +23,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.AnalysisException;
 import org.jspecify.annotations.Nullable;
@@ -68,15 +67,13 @@ final class Trials {
   private final List<Variant> variants;
   private final Set<String> warm = new HashSet<>();
   private final Map<String, Kept> kept = new LinkedHashMap<>();
-  // Why modes are not run, or not run again, by label.
-  private final Map<String, String> failures = new LinkedHashMap<>();
+  private final ModeFailures failures;
   private final @Nullable Goal goal;
   private final RunLimits limits;
   private final RunLog log;
   private final RoundPlanner planner;
   private final double secondsLeftAfterWarmUp;
   private boolean isCutShort;
-  private @Nullable Exception firstFailure;
 
   /** The run whose model a mode keeps, with its position in the log. */
   private record Kept(
@@ -100,9 +97,7 @@ final class Trials {
         experiment.compares() ? runner.prepare(BEFORE_ANY_RUN, problem::constantObjective) : null;
     RunsFile.Problem facts = problem.problem().withConstant(constant, null);
     this.goal = experiment.compares() && !experiment.run().hasTarget() ? goal(facts) : null;
-    if (experiment.estimator() != null) {
-      failures.putAll(experiment.estimator().refusals());
-    }
+    this.failures = new ModeFailures(experiment, sink);
     // Alternating least squares has no aggregation to vary.
     List<Variant> own =
         Variant.all(experiment).stream()
@@ -117,7 +112,7 @@ final class Trials {
     if (variants.isEmpty()) {
       throw noResult();
     }
-    failures.keySet().forEach(this::warnOfFailure);
+    failures.reasons().keySet().forEach(label -> failures.warn(label, variants));
     RunLimits.HeldOutUse heldOut = runner.prepare(BEFORE_ANY_RUN, this::heldOutUse);
     if (heldOut != RunLimits.HeldOutUse.NONE) {
       facts =
@@ -137,7 +132,7 @@ final class Trials {
             variants,
             heldOut,
             new Recipes(experiment, problem, hasSharedData()),
-            failures);
+            failures.reasons());
     boolean hasLevels =
         goal != null && !goal.isApproximate() && heldOut != RunLimits.HeldOutUse.RANKING;
     this.planner = new RoundPlanner(variants, hasLevels);
@@ -145,9 +140,7 @@ final class Trials {
 
   /** Plans a variant of a race, which prepares its data. Other experiments plan as they go. */
   private boolean canPlan(Variant variant) {
-    if (experiment.isPlannedRace()
-        && variant.mode() != Mode.MLLIB
-        && !failures.containsKey(variant.label())) {
+    if (experiment.isPlannedRace() && variant.mode() != Mode.MLLIB && !failures.has(variant)) {
       try {
         budget.within(
             budget.trainingSecondsLeft(),
@@ -156,28 +149,14 @@ final class Trials {
       } catch (TimeBudget.Expired e) {
         throw nothingFinished(budget, BEFORE_ANY_RUN);
       } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-        fail(variant, e);
+        failures.add(variant, e);
       }
     }
-    return !failures.containsKey(variant.label());
-  }
-
-  private void fail(Variant variant, Exception failure) {
-    failures.put(variant.label(), sink.tolerate(failure));
-    firstFailure = firstFailure == null ? failure : firstFailure;
-  }
-
-  /** The other modes may take minutes, and the cause may be worth stopping them for. */
-  private void warnOfFailure(String label) {
-    if (variants.stream().anyMatch(each -> !failures.containsKey(each.label()))) {
-      LOG.warn("continuing without {}: {}", label, failures.get(label));
-    }
+    return !failures.has(variant);
   }
 
   private RuntimeException noResult() {
-    return firstFailure != null
-        ? ExceptionUtils.rethrow(firstFailure)
-        : nothingFinished(budget, BEFORE_ANY_RUN);
+    return failures.firstOr(nothingFinished(budget, BEFORE_ANY_RUN));
   }
 
   /** A user's objective always ranks; otherwise validation rows do, and test rows do not. */
@@ -327,7 +306,7 @@ final class Trials {
   }
 
   private void untimed(Variant variant, int numModes, Consumer<ProgressListener> work) {
-    if (failures.containsKey(variant.label())) {
+    if (failures.has(variant)) {
       return;
     }
     double left = budget.trainingSecondsLeft();
@@ -345,14 +324,14 @@ final class Trials {
     } catch (TimeBudget.Expired e) {
       LOG.debug("{}: the warm-up was cut short", variant.label());
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      fail(variant, e);
-      warnOfFailure(variant.label());
+      failures.add(variant, e);
+      failures.warn(variant.label(), variants);
     }
   }
 
   /** Makes one timed run in about {@code wallSeconds} at most, and records it if it finishes. */
   private void time(Variant variant, Round round, double wallSeconds) {
-    if (failures.containsKey(variant.label())) {
+    if (failures.has(variant)) {
       return;
     }
     double maxSeconds =
@@ -374,8 +353,8 @@ final class Trials {
         isCutShort = true;
         return;
       } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-        fail(variant, e);
-        warnOfFailure(variant.label());
+        failures.add(variant, e);
+        failures.warn(variant.label(), variants);
         return;
       }
       step.end(run);

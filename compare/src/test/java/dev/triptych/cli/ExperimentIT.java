@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import static org.apache.spark.sql.functions.expr;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.cli.progress.ConsoleProgress;
 import dev.triptych.core.model.Model;
 import dev.triptych.experiment.Experiment;
@@ -11,16 +12,21 @@ import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.Mode;
 import dev.triptych.experiment.ResultSink;
 import dev.triptych.report.RunsFile;
+import dev.triptych.report.RunsJson;
 import dev.triptych.report.Slowdown;
 import dev.triptych.report.Verdict;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.apache.spark.SparkConf;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
@@ -168,5 +174,22 @@ class ExperimentIT {
     assertThat(done.runs().filter("run = 'sync' AND conditions = ''").count()).isEqualTo(1);
     assertThat(done.toString()).contains("fitIntercept=True").doesNotContain("bin/triptych train");
     assertThat(spark.catalog().listTables().count()).isZero();
+  }
+
+  @Test
+  void aRunWithoutTheRequestedWeightsFailsTheCommand(@TempDir Path out) throws IOException {
+    RunsFile file =
+        RunsJson.read(
+            "runs.json", Files.readString(Path.of("src/test/resources/runs-schema-3/runs.json")));
+    StringWriter err = new StringWriter();
+
+    try (ResultFolder folder = ResultFolder.claim(out.toString(), new SparkConf())) {
+      Results results = new Results(folder, new PrintWriter(err, true), parse(""), null);
+
+      results.keep("sync", 0, null, null);
+
+      assertThat(results.status(file)).isEqualTo(ExitStatus.INTERNAL_ERROR);
+      assertThat(err.toString()).contains("no model was saved for sync");
+    }
   }
 }

@@ -137,6 +137,22 @@ class HeldOutOutputIT {
         .isPositive();
   }
 
+  @Test
+  @Tag("drill")
+  void weightsThatTheDriverCannotCollectAreRefusedBeforeTraining() throws IOException {
+    CommandLineRun run =
+        CommandLineRun.of(
+            "train --problem fm --workers 2 --conf spark.driver.maxResultSize=2m".split(" "),
+            "--data",
+            clicks("rows.libsvm", 1200, 40_000),
+            "--out",
+            path("model"));
+
+    assertThat(run.status()).isEqualTo(2);
+    assertThat(run.err())
+        .contains("the trained weights take 4 MB", "raise spark.driver.maxResultSize");
+  }
+
   /** The feature decides 98% of the training labels, and 62% of the validation labels. */
   private JsonNode lastPoint(String options) throws IOException {
     IntFunction<IntFunction<String>> rows =

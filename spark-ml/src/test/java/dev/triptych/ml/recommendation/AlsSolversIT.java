@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.triptych.testing.LoggedWarnings;
 import dev.triptych.testing.SparkSessions;
 import java.util.List;
 import java.util.stream.Stream;
@@ -208,6 +209,20 @@ class AlsSolversIT {
     assertThatThrownBy(() -> als.fit(ratings(0, 800)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("uid: regParam " + regParam + " is too small for these ratings");
+  }
+
+  @Test
+  void aWeakPenaltyOnlyWarnsSoThatASearchCanContinue() throws ClassNotFoundException {
+    ALS als = new ALS("uid").setRegParam(4e-5).setRank(4).setMaxIter(20).setNumBlocks(1).setSeed(1);
+
+    try (LoggedWarnings warnings =
+        new LoggedWarnings(Class.forName("dev.triptych.ml.PredictionScale"))) {
+      assertThat(als.setValidationFraction(0).fit(ratings(0, 800)).rank()).isEqualTo(4);
+      assertThat(warnings.lines())
+          .singleElement()
+          .asString()
+          .startsWith("uid: regParam 4.0E-5 is too small");
+    }
   }
 
   @Test
