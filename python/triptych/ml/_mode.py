@@ -26,14 +26,16 @@ class ModeParams(JavaParams):
     """The training mode and its settings.
 
     mode : ``sync`` (the default), ``async`` (parameter server) or ``gossip``
-    numWorkers : logical workers; defaults to Spark's default parallelism, except that small L-BFGS
-        fits use one worker on a cluster and one per partition in local mode
+    numWorkers : logical workers that exchange every gradient; by default the plan chooses replicas,
+        or at most one worker per task slot
     seed : random seed
     syncAlgorithm : ``lbfgs`` (the default) uses maxIter and tol, others epochs and stepSize;
         factorization machines and networks with enough rows default to ``sgd``
     syncParallelism : ``data`` (the default) partitions rows, ``model`` columns and their weights
     aggregation : ``tree``, ``all-reduce`` or ``reduce-scatter`` for sync mode; by default all-reduce
         for ``lbfgs`` in local mode or with one worker, else tree
+    numReplicas : model replicas that take local steps on several cores; by default at most one per
+        executor. Not used with numWorkers, batchSize or an explicit algorithm
     localPasses : maximum passes of local SGD that warm-start ``lbfgs`` (default: none)
     epochs : passes over the data, counted over all workers together (default: up to 10);
         setting it, even to 10, turns off the default early stopping and refinement
@@ -67,6 +69,7 @@ class ModeParams(JavaParams):
     syncAlgorithm = _param("syncAlgorithm", TypeConverters.toString, "algorithm for sync mode")
     syncParallelism = _param("syncParallelism", TypeConverters.toString, "data or model, for sync mode")
     aggregation = _param("aggregation", TypeConverters.toString, "gradient aggregation for sync mode")
+    numReplicas = _param("numReplicas", TypeConverters.toInt, "model replicas that take local steps (>= 1)")
     localPasses = _param("localPasses", TypeConverters.toInt, "warm-start passes for lbfgs (>= 0)")
     epochs = _param("epochs", TypeConverters.toFloat, "passes over the data (> 0)")
     refinement = _param("refinement", TypeConverters.toBoolean, "whether L-BFGS follows mini-batch training")
@@ -93,7 +96,7 @@ class ModeParams(JavaParams):
         "mode numWorkers seed syncAlgorithm epochs batchSize stepSize schedule optimizer consistency"
         " staleness numServers deployment topology mixing gossipAlgorithm tracePoints maxWait"
         " aggregation localPasses checkpointDir checkpointSeconds resumeFrom syncParallelism refinement"
-        " validationIndicatorCol validationFraction"
+        " validationIndicatorCol validationFraction numReplicas"
     ).split()
 
     def __init__(self, **params: Any) -> None:
@@ -202,6 +205,14 @@ class ModeParams(JavaParams):
     def getRefinement(self) -> bool:
         """Returns whether synchronous L-BFGS finishes a convex model, if that was set."""
         return self.getOrDefault(self.refinement)
+
+    def setNumReplicas(self: Self, value: int) -> Self:
+        """Sets the number of model replicas that take local steps."""
+        return self._set(numReplicas=value)
+
+    def getNumReplicas(self) -> int:
+        """Returns the number of model replicas that take local steps."""
+        return self.getOrDefault(self.numReplicas)
 
     def setLocalPasses(self: Self, value: int) -> Self:
         """Sets the maximum passes of local SGD that warm-start L-BFGS."""

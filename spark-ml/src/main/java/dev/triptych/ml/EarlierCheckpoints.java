@@ -1,6 +1,7 @@
 package dev.triptych.ml;
 
 import dev.triptych.core.model.ItemFactors;
+import dev.triptych.core.training.LocalSteps;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.train.GossipSettings;
 import dev.triptych.spark.HadoopConf;
@@ -39,13 +40,22 @@ public final class EarlierCheckpoints {
     return !manifest.isEmpty() && !ItemFactors.class.getSimpleName().equals(manifest.get("model"));
   }
 
-  private static Map<String, String> manifest(ModeParams<?> params, SparkContext spark) {
-    return params.isDefined(params.resumeFrom())
-        ? manifest(params.getResumeFrom(), params.getMode(), params.getGossipAlgorithm(), spark)
-        : Map.of();
+  /** Returns the manifest that the estimator resumes, or an empty map. */
+  static Map<String, String> manifest(ModeParams<?> params, SparkContext spark) {
+    if (!params.isDefined(params.resumeFrom())) {
+      return Map.of();
+    }
+    Map<String, String> own =
+        manifest(params.getResumeFrom(), params.getMode(), params.getGossipAlgorithm(), spark);
+    if (!own.isEmpty() || params.isSet(params.gossipAlgorithm())) {
+      return own;
+    }
+    Map<String, String> ofReplicas =
+        manifest(params.getResumeFrom(), params.getMode(), ReplicaParams.GOSSIP_ALGORITHM, spark);
+    return ofReplicas.containsKey(LocalSteps.CORES) ? ofReplicas : own;
   }
 
-  private static Map<String, String> manifest(
+  static Map<String, String> manifest(
       String directory, String mode, String algorithm, SparkContext spark) {
     String folder =
         switch (mode) {

@@ -53,6 +53,7 @@ final class IgnoredParams {
       names.addAll(List.of("solver", "blockSize"));
     }
     names.addAll(ofValidation(params));
+    names.add(plan.replicas() == null ? "numReplicas" : "");
     if (request.method().isLbfgs()) {
       names.addAll(OF_STEPS);
     } else if (plan.finish().refinement().value() == Finish.Refinement.NEVER) {
@@ -70,7 +71,7 @@ final class IgnoredParams {
   static void warnForMllib(ModeParams<?> params) {
     List<String> names = new ArrayList<>(ofOtherModes(params));
     names.addAll(OF_GRADIENT_METHODS);
-    names.addAll(List.of("validationFraction", "numWorkers"));
+    names.addAll(List.of("validationFraction", "numWorkers", "numReplicas"));
     warn(params, names, "because MLlib's solver makes this fit");
   }
 
@@ -79,6 +80,7 @@ final class IgnoredParams {
     List<String> names = new ArrayList<>(ofOtherModes(params));
     names.addAll(OF_MLLIBS_SOLVERS);
     names.addAll(OF_STEPS);
+    names.add("numReplicas");
     names.addAll(OF_MODE.getOrDefault("sync", List.of()));
     names.addAll(ofValidation(params));
     names.removeAll(List.of("numUserBlocks", "numItemBlocks")); // They seed the initial factors.

@@ -64,7 +64,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
         List.of("sync", "async", "gossip"));
   }
 
-  /** Number of logical workers; not set: Spark's default parallelism, at most one per example. */
+  /** Number of logical workers; not set: replicas, or at most one worker per task slot. */
   default E setNumWorkers(int value) {
     return with(numWorkers(), value);
   }
@@ -77,9 +77,25 @@ public interface ModeParams<E> extends ValidationParams<E> {
     return new IntParam(
         this,
         "numWorkers",
-        "number of logical workers (1 to 100000); if not set, Spark's default"
-            + " parallelism, except that small L-BFGS fits use one worker on a cluster and one"
-            + " per partition in local mode",
+        "number of logical workers (1 to 100000) that exchange every gradient; if not set, the"
+            + " plan chooses replicas, or at most one worker per task slot",
+        ParamValidators.inRange(1, RunSettings.MAX_WORKERS));
+  }
+
+  /** Copies of the model that take local steps, usually one per executor; not set: planned. */
+  default E setNumReplicas(int value) {
+    return with(numReplicas(), value);
+  }
+
+  default int getNumReplicas() {
+    return (int) getOrDefault(numReplicas());
+  }
+
+  default IntParam numReplicas() {
+    return new IntParam(
+        this,
+        "numReplicas",
+        "number of model replicas (1 to 100000) that take local steps on several cores; if not set, at most one per executor; not used with numWorkers, batchSize or an explicit algorithm",
         ParamValidators.inRange(1, RunSettings.MAX_WORKERS));
   }
 

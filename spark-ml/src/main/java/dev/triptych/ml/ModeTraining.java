@@ -3,11 +3,13 @@ package dev.triptych.ml;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.consistency.Consistency;
+import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.AsyncTrainer;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
+import dev.triptych.async.worker.Traffic;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.Setting;
 import dev.triptych.core.minimizer.StopRule;
@@ -20,6 +22,7 @@ import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.IncrementalPlan;
+import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Request;
@@ -32,6 +35,8 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
+import dev.triptych.gossip.algorithm.RoundAlgorithm;
+import dev.triptych.gossip.algorithm.SinglePrecision;
 import dev.triptych.gossip.mixing.MixingSequences;
 import dev.triptych.gossip.train.GossipGraph;
 import dev.triptych.gossip.train.GossipSettings;
@@ -87,14 +92,17 @@ record ModeTraining(ModeParams<?> params) {
       TrainingMethod method =
           switch (params.getMode()) {
             case "sync" -> params.isModelParallel() ? modelParallel(session, objective) : sync();
-            case "gossip" -> gossip(data);
-            default -> async();
+            case "gossip" -> gossip(input.summary().layout());
+            default -> async(input.summary().layout());
           };
       PlannedRun planned =
           session.plan(
               request,
               method,
-              settings(data.numWorkers(), params.getEpochs(), data.blocks().context()));
+              settings(
+                  input.summary().layout().numTrainers(),
+                  params.getEpochs(),
+                  data.blocks().context()));
       ModelFootprint.of(planned.plan(), true).check(params.getMode(), objective.model(), data);
       return action.apply(planned);
     }
@@ -156,7 +164,8 @@ record ModeTraining(ModeParams<?> params) {
         params.isDefined(params.refinement())
             ? new Choice<>(params.getRefinement(), Choice.SET)
             : null,
-        generalization);
+        generalization,
+        ReplicaParams.request(params, SparkContext.getOrCreate()));
   }
 
   /**
@@ -221,7 +230,7 @@ record ModeTraining(ModeParams<?> params) {
         run -> new SyncSettings(run, algorithm()));
   }
 
-  private TrainingMethod async() {
+  private TrainingMethod async(Layout layout) {
     Consistency consistency = consistency();
     Deployment deployment = OptionName.parse(Deployment.class, params.getDeployment());
 
@@ -232,6 +241,10 @@ record ModeTraining(ModeParams<?> params) {
         resumeFrom(),
         run ->
             AsyncSettings.of(run, params.getNumServers(), deployment, consistency)
+                .withTraffic(
+                    Traffic.plain()
+                        .withValues(
+                            layout.replicas() == null ? ValueFormat.FLOAT64 : ValueFormat.INT8))
                 .withDurability(Durability.of(checkpoints(), resumeFrom())));
   }
 
@@ -249,15 +262,25 @@ record ModeTraining(ModeParams<?> params) {
     };
   }
 
-  private TrainingMethod gossip(TrainingData data) {
+  private TrainingMethod gossip(Layout layout) {
+    if (layout.replicas() != null) {
+      return gossip(
+          new SinglePrecision(
+              (RoundAlgorithm) GossipAlgorithms.byName(ReplicaParams.GOSSIP_ALGORITHM)),
+          GossipGraph.of(ReplicaParams.TOPOLOGY, layout.replicas().count().value(), null));
+    }
     GossipAlgorithm algorithm = GossipAlgorithms.byName(params.getGossipAlgorithm());
     String topology = params.getTopology();
     boolean namesMixing =
         params.isDefined(params.mixing()) && !MixingSequences.isName(topology); // Has its own.
     GossipGraph graph =
         GossipGraph.of(
-            topology, data.numWorkers(), namesMixing ? params.getMixing() : null, algorithm);
+            topology, layout.workers().value(), namesMixing ? params.getMixing() : null, algorithm);
 
+    return gossip(algorithm, graph);
+  }
+
+  private TrainingMethod gossip(GossipAlgorithm algorithm, GossipGraph graph) {
     return new TrainingMethod.Gossip(
         new GossipTrainer(),
         algorithm,

@@ -10,6 +10,7 @@ import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.RatingsPlan;
+import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.ml.training.Training;
@@ -47,7 +48,7 @@ public final class RatingProblem implements AutoCloseable {
 
   /** Takes the rank, penalty, iterations and seed from MLlib's params. Runs no job. */
   public RatingProblem(ALS als, RatingTable table, Choice<Integer> workers) {
-    this(als, table, null, workers, null);
+    this(als, table, null, workers, null, null);
   }
 
   RatingProblem(
@@ -55,12 +56,13 @@ public final class RatingProblem implements AutoCloseable {
       RatingTable table,
       @Nullable RatingTable validation,
       Choice<Integer> workers,
+      @Nullable Replicas replicas,
       @Nullable InitialRatings initial) {
     this.als = als;
     this.table = table;
     this.workers = workers;
     this.initial = initial;
-    this.matrix = new RatingMatrix(table, workers.value(), als.getSeed());
+    this.matrix = new RatingMatrix(table, workers.value(), replicas, als.getSeed());
     this.byUser = matrix.byUser();
     this.given = validation == null ? null : matrix.byUser(validation);
   }

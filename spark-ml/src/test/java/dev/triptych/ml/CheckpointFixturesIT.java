@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.InstanceOfAssertFactories.DOUBLE;
 
+import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.classification.FMClassifier;
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.ml.classification.MultilayerPerceptronClassifier;
@@ -118,6 +119,40 @@ class CheckpointFixturesIT {
     assertThat(RunSummary.of(model).run().settings()).containsEntry("resumed", "yes");
     assertThat(RunSummary.of(model).run().finalObjective())
         .isCloseTo(0.6921476129675623, within(1e-9));
+  }
+
+  @Test
+  void aCheckpointOfWorkersResumesWithoutReplicas() {
+    LogisticRegression logistic =
+        resuming(new LogisticRegression(), "keys-1").setSeed(1).setMode("gossip").setEpochs(2);
+    logistic.setNumReplicas(3).clear(logistic.numWorkers()).clear(logistic.batchSize());
+
+    assertThat(RunSummary.of(logistic.fit(DATA)).run().finalObjective())
+        .isCloseTo(0.6921476129675623, within(1e-9));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "sync, 0.4987147380838262, 1e-9",
+    "gossip, 0.4987077824623024, 1e-9",
+    "async, 0.4916, 0.002"
+  })
+  void replicasResumeOnlyAsReplicas(String mode, double objective, double tolerance) {
+    FMClassifier machine =
+        resuming(new FMClassifier(), "replicas-1/" + mode)
+            .setSeed(1)
+            .setMode(mode)
+            .setFactorSize(2)
+            .setEpochs(mode.equals("async") ? 100 : 4);
+    assertThatThrownBy(() -> machine.fit(DATA))
+        .hasMessageContaining(
+            mode.equals("gossip") ? "no checkpoint in" : "from a fit with replicas");
+    machine.clear(machine.numWorkers()).clear(machine.batchSize());
+
+    TrainingRun run = RunSummary.of(machine.fit(DATA)).run();
+
+    assertThat(run.settings()).containsEntry("resumed", "yes");
+    assertThat(run.finalObjective()).isCloseTo(objective, within(tolerance));
   }
 
   @Test

@@ -90,7 +90,7 @@ final class StayingTasks {
       continueFrom(saved.encode());
     }
     this.clockNanos += preparationNanos;
-    this.gang = new Gang(spark.sc(), run.numWorkers(), run.maxWait(), work.grouping());
+    this.gang = new Gang(spark.sc(), run, work.grouping());
   }
 
   static TrainingRun train(

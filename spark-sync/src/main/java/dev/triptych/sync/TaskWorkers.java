@@ -1,8 +1,11 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.timeline.SpanRecorder;
+import dev.triptych.core.training.Cores;
 import dev.triptych.spark.allreduce.RingAllReduce;
+import dev.triptych.spark.allreduce.RowSum;
 import dev.triptych.spark.worker.HostClock;
+import dev.triptych.spark.worker.LentCores;
 import dev.triptych.spark.worker.Rendezvous;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.sync.algorithm.Workers;
@@ -68,13 +71,24 @@ final class TaskWorkers implements Workers {
       update.apply(sum, 0, sum.length);
     }
     sums++;
-    // Of all tasks together, whatever the vector is cut into.
-    result.bytes += 2L * (task.numTasks() - 1) * sum.length * Double.BYTES;
+
     report();
     return sum;
   }
 
+  @Override
+  public Cores cores() {
+    return new LentCores(task.plan().maxWait());
+  }
+
   private void exchange(double[] sum, Update update) throws InterruptedException {
+    if (task.plan().settings().run().steps().local() != null) {
+      result.bytes +=
+          RowSum.sum(ring, sum, task.plan().batches().objective().model().parametersPerFeature());
+      return;
+    }
+    // Of all tasks together, whatever the vector is cut into.
+    result.bytes += 2L * (task.numTasks() - 1) * sum.length * Double.BYTES;
     if (isScattered) {
       ring.sum(sum, (from, to) -> update.apply(sum, from, to));
     } else {

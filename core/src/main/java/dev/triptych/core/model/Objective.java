@@ -332,6 +332,19 @@ public final class Objective implements Serializable {
     }
   }
 
+  /** The same for the parameters from..to, given all weights. */
+  public void addPenaltyGradient(double[] weights, int from, int to, double[] gradient) {
+    int end = regularizer.isNone() ? 0 : Math.min(model.numPenalized(), to);
+    for (int j = from; j < end; j++) {
+      gradient[j] += factor(j) * regularizer.slope(factor(j) * weights[j]);
+    }
+  }
+
+  /** Returns true if weights have a gradient even where no row stores their feature. */
+  public boolean hasPenalty() {
+    return !regularizer.isNone() || prior != null;
+  }
+
   /**
    * Dense mini-batch gradient: gradient ← (1/b) Σ_{i in batch} c_i ∂ℓ_i + r′(w) over rows {@code
    * rows[from..to)}. Its expectation over uniformly drawn batches is ∂F/∂w.

@@ -97,7 +97,7 @@ public record AveragedAdaGrad(double warmUp) implements Optimizer {
   }
 
   /** S_t. */
-  private static double totalWeight(double t) {
+  static double totalWeight(double t) {
     return t * (t + 1) * (t + 2) * (t + 3) * (t + 4) / 120;
   }
 }

@@ -20,7 +20,8 @@ public final class Optimizers {
           new Ftrl(1, 0, 0),
           new DampedAdaGrad(AveragedAdaGrad.of(1), 0, 1, 1),
           new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0),
-          new AveragedRmsProp(AveragedAdaGrad.of(1), 0));
+          new AveragedRmsProp(AveragedAdaGrad.of(1), 0),
+          new OuterStep());
 
   private Optimizers() {}
 

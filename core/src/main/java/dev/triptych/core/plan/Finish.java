@@ -84,7 +84,10 @@ public record Finish(
       String need = needForAllPasses(work);
       refinement =
           new Choice<>(
-              isCheap ? Refinement.ALWAYS : Refinement.IF_IMPROVING,
+              // The mean of replicas levels off above the optimum, so its trace says little.
+              isCheap || work.data().layout().replicas() != null
+                  ? Refinement.ALWAYS
+                  : Refinement.IF_IMPROVING,
               validation != null
                   ? "kept only if it lowers the validation loss"
                   : need != null ? need : "convex fits return the optimum");

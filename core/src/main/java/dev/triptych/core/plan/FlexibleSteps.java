@@ -10,7 +10,7 @@ import dev.triptych.core.optimizer.SmoothedAdaGrad;
  */
 public class FlexibleSteps {
   /** Factors grow from small random values, which takes many updates whatever the batch size. */
-  private static final double STEPS_PER_EPOCH = 64;
+  static final double STEPS_PER_EPOCH = 64;
 
   /** Beyond this size, a push to the servers costs by its keys. */
   private static final int MAX_PUSHED_WEIGHTS = 1 << 20;
@@ -36,6 +36,20 @@ public class FlexibleSteps {
   /** Stale gradients need shorter steps, and a round of gossip costs twice a synchronous step. */
   protected double relativeSteps(Method method) {
     return method.family().usesServers() ? 2 : method.family().isAdaptiveGossip() ? 0.5 : 1;
+  }
+
+  /**
+   * Returns the factor on the local step size. AdaGrad on a replica's share of the rows moves √R
+   * times as far per row, and the mean divides that by R. Steps over twice as long would be
+   * unstable.
+   */
+  protected double localGain(int numReplicas) {
+    return Math.min(2, Math.sqrt(numReplicas));
+  }
+
+  /** Returns the steps that a replica needs in an epoch. */
+  protected double localStepsPerEpoch() {
+    return STEPS_PER_EPOCH;
   }
 
   protected Choice<Double> stepSize(Workload work) {

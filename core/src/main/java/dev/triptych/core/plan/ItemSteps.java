@@ -66,6 +66,17 @@ final class ItemSteps extends FlexibleSteps {
   }
 
   @Override
+  protected double localStepsPerEpoch() {
+    return 2 * MIN_STEPS_PER_EPOCH;
+  }
+
+  /** Implicit feedback moves all items in every step, so the replicas agree. */
+  @Override
+  protected double localGain(int numReplicas) {
+    return model.loss().isImplicit() ? 1 : super.localGain(numReplicas);
+  }
+
+  @Override
   Choice<Double> adjusted(Choice<Double> stepSize, Request request, Workload work) {
     return stepSize;
   }

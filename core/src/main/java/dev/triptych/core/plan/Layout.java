@@ -8,12 +8,19 @@ import org.jspecify.annotations.Nullable;
  * How many workers there are, and which rows each gets.
  *
  * @param inPlace whether workers read the input's own partitions instead of a shuffled copy
+ * @param replicas null unless consecutive workers are the cores of one replica
  */
-public record Layout(Choice<Integer> workers, Choice<Boolean> inPlace) {
+public record Layout(
+    Choice<Integer> workers, Choice<Boolean> inPlace, @Nullable Replicas replicas) {
   private static final int MIN_ROWS_PER_WORKER = 16;
 
   /** A partition with more than this many times a worker's even share would leave cores idle. */
   private static final double MAX_SHARE = 1.5;
+
+  /** Creates a layout without replicas. */
+  public Layout(Choice<Integer> workers, Choice<Boolean> inPlace) {
+    this(workers, inPlace, null);
+  }
 
   /**
    * What reading the input has shown.
@@ -32,6 +39,11 @@ public record Layout(Choice<Integer> workers, Choice<Boolean> inPlace) {
     }
   }
 
+  /** Returns the workers as a trainer sees them. */
+  public int numTrainers() {
+    return replicas == null ? workers.value() : replicas.count().value();
+  }
+
   /** Describes data that was assigned to workers before planning. */
   public static Layout given(int numWorkers, boolean isInPlace, String reason) {
     return new Layout(new Choice<>(numWorkers, reason), new Choice<>(isInPlace, reason));
@@ -39,7 +51,19 @@ public record Layout(Choice<Integer> workers, Choice<Boolean> inPlace) {
 
   static Layout of(Safeguards safeguards, Input input, Resources resources) {
     Request request = safeguards.request();
+    Replicas replicas =
+        Replicas.of(request, ReplicaCosts.of(request.method().family(), input, resources));
+    if (replicas != null) {
+      return new Layout(
+          replicas.workers(),
+          new Choice<>(false, "mini-batches need a random sample on each replica"),
+          replicas);
+    }
     Choice<Integer> workers = workers(request, input, resources, request.frontEnd().minWorkers);
+    if (Replicas.areWanted(request, resources)) {
+      workers =
+          new Choice<>(workers.value(), workers.reason() + "; a replica would not fit the heap");
+    }
     // Full passes gain nothing from more workers than slots.
     Choice<Integer> inPlace = workers(request, input, resources, 0);
     String shuffle = reasonToShuffle(request, input, workers.value());

@@ -41,6 +41,11 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
     }
 
     @Override
+    protected double localStepsPerEpoch() {
+      return 2 * STEPS_PER_EPOCH;
+    }
+
+    @Override
     protected Choice<Double> stepSize(Workload work) {
       // Of the largest input to a layer, with its bias. Hidden activations are about 1/2.
       int[] layers = model.layers();

@@ -3,6 +3,7 @@ package dev.triptych.core.plan;
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.Steps;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param lbfgs null for other algorithms
  * @param aggregation null unless the mode is sync
  * @param sparseMessages null unless the mode is async
+ * @param replicas null if every worker exchanges every gradient
  */
 public record Plan(
     Safeguards safeguards,
@@ -25,7 +27,39 @@ public record Plan(
     @Nullable Choice<String> aggregation,
     @Nullable Choice<Boolean> sparseMessages,
     MainRun main,
-    Finish finish) {
+    Finish finish,
+    @Nullable ReplicaPlan replicas) {
+
+  /** Creates a plan without replicas. */
+  public Plan(
+      Safeguards safeguards,
+      @Nullable ValidationPlan validation,
+      DataSummary data,
+      Preparation preparation,
+      StepPlan steps,
+      @Nullable LbfgsPlan lbfgs,
+      @Nullable Choice<String> aggregation,
+      @Nullable Choice<Boolean> sparseMessages,
+      MainRun main,
+      Finish finish) {
+    this(
+        safeguards,
+        validation,
+        data,
+        preparation,
+        steps,
+        lbfgs,
+        aggregation,
+        sparseMessages,
+        main,
+        finish,
+        null);
+  }
+
+  /** Returns the steps of the mode's trainer, which for replicas are their rounds. */
+  public Steps trainerSteps() {
+    return replicas == null ? steps.steps() : replicas.outer(steps.steps());
+  }
 
   public Request request() {
     return safeguards.request();
@@ -51,7 +85,11 @@ public record Plan(
   /** Returns true if the first layer of a network computes mini-batch gradients in float32. */
   boolean isSinglePrecision() {
     FlexibleSteps own = family().steps(safeguards);
-    return own != null && own.roundsGradients(data, steps.batchSize().value());
+    return own != null
+        && own.roundsGradients(
+            data,
+            steps.batchSize().value()
+                / (replicas == null ? 1 : replicas.replicas().cores().value()));
   }
 
   public int warmStartPasses() {

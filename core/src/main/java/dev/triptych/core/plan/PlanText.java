@@ -21,7 +21,9 @@ record PlanText(Plan plan) {
     lines.add(
         new Decision(
             "Mode",
-            method.name(),
+            plan.replicas() != null && method.family().isAdaptiveGossip()
+                ? "gossip, one peer per round"
+                : method.name(),
             plan.safeguards().replacesLbfgs() ? "mini-batches generalize better than L-BFGS" : ""));
     lines.add(
         new Decision(
@@ -35,6 +37,11 @@ record PlanText(Plan plan) {
                     data.numRows(), data.numFeatures(), data.numStored()),
             ""));
     addValidation(lines);
+    Replicas replicas = layout.replicas();
+    if (replicas != null) {
+      lines.add(replicas.count().line("Replicas", text("%d", replicas.count().value())));
+      lines.add(replicas.cores().line("Cores", text("%d per replica", replicas.cores().value())));
+    }
     lines.add(layout.workers().line("Workers", text("%d", data.numWorkers())));
     lines.add(
         layout
@@ -59,14 +66,23 @@ record PlanText(Plan plan) {
         lines.add(
             steps
                 .batchSize()
-                .line("Batch size", batch == 0 ? "all rows" : text("%,d per worker", batch)));
+                .line(
+                    "Batch size",
+                    batch == 0
+                        ? "all rows"
+                        : text("%,d per %s", batch, replicas == null ? "worker" : "replica")));
       }
       lines.add(
           steps
               .stepSize()
               .line(
                   "Step size",
-                  number(steps.stepSize().value()) + ", " + steps.schedule().value().optionName()));
+                  number(steps.stepSize().value())
+                      + (plan.replicas() == null || plan.replicas().gain() == 1
+                          ? ""
+                          : ", times " + number(plan.replicas().gain()) + " in local steps")
+                      + ", "
+                      + steps.schedule().value().optionName()));
     }
     if (plan.isSinglePrecision()) {
       lines.add(
@@ -75,7 +91,9 @@ record PlanText(Plan plan) {
               "float32 for the first layer's products",
               "mini-batches are noisier than its rounding"));
     }
-    if (plan.sparseMessages() != null) {
+    if (plan.replicas() != null) {
+      lines.addAll(plan.replicas().lines(data.numRows()));
+    } else if (plan.sparseMessages() != null) {
       lines.add(
           plan.sparseMessages()
               .line("Messages", plan.sparseMessages().value() ? "sparse" : "dense"));

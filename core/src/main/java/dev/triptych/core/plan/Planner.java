@@ -87,8 +87,14 @@ public final class Planner {
                     objective, work.data().layout().inPlace().value(), localPasses)
                 == null;
     Choice<Double> epochs = MainRun.epochs(safeguards, work, validation != null);
+    Replicas layout = work.data().layout().replicas();
+    ReplicaPlan replicas =
+        layout == null ? null : ReplicaPlan.of(layout, safeguards, saved, work, epochs.value());
     StepPlan stepPlan =
-        StepPlan.of(safeguards, saved, work, epochs.value(), mayWarmStart || !method.isLbfgs());
+        replicas != null
+            ? StepPlan.ofReplicas(replicas, safeguards, saved, work)
+            : StepPlan.of(
+                safeguards, saved, work, epochs.value(), mayWarmStart || !method.isLbfgs());
     Steps steps = stepPlan.steps();
     MainRun main = MainRun.of(request, work, epochs, steps.optimizer().averages());
 
@@ -115,7 +121,11 @@ public final class Planner {
         method.family().isSync()
             ? Messages.aggregation(safeguards, validation, method.isLbfgs(), work, resources)
             : null,
-        isAsync ? Messages.areSparse(work, steps, method.pushEvery()) : null,
+        !isAsync
+            ? null
+            : replicas != null
+                ? new Choice<>(false, "replicas choose their own keys")
+                : Messages.areSparse(work, steps, method.pushEvery()),
         main,
         Finish.of(
             safeguards,
@@ -124,6 +134,7 @@ public final class Planner {
             resources,
             steps.optimizer(),
             main,
-            preparation.transform().value().hasTrainedStart()));
+            preparation.transform().value().hasTrainedStart()),
+        replicas);
   }
 }

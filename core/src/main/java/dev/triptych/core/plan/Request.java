@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param localPasses the most passes of the warm start of L-BFGS
  * @param aggregation of synchronous phases, by its option name
  * @param refinement whether L-BFGS follows mini-batch training
+ * @param replicas null if a setting refers to one worker per task slot
  */
 public record Request(
     FrontEnd frontEnd,
@@ -24,7 +25,32 @@ public record Request(
     @Nullable Integer localPasses,
     @Nullable String aggregation,
     @Nullable Choice<Boolean> refinement,
-    Generalization generalization) {
+    Generalization generalization,
+    @Nullable ReplicaRequest replicas) {
+
+  /** Creates a request that rules out replicas. */
+  public Request(
+      FrontEnd frontEnd,
+      Method method,
+      @Nullable Choice<Integer> workers,
+      StepSettings steps,
+      Limits limits,
+      @Nullable Integer localPasses,
+      @Nullable String aggregation,
+      @Nullable Choice<Boolean> refinement,
+      Generalization generalization) {
+    this(
+        frontEnd,
+        method,
+        workers,
+        steps,
+        limits,
+        localPasses,
+        aggregation,
+        refinement,
+        generalization,
+        null);
+  }
 
   /** Who asks. Front ends differ only in their released defaults, and in whether runs are timed. */
   public enum FrontEnd {
@@ -81,7 +107,16 @@ public record Request(
   /** Returns the same request with another algorithm and other safeguards. */
   public Request with(Method other, Generalization asked) {
     return new Request(
-        frontEnd, other, workers, steps, limits, localPasses, aggregation, refinement, asked);
+        frontEnd,
+        other,
+        workers,
+        steps,
+        limits,
+        localPasses,
+        aggregation,
+        refinement,
+        asked,
+        replicas);
   }
 
   Request with(StepSettings otherSteps, Limits otherLimits) {
@@ -94,7 +129,8 @@ public record Request(
         localPasses,
         aggregation,
         refinement,
-        generalization);
+        generalization,
+        replicas);
   }
 
   /** Returns the algorithm for which optimizer, batch size and step size are chosen. */

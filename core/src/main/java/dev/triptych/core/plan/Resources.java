@@ -3,10 +3,27 @@ package dev.triptych.core.plan;
 /**
  * What the cluster offers a fit.
  *
- * @param ownsSlots whether no other job can take a slot between the tasks of one run
+ * @param ownsSlots whether the tasks of a run can expect to get their slots at once
  * @param numSlots tasks that run at the same time
+ * @param linkBytesPerSecond between two executors, in each direction
  */
-public record Resources(boolean isLocal, boolean ownsSlots, int numSlots, long driverHeapBytes) {
+public record Resources(
+    boolean isLocal,
+    boolean ownsSlots,
+    int numSlots,
+    long driverHeapBytes,
+    int numExecutors,
+    int slotsPerExecutor,
+    long executorHeapBytes,
+    double linkBytesPerSecond) {
+  /** 1 Gbit/s. Assuming too slow a link costs little, and too fast a link much. */
+  public static final double DEFAULT_LINK = 1.25e8;
+
+  /** Describes one executor with the driver's heap. */
+  public Resources(boolean isLocal, boolean ownsSlots, int numSlots, long driverHeapBytes) {
+    this(isLocal, ownsSlots, numSlots, driverHeapBytes, 1, numSlots, driverHeapBytes, DEFAULT_LINK);
+  }
+
   /** Returns true if this many weight vectors fit in a share of the driver's heap. */
   boolean fits(double numVectors, int numWeights, double share) {
     return numVectors * Double.BYTES * numWeights < share * (double) driverHeapBytes;

@@ -62,6 +62,20 @@ public record StepPlan(
             shared(plan.optimizer), shared(plan.batchSize), shared(plan.stepSize), plan.schedule);
   }
 
+  /** Chooses the local steps of replicas, each of which is a sequential run on its own rows. */
+  static StepPlan ofReplicas(
+      ReplicaPlan replicas, Safeguards safeguards, Request.StepSettings saved, Workload work) {
+    FlexibleSteps own = ReplicaPlan.rules(safeguards, work);
+    Choice<Double> stepSize =
+        pick(safeguards.request().steps().stepSize(), saved.stepSize(), () -> own.stepSize(work));
+    double rows = replicas.gain() * replicas.batchSize().value();
+    return new StepPlan(
+        pick(null, saved.optimizer(), () -> own.optimizer(work, stepSize.value(), rows, 1)),
+        replicas.batchSize(),
+        stepSize,
+        new Choice<>(StepSize.Schedule.CONSTANT, ""));
+  }
+
   private static <T> Choice<T> shared(Choice<T> choice) {
     return new Choice<>(choice.value(), "the same in all modes");
   }

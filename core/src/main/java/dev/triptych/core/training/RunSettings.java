@@ -88,6 +88,11 @@ public record RunSettings(
     return steps.batchSize();
   }
 
+  /** Returns the task slots that each worker can use. */
+  public int coresPerWorker() {
+    return steps.local() == null ? 1 : steps.local().cores();
+  }
+
   public StepSize stepSize() {
     return steps.stepSize();
   }
@@ -191,10 +196,14 @@ public record RunSettings(
     Map<String, String> words = new LinkedHashMap<>();
     words.put("workers", String.valueOf(numWorkers));
     words.put("epochs", String.valueOf(epochs()));
-    words.put("batch", batchSize() == 0 ? "all" : String.valueOf(batchSize()));
-    words.put("step-size", String.valueOf(stepSize().initial()));
-    words.put("schedule", stepSize().schedule().optionName());
-    words.put("optimizer", optimizer().name());
+    Steps inner = steps.inner();
+    words.put("batch", inner.batchSize() == 0 ? "all" : String.valueOf(inner.batchSize()));
+    words.put("step-size", String.valueOf(inner.stepSize().initial()));
+    words.put("schedule", inner.stepSize().schedule().optionName());
+    words.put("optimizer", inner.optimizer().name());
+    if (steps.local() != null) {
+      words.putAll(steps.local().inWords());
+    }
     if (target() != null) {
       words.put("target", String.valueOf(target()));
     }

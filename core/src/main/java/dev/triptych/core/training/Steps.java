@@ -7,6 +7,7 @@ import dev.triptych.core.Setting;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.StepSize;
 import java.io.Serializable;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How a run steps.
@@ -14,8 +15,21 @@ import java.io.Serializable;
  * @param batchSize examples per worker and mini-batch; 0 for all local examples
  * @param stepSize schedule
  * @param optimizer rule that applies gradients
+ * @param local null unless each worker is a {@link ModelReplica}, whose round is one such step
  */
-public record Steps(int batchSize, StepSize stepSize, Optimizer optimizer) implements Serializable {
+public record Steps(
+    int batchSize, StepSize stepSize, Optimizer optimizer, @Nullable LocalSteps local)
+    implements Serializable {
+  /** Creates steps on single mini-batches. */
+  public Steps(int batchSize, StepSize stepSize, Optimizer optimizer) {
+    this(batchSize, stepSize, optimizer, null);
+  }
+
+  /** Returns the steps on single mini-batches, which replicas take locally. */
+  public Steps inner() {
+    return local == null ? this : local.steps();
+  }
+
   /**
    * @throws InvalidInputException if schedule and optimizer do not go together
    */

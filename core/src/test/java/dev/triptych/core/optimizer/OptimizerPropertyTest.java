@@ -120,6 +120,7 @@ class OptimizerPropertyTest {
         new ArrayList<>(
             List.of(
                 AveragedAdaGrad.of(1),
+                new OuterStep(),
                 new DampedAdaGrad(AveragedAdaGrad.of(1), 0.01, 10, 4),
                 new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.1),
                 new AveragedRmsProp(AveragedAdaGrad.of(1), 0.1)));

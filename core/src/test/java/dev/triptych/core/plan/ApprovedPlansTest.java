@@ -57,6 +57,19 @@ class ApprovedPlansTest {
                   "census-" + mode, Scenario.census(family).with(s -> s.standardization = true));
               all.put("clicks-" + mode, Scenario.clicks(family));
               all.put(
+                  "replicas-fm-" + mode,
+                  Scenario.clicks(family)
+                      .on(Scenario.TEST_HOSTS)
+                      .with(
+                          s ->
+                              s.model =
+                                  new FactorizationMachine(new LogisticLoss(), 156_000, 8, 0.01)));
+              all.put(
+                  "replicas-large-mlp-" + mode,
+                  new Scenario(family, 10_000_000, 784, 784, Scenario.Values.GAUSSIAN)
+                      .on(Scenario.LARGE_CLUSTER)
+                      .with(s -> s.model = new MultilayerPerceptron(784, 128, 10)));
+              all.put(
                   "clicks-fm-" + mode,
                   Scenario.clicks(family)
                       .with(
@@ -73,6 +86,13 @@ class ApprovedPlansTest {
                             s.numPartitions = 64;
                           }));
             });
+    all.put(
+        "replicas-census-gossip", Scenario.census(GRADIENT_TRACKING).on(Scenario.LARGE_CLUSTER));
+    all.put("replicas-local-async", Scenario.clicks(SERVER).on(Scenario.MANY_CORES));
+    all.put(
+        "replicas-ratings-gossip",
+        Scenario.ratings(GRADIENT_TRACKING, RatingLoss.withBiases(3.5, 1, 0.1))
+            .on(Scenario.TEST_HOSTS));
     all.put(
         "implicit-confident-async", Scenario.ratings(SERVER, RatingLoss.ofMllib(true, 100, 0.1)));
     all.put(

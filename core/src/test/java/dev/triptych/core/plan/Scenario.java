@@ -33,6 +33,12 @@ final class Scenario {
   static final Resources LAPTOP = new Resources(true, true, 2, 4L << 30);
   static final Resources CLUSTER = new Resources(false, false, 32, 8L << 30);
 
+  static final Resources MANY_CORES = new Resources(true, true, 32, 8L << 30);
+  static final Resources TEST_HOSTS =
+      new Resources(false, false, 16, 4L << 30, 4, 4, 3L << 30, Resources.DEFAULT_LINK);
+  static final Resources LARGE_CLUSTER =
+      new Resources(false, false, 200, 4L << 30, 25, 8, 16L << 30, 1.25e9);
+
   /** What the stored values look like. */
   enum Values {
     /** One of many Zipf-distributed categories for each field. */
@@ -70,6 +76,7 @@ final class Scenario {
   boolean isPenaltySet;
   boolean isRace;
   boolean isBatch;
+  ReplicaRequest replicas;
   QualityTarget qualityTarget;
 
   private final long numRows;
@@ -118,6 +125,13 @@ final class Scenario {
 
   Scenario with(Consumer<Scenario> change) {
     change.accept(this);
+    return this;
+  }
+
+  /** Leaves the workers to the planner, as an estimator's defaults do. */
+  Scenario on(Resources cluster) {
+    resources = cluster;
+    replicas = new ReplicaRequest(null, null);
     return this;
   }
 
@@ -182,6 +196,11 @@ final class Scenario {
                 model.parametersPerFeature(),
                 false),
             resources);
+    if (model instanceof ItemFactors items && replicas != null) {
+      Replicas planned =
+          Replicas.ofRatings(request(), items, (int) numRows, numRows * valuesPerRow, resources);
+      layout = new Layout(planned.workers(), layout.inPlace(), planned);
+    }
     ExampleBlock rows = rows(GENERATED_ROWS, 1);
     DataProfile profile = profile(rows);
     double[] factors = null;
@@ -255,7 +274,8 @@ final class Scenario {
                 isPenaltySet,
                 isAlgorithmSet,
                 null,
-                qualityTarget));
+                qualityTarget),
+        replicas);
   }
 
   private DataProfile profile(ExampleBlock rows) {

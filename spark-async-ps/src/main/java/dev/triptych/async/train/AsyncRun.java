@@ -322,7 +322,7 @@ final class AsyncRun {
   private Map<String, String> words(ShardStatus first) throws InterruptedException {
     Map<String, String> words = new LinkedHashMap<>(run.inWords());
     words.put("transport", settings.transport().optionName());
-    words.put("gradients", format.words());
+    words.put("gradients", run.steps().local() == null ? format.words() : "changes of local steps");
     parameters.describe(words);
     if (!executorsLeft.isEmpty()) {
       words.put("decommissioned-executors", executorsLeft.toString());

@@ -162,7 +162,10 @@ public record AsyncSettings(
 
   /** Whether gradients of slow workers count more. */
   boolean balances() {
-    return run.optimizer().averages() && !consistency.averagesClocks();
+    // Several times the change of a replica would overshoot.
+    return run.optimizer().averages()
+        && !consistency.averagesClocks()
+        && run.steps().local() == null;
   }
 
   /** Adds what the servers do with gradients, under its names on the command line. */

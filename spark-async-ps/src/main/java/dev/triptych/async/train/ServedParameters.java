@@ -23,6 +23,7 @@ import dev.triptych.spark.checkpoint.Fingerprint;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.evaluate.Validator;
+import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.io.IOException;
@@ -62,6 +63,7 @@ final class ServedParameters implements Parameters {
   private final ScheduledExecutorService leases =
       ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-leases");
   private boolean opened;
+  private @Nullable BlockStore replicaSums;
 
   ServedParameters(
       Objective objective,
@@ -80,8 +82,7 @@ final class ServedParameters implements Parameters {
     gang =
         new Gang(
             spark(),
-            run.numWorkers(),
-            run.maxWait(),
+            run,
             slots -> sparse ? WorkerGroup.ofCompact(data, slots) : WorkerGroup.of(data, slots));
     Durability durability = settings.durability();
     String from = durability.resumeFrom();
@@ -181,6 +182,32 @@ final class ServedParameters implements Parameters {
 
   @Override
   public List<List<WorkerTally>> runWorkers(Supervisor supervisor) throws InterruptedException {
+    if (run.steps().local() == null) {
+      return runWorkers(supervisor, null);
+    }
+    BlockStore obsolete = BlockStore.create(spark());
+    try {
+      List<List<WorkerTally>> done =
+          runWorkers(supervisor, new ReplicaRounds.Stores(replicaSums, obsolete));
+      if (!done.isEmpty()) {
+        BlockStore previous = replicaSums;
+        replicaSums = obsolete;
+        obsolete = previous;
+      }
+      return done;
+    } finally {
+      remove(obsolete);
+    }
+  }
+
+  private void remove(@Nullable BlockStore store) {
+    if (store != null) {
+      store.remove(spark());
+    }
+  }
+
+  private List<List<WorkerTally>> runWorkers(
+      Supervisor supervisor, ReplicaRounds.@Nullable Stores stores) throws InterruptedException {
     return gang.run(
         (workers, launch) -> {
           WorkerTask task =
@@ -190,7 +217,8 @@ final class ServedParameters implements Parameters {
                   servers.location(),
                   settings.traffic(),
                   data.numRows(),
-                  settings.balances());
+                  settings.balances(),
+                  stores);
           return supervisor.await(workers.results(task).collectAsync(), launch);
         });
   }
@@ -364,6 +392,7 @@ final class ServedParameters implements Parameters {
   @Override
   public void close() throws InterruptedException {
     leases.shutdownNow();
+    remove(replicaSums);
     if (checkpointer != null) {
       checkpointer.close();
     }

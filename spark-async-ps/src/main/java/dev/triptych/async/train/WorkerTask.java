@@ -30,6 +30,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 import org.apache.spark.TaskContext;
 import org.apache.spark.TaskKilledException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,6 +39,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param numRows n
  * @param balanced whether gradients of slow workers count more
+ * @param stores null unless the workers are replicas
  */
 record WorkerTask(
     Objective objective,
@@ -45,7 +47,8 @@ record WorkerTask(
     RunLocation location,
     Traffic traffic,
     long numRows,
-    boolean balanced)
+    boolean balanced,
+    ReplicaRounds.@Nullable Stores stores)
     implements TaskBody<List<WorkerTally>> {
   // bin/network-faults audits pushes from the trace level, which outlives a lost task.
   private static final Logger LOG = LoggerFactory.getLogger(WorkerTask.class);
@@ -90,9 +93,13 @@ record WorkerTask(
             compressor);
     long firstStep = await(servers.hello(), tally);
     LOG.trace("worker {}, attempt {}: starting at step {}", worker.index(), attempt, firstStep);
+    ReplicaRounds rounds =
+        stores == null ? null : new ReplicaRounds(objective, run, worker, stores);
     WorkerLoop loop =
         new WorkerLoop(
-            miniBatches(objective, run, traffic, numRows, worker, sampler),
+            rounds != null
+                ? rounds
+                : miniBatches(objective, run, traffic, numRows, worker, sampler),
             firstStep,
             servers,
             balanced ? worker.numWorkers() : 0);
@@ -125,6 +132,9 @@ record WorkerTask(
     }
     LOG.trace("worker {}, attempt {}: finished", worker.index(), attempt);
     tally.end();
+    if (rounds != null) {
+      rounds.save();
+    }
     return tally;
   }
 

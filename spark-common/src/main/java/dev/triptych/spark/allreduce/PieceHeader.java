@@ -1,6 +1,7 @@
 package dev.triptych.spark.allreduce;
 
 import dev.triptych.core.message.RecordCodec;
+import dev.triptych.spark.transport.Values;
 
 /**
  * Which piece it is; goes before its values on the way to another process.
@@ -10,17 +11,24 @@ import dev.triptych.core.message.RecordCodec;
  * @param piece of the chunk
  * @param hop that brings it to the receiver
  * @param length of the whole vector, not negative
+ * @param isRounded whether the values travel in float32
  */
-record PieceHeader(String runId, long sequence, int chunk, int piece, int hop, int length) {
+record PieceHeader(
+    String runId, long sequence, int chunk, int piece, int hop, int length, boolean isRounded) {
   static final RecordCodec<PieceHeader> CODEC = RecordCodec.of(PieceHeader.class);
 
   /** The same piece at its next hop. */
   PieceHeader next() {
-    return new PieceHeader(runId, sequence, chunk, piece, hop + 1, length);
+    return new PieceHeader(runId, sequence, chunk, piece, hop + 1, length, isRounded);
   }
 
   /** Node that it comes to. */
   int receiver(int numNodes) {
     return Math.floorMod(chunk + hop, numNodes);
+  }
+
+  /** Returns an array in the form in which it travels. */
+  Values wire(double[] values) {
+    return isRounded ? new Values.Narrowed(values) : new Values.Doubles(values);
   }
 }

@@ -123,6 +123,20 @@ public final class RingAllReduce implements AutoCloseable {
    * reduce-scatter, something done with each part where it is, and an all-gather.
    */
   public void sum(double[] values, Completion completion) throws InterruptedException {
+    sum(values, completion, false);
+  }
+
+  /** Like {@link #sum(double[])}, but every partial sum is rounded to float32 before it is sent. */
+  void sumRounded(double[] values) throws InterruptedException {
+    sum(values, (begin, end) -> {}, true);
+  }
+
+  int numNodes() {
+    return numNodes;
+  }
+
+  private void sum(double[] values, Completion completion, boolean isRounded)
+      throws InterruptedException {
     if (addresses.isEmpty()) {
       throw new IllegalStateException(this + ": call connect() first");
     }
@@ -133,7 +147,10 @@ public final class RingAllReduce implements AutoCloseable {
     }
     // Chunk i starts at node i.
     for (int piece = 0; piece < plan.numPieces(node) && numNodes > 1; piece++) {
-      carry(passOn(begun, new PieceHeader(runId, begun.sequence, node, piece, 1, values.length)));
+      carry(
+          passOn(
+              begun,
+              new PieceHeader(runId, begun.sequence, node, piece, 1, values.length, isRounded)));
     }
     await(begun);
     end();
@@ -301,6 +318,13 @@ public final class RingAllReduce implements AutoCloseable {
     if (at.hop() > plan.numHops()) {
       return null;
     }
+    if (at.isRounded() && at.hop() <= numNodes) {
+      // Also within a process, and in the sender's own array, so that all nodes get the same bits.
+      int end = plan.end(at.chunk(), at.piece());
+      for (int j = plan.begin(at.chunk(), at.piece()); j < end; j++) {
+        current.values[j] = (float) current.values[j];
+      }
+    }
     if (ring.find(next) != null) {
       return new Piece(at, current.values, 0, current);
     }
@@ -316,7 +340,7 @@ public final class RingAllReduce implements AutoCloseable {
                 "node %d's chunk for node %d in all-reduce %d".formatted(node, next, at.sequence()),
                 PieceHeader.CODEC.encode(at),
                 new ValuesSource(
-                    new Values.Doubles(current.values),
+                    at.wire(current.values),
                     plan.begin(at.chunk(), at.piece()),
                     plan.end(at.chunk(), at.piece())),
                 maxWait)
@@ -370,18 +394,18 @@ public final class RingAllReduce implements AutoCloseable {
       Share current = turn(at.sequence());
       if (current == null) {
         double[] kept = new double[length];
-        return new PieceSink(new Values.Doubles(kept), 0, length, new Piece(at, kept, begin, null));
+        return new PieceSink(at.wire(kept), 0, length, new Piece(at, kept, begin, null));
       }
       current.requireLength(at.length());
       Piece piece = new Piece(at, current.values, 0, null);
-      Values values = new Values.Doubles(current.values);
+      Values values = at.wire(current.values);
       if (!plan.isSum(at.hop())) {
         return new PieceSink(values, begin, begin + length, piece);
       }
       return new PieceSink(values, begin, begin + length, piece) {
         @Override
         protected void put(int place, ByteBuffer more) {
-          current.add(place, more);
+          current.add(place, more, at);
         }
       };
     }

@@ -1,7 +1,7 @@
 package dev.triptych.spark.allreduce;
 
+import dev.triptych.spark.transport.Values;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -65,15 +65,14 @@ final class Share {
   }
 
   /** Adds all values of a buffer to those from {@code at} on. */
-  void add(int at, ByteBuffer bytes) {
-    var in = bytes.order(ByteOrder.LITTLE_ENDIAN).asDoubleBuffer();
-    double[] block = new double[Math.min(BLOCK, in.remaining())];
-    for (int next = at; in.hasRemaining(); next += block.length) {
-      int count = Math.min(block.length, in.remaining());
-      in.get(block, 0, count);
+  void add(int at, ByteBuffer bytes, PieceHeader header) {
+    double[] block = new double[Math.min(BLOCK, bytes.remaining() / Float.BYTES)];
+    Values wire = header.wire(block);
+    for (int next = at, end = bytes.limit(); bytes.position() < end; next += block.length) {
+      int count = Math.min(block.length, (end - bytes.position()) / wire.valueBytes());
+      wire.put(0, bytes.limit(bytes.position() + count * wire.valueBytes()));
       add(block, 0, next, count);
     }
-    bytes.position(bytes.limit());
   }
 
   private void add(double[] more, int from, int at, int count) {

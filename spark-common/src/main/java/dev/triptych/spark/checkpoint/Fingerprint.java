@@ -4,6 +4,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.training.Steps;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.WorkerRows;
 import java.io.BufferedOutputStream;
@@ -65,10 +66,14 @@ public final class Fingerprint {
     words.put("workers", String.valueOf(run.numWorkers()));
     words.put("rows", String.valueOf(data.numRows()));
     words.put("data", content);
-    words.put("optimizer", run.optimizer().toString());
-    words.put("step-size", String.valueOf(run.stepSize().initial()));
-    words.put("schedule", run.stepSize().schedule().optionName());
-    words.put("batch", String.valueOf(run.batchSize()));
+    Steps steps = run.steps().inner();
+    words.put("optimizer", steps.optimizer().toString());
+    words.put("step-size", String.valueOf(steps.stepSize().initial()));
+    words.put("schedule", steps.stepSize().schedule().optionName());
+    words.put("batch", String.valueOf(steps.batchSize()));
+    if (run.steps().local() != null) {
+      words.putAll(run.steps().local().inWords());
+    }
     words.put("epochs", String.valueOf(run.epochs()));
     words.put("seed", String.valueOf(run.seed()));
     words.replaceAll((name, value) -> value.replace('\n', ' '));

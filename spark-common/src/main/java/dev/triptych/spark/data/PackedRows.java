@@ -201,7 +201,7 @@ public final class PackedRows implements AutoCloseable {
         numWorkers);
     WorkerBlocks blocks =
         WorkerShuffle.of(index, options, numFeatures, dense)
-            .apply(cached, index, options, transform, aggregationDepth);
+            .apply(cached, index, options, transform, aggregationDepth, layout.replicas());
     return new Assignment(
         new WorkerBlocks(
             blocks.parts, blocks.layout, ownsCache ? List.of(cached.rdd()) : List.of()),

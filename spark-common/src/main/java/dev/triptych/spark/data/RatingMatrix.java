@@ -5,9 +5,11 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.RatingRows;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Layout;
+import dev.triptych.core.plan.Replicas;
 import dev.triptych.spark.input.RowChecksum;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.TreeReduction;
+import dev.triptych.spark.worker.TaskSlots;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -19,6 +21,7 @@ import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
 import org.apache.spark.storage.StorageLevel;
+import org.jspecify.annotations.Nullable;
 import scala.Tuple2;
 
 /**
@@ -30,11 +33,18 @@ public final class RatingMatrix implements AutoCloseable {
 
   private final RatingTable table;
   private final int numWorkers;
+  private final @Nullable Replicas replicas;
   private final Broadcast<IdIndex[]> indexes;
   private final List<JavaRDD<?>> caches = new ArrayList<>();
 
   /** Numbers the IDs of a valid table that is not empty. Runs no job. */
   public RatingMatrix(RatingTable table, int numWorkers, long seed) {
+    this(table, numWorkers, null, seed);
+  }
+
+  /** The same for workers that may be the cores of replicas. */
+  public RatingMatrix(RatingTable table, int numWorkers, @Nullable Replicas replicas, long seed) {
+    this.replicas = replicas;
     this.table = table;
     this.numWorkers = numWorkers;
     // Never destroyed, because lost blocks are computed again from it.
@@ -82,7 +92,7 @@ public final class RatingMatrix implements AutoCloseable {
     int numColumns = numbers.value()[1 - side].ids.length;
     boolean knowsAll = source == table;
     // The hash of an Integer is its value, so partition b receives block b.
-    return cached(
+    JavaRDD<ExampleBlock> rows =
         source
             .triples
             .flatMapToPair(chunk -> cut(chunk, numbers.value(), side, blocks, knowsAll))
@@ -97,8 +107,8 @@ public final class RatingMatrix implements AutoCloseable {
                                 numColumns,
                                 IteratorUtils.toList(pieces)))
                         .iterator(),
-                true),
-        name);
+                true);
+    return cached(TaskSlots.placed(rows, replicas), name);
   }
 
   /** Caches rows until {@link #close}. */
@@ -165,7 +175,7 @@ public final class RatingMatrix implements AutoCloseable {
             layout.rowsPerWorker(),
             table.numRatings(),
             table.summary.squares / table.numUsers()),
-        new Layout(workers, new Choice<>(false, "each row holds all ratings of a user")),
+        new Layout(workers, new Choice<>(false, "each row holds all ratings of a user"), replicas),
         new DataProfile(0),
         null,
         0);

@@ -40,7 +40,10 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
       long uncachedBytes) {
     // There are fewer workers than planned if the input has fewer partitions.
     Layout actual =
-        new Layout(new Choice<>(data.numWorkers(), layout.workers().reason()), layout.inPlace());
+        new Layout(
+            new Choice<>(data.numWorkers(), layout.workers().reason()),
+            layout.inPlace(),
+            layout.replicas());
     return new SummarizedData(
         data,
         new DataSummary(

@@ -79,6 +79,27 @@ public record TrainingData(
     return WorkerBlocks.of(blocks, rowsPerWorker);
   }
 
+  /**
+   * Returns a view in which each replica is one worker. It has no {@link #compact} form of its own.
+   */
+  public TrainingData ofReplicas(int count) {
+    WorkerBlocks merged = grouped().ofReplicas(count);
+    return new TrainingData(
+        merged.toJavaRDD(),
+        numFeatures,
+        merged.layout.rowsPerWorker(),
+        numStored,
+        meanSquaredNorm,
+        compact,
+        test,
+        known);
+  }
+
+  /** Returns the blocks for a pass on all cores, also if the workers are replicas. */
+  public JavaRDD<ExampleBlock> blocksByCore() {
+    return blocks.rdd() instanceof WorkerBlocks own ? own.byCore().toJavaRDD() : blocks;
+  }
+
   /** Returns each worker's rows, for use inside its task. */
   public JavaRDD<WorkerRows> workers() {
     return grouped().workers();

@@ -6,6 +6,7 @@ import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.rdd.TreeReduction;
 import java.io.Reader;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -15,6 +16,7 @@ import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.function.Function;
 import org.apache.spark.rdd.RDD;
 import org.apache.spark.storage.StorageLevel;
+import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
@@ -31,6 +33,7 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
   final transient BlockLayout layout;
   final transient JavaRDD<ExampleBlock> parts;
   private final transient List<RDD<?>> storage;
+  private transient @Nullable WorkerBlocks byCore;
 
   /** Groups {@code parts}, which is one of the cached RDDs in {@code storage} or a view of them. */
   WorkerBlocks(JavaRDD<ExampleBlock> parts, BlockLayout layout, List<RDD<?>> storage) {
@@ -68,6 +71,28 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
             .toJavaRDD(),
         layout,
         storage);
+  }
+
+  /** Returns the same blocks with one worker for each equal run of consecutive workers. */
+  WorkerBlocks ofReplicas(int count) {
+    int[][] all = layout.groups();
+    int[][] groups =
+        Arrays.stream(consecutive(all.length, all.length / count))
+            .map(cores -> Arrays.stream(cores).flatMap(core -> Arrays.stream(all[core])).toArray())
+            .toArray(int[][]::new);
+    WorkerBlocks merged =
+        new WorkerBlocks(
+            parts,
+            new BlockLayout(
+                layout.kind(), groups, layout.rowsPerPartition(), layout.aggregationDepth()),
+            List.of());
+    merged.byCore = this;
+    return merged;
+  }
+
+  /** Returns the blocks as they were before {@link #ofReplicas}. */
+  WorkerBlocks byCore() {
+    return byCore == null ? this : byCore;
   }
 
   /** Describes a view that has left out some rows. */

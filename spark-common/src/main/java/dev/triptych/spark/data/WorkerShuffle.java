@@ -2,11 +2,13 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
+import dev.triptych.core.plan.Replicas;
 import dev.triptych.spark.input.InputBlock;
 import dev.triptych.spark.input.InputIndex;
 import dev.triptych.spark.input.RowChecksum;
 import dev.triptych.spark.input.RowNumbers;
 import dev.triptych.spark.rdd.GroupedRdd;
+import dev.triptych.spark.worker.TaskSlots;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,6 +21,7 @@ import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.HashPartitioner;
 import org.apache.spark.api.java.JavaPairRDD;
 import org.apache.spark.api.java.JavaRDD;
+import org.jspecify.annotations.Nullable;
 import scala.Tuple2;
 
 /**
@@ -81,7 +84,8 @@ record WorkerShuffle(
       InputIndex index,
       LoadOptions options,
       BlockTransform transform,
-      int aggregationDepth) {
+      int aggregationDepth,
+      @Nullable Replicas replicas) {
     RowOrder order =
         switch (options.distribution().kind()) {
           case IID -> new IndexPermutation(index.numRows(), options.seed())::apply;
@@ -109,7 +113,7 @@ record WorkerShuffle(
             .values()
             .mapPartitionsWithIndex(this::assemble, true);
     return new WorkerBlocks(
-        blocks,
+        TaskSlots.placed(blocks, replicas),
         new BlockLayout(
             interleaves ? BlockLayout.Kind.INTERLEAVED : BlockLayout.Kind.CONSECUTIVE,
             GroupedRdd.consecutive(numBlocks(), blocksPerWorker),

@@ -37,7 +37,7 @@ public final class SnapshotEvaluator {
   public static double[] objectives(
       Objective objective, TrainingData data, List<double[]> weights) {
     Objective loss = objective.lossOf(objective.model());
-    double[] sums = sumOverBlocks(data.blocks(), weights, loss::tracedLossSum);
+    double[] sums = sumOverBlocks(data.blocksByCore(), weights, loss::tracedLossSum);
     long numRows = data.numRows();
     double[] values = new double[weights.size()];
     for (int i = 0; i < values.length; i++) {

@@ -10,11 +10,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.spark.NarrowDependency;
+import org.apache.spark.Partition;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.rdd.RDD;
+import org.apache.spark.scheduler.ExecutorCacheTaskLocation;
 import org.apache.spark.storage.BlockId;
 import org.apache.spark.storage.RDDBlockId;
+import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
@@ -41,6 +44,32 @@ public final class Placement {
         .stream()
         .map(holders -> holders.isEmpty() ? "" : holders.head().executorId())
         .toList();
+  }
+
+  /** Names an executor as a preferred location. */
+  public static String location(String host, String executorId) {
+    return new ExecutorCacheTaskLocation(host, executorId).toString();
+  }
+
+  /** Returns the same RDD with a preferred {@link #location} for each partition. */
+  public static <T> JavaRDD<T> preferring(JavaRDD<T> rdd, List<String> locations) {
+    return new Preferring<>(rdd, locations).toJavaRDD();
+  }
+
+  private static final class Preferring<T> extends GroupedRdd<T, T> {
+    private static final long serialVersionUID = 1L;
+
+    private final transient List<String> locations;
+
+    Preferring(JavaRDD<T> parent, List<String> locations) {
+      super(parent, consecutive(locations.size(), 1), GroupedRdd::inSequence, List.of());
+      this.locations = locations;
+    }
+
+    @Override
+    public Seq<String> getPreferredLocations(Partition split) {
+      return CollectionConverters.asScala(List.of(locations.get(split.index()))).toSeq();
+    }
   }
 
   private static BlockId cachedBlock(RDD<?> rdd, int partition) {

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /** A float or double array as nodes exchange it; its bytes are little-endian. */
-public sealed interface Values permits Values.Doubles, Values.Floats {
+public sealed interface Values permits Values.Doubles, Values.Floats, Values.Narrowed {
   /** Number of values. */
   int length();
 
@@ -70,6 +70,36 @@ public sealed interface Values permits Values.Doubles, Values.Floats {
           .asFloatBuffer()
           .put(values, begin, out.remaining() / Float.BYTES);
       out.position(out.limit());
+    }
+  }
+
+  /** Doubles that travel as the nearest floats. */
+  @SuppressWarnings("ArrayRecordComponent")
+  record Narrowed(double[] values) implements Values {
+    @Override
+    public int length() {
+      return values.length;
+    }
+
+    @Override
+    public int valueBytes() {
+      return Float.BYTES;
+    }
+
+    @Override
+    public void put(int begin, ByteBuffer bytes) {
+      bytes.order(ByteOrder.LITTLE_ENDIAN);
+      for (int j = begin; bytes.hasRemaining(); j++) {
+        values[j] = bytes.getFloat();
+      }
+    }
+
+    @Override
+    public void write(int begin, ByteBuffer out) {
+      out.order(ByteOrder.LITTLE_ENDIAN);
+      for (int j = begin; out.hasRemaining(); j++) {
+        out.putFloat((float) values[j]);
+      }
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.triptych.spark.worker;
 
+import dev.triptych.core.training.RunSettings;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +27,7 @@ public final class Gang {
 
   private final SparkContext spark;
   private final int numWorkers;
+  private final int coresPerWorker;
   private final Duration maxWait;
   private final IntFunction<WorkerGroup> grouping;
   private @Nullable WorkerGroup workers;
@@ -46,6 +48,21 @@ public final class Gang {
    */
   public Gang(
       SparkContext spark, int numWorkers, Duration maxWait, IntFunction<WorkerGroup> grouping) {
+    this(spark, numWorkers, 1, maxWait, grouping);
+  }
+
+  /** The same for the workers of a run, which may use {@link LentCores}. */
+  public Gang(SparkContext spark, RunSettings run, IntFunction<WorkerGroup> grouping) {
+    this(spark, run.numWorkers(), run.coresPerWorker(), run.maxWait(), grouping);
+  }
+
+  private Gang(
+      SparkContext spark,
+      int numWorkers,
+      int coresPerWorker,
+      Duration maxWait,
+      IntFunction<WorkerGroup> grouping) {
+    this.coresPerWorker = coresPerWorker;
     this.spark = spark;
     this.numWorkers = numWorkers;
     this.maxWait = maxWait;
@@ -63,7 +80,7 @@ public final class Gang {
     if (numWorkers == 1) {
       // A lone task waits for no other, so it takes its turn in Spark's queue.
       try (GangLaunch launch = new GangLaunch(spark, null)) {
-        launch.expect(1, maxWait);
+        launch.expect(1, coresPerWorker, maxWait);
         return job.run(grouping.apply(1).asGang(), launch);
       }
     }
@@ -74,7 +91,7 @@ public final class Gang {
       }
       try (GangLaunch launch = new GangLaunch(spark, ADMISSION::release)) {
         WorkerGroup group = group(maxTasks);
-        launch.expect(group.numTasks(), maxWait);
+        launch.expect(group.numTasks(), coresPerWorker, maxWait);
         try {
           return job.run(group, launch);
         } catch (Exception e) { // Includes SparkException, which is checked but never declared.

@@ -2,6 +2,7 @@ package dev.triptych.spark.worker;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.spark.rdd.Decommissioning;
+import dev.triptych.spark.rdd.Placement;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
@@ -36,6 +37,10 @@ import org.jspecify.annotations.Nullable;
 public final class GangLaunch implements AutoCloseable {
   private static final Duration START_WITHOUT_DELAY = Duration.ofSeconds(6);
   private static final int LOCALITY_LEVELS = 3;
+
+  /** Lenders end with the gang. Cancelling them at once would show as a failed job. */
+  private static final long LENDERS_END_MILLIS = 3000;
+
   private static final AtomicLong NEXT_TAG = new AtomicLong();
   private static final ScheduledExecutorService TIMER =
       ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-gang-timer");
@@ -52,6 +57,8 @@ public final class GangLaunch implements AutoCloseable {
   private @Nullable Future<?> timer;
   private @Nullable String lostTask;
   private @Nullable InvalidInputException invalidInput;
+  private @Nullable LendingJob lenders;
+  private int lendersPerTask;
   private int numTasks;
   private Duration maxStart = START_WITHOUT_DELAY;
   private boolean stalled;
@@ -68,17 +75,20 @@ public final class GangLaunch implements AutoCloseable {
   }
 
   /** Begins to listen. A stalled job is cancelled well before its tasks would time out. */
-  void expect(int expectedTasks, Duration maxWait) {
+  void expect(int expectedTasks, int coresPerTask, Duration maxWait) {
     long localityWait = spark.conf().getTimeAsMs("spark.locality.wait", "3s");
     Duration delayed = START_WITHOUT_DELAY.plusMillis(LOCALITY_LEVELS * localityWait);
     synchronized (this) {
       numTasks = expectedTasks;
+      lendersPerTask = coresPerTask - 1;
+      lenders = coresPerTask > 1 ? new LendingJob(spark, tag) : null;
       maxStart = Collections.min(List.of(delayed, maxWait.dividedBy(3)));
     }
     // Threads may share their properties, as those of PySpark's pools do, so the tag goes in a
     // copy.
     spark.setLocalProperties((Properties) callersProperties.clone());
     spark.addJobTag(tag);
+    spark.setLocalProperty(LentCores.GANG, coresPerTask > 1 ? tag : null);
     listen(spark, listener);
   }
 
@@ -151,6 +161,24 @@ public final class GangLaunch implements AutoCloseable {
     }
   }
 
+  private synchronized void startLenders() {
+    LendingJob job = lenders;
+    List<String> locations =
+        running.values().stream()
+            .map(task -> Placement.location(task.host(), task.executorId()))
+            .flatMap(location -> Collections.nCopies(lendersPerTask, location).stream())
+            .toList();
+    if (job != null && running.size() == numTasks) {
+      TIMER.execute(() -> job.start(locations));
+    }
+  }
+
+  private synchronized void cancelLenders(long delayMillis) {
+    if (lenders != null) {
+      var unused = TIMER.schedule(lenders::cancel, delayMillis, TimeUnit.MILLISECONDS);
+    }
+  }
+
   private void cancelUnlessStarted() {
     synchronized (this) {
       if (admitNext == null) {
@@ -164,6 +192,7 @@ public final class GangLaunch implements AutoCloseable {
   @Override
   public void close() {
     admit();
+    cancelLenders(LENDERS_END_MILLIS);
     spark.setLocalProperties(callersProperties);
     spark.removeSparkListener(listener);
   }
@@ -214,6 +243,7 @@ public final class GangLaunch implements AutoCloseable {
           }
           running.put(task.partitionId(), task);
           if (started.size() == numTasks) {
+            startLenders();
             admit();
           } else if (timer == null && admitNext != null) {
             // Until now no task has waited, so the job has kept its place in Spark's queue.
@@ -236,10 +266,14 @@ public final class GangLaunch implements AutoCloseable {
               && failure.exception().get() instanceof InvalidInputException invalid) {
             invalidInput = invalid;
           }
+          if (event.reason() instanceof TaskFailedReason) {
+            cancelLenders(0); // The retry needs a slot.
+          }
           if (lostTask == null
               && !stalled
               && !aborted
               && event.reason() instanceof TaskFailedReason reason) {
+
             lostTask =
                 "%s was lost: %s"
                     .formatted(

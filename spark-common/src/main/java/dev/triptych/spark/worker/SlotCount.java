@@ -1,6 +1,8 @@
 package dev.triptych.spark.worker;
 
+import dev.triptych.spark.rdd.Placement;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.apache.spark.SparkContext;
 import org.apache.spark.resource.ResourceProfile;
@@ -13,8 +15,10 @@ import scala.jdk.javaapi.CollectionConverters;
 /**
  * The task slots of executors that have the default resource profile and are neither
  * decommissioning nor excluded. Read from the scheduler, because the status tracker lags behind.
+ *
+ * @param executors their locations; none in local mode
  */
-record SlotCount(int total, int free) {
+record SlotCount(int total, int free, List<String> executors) {
   static SlotCount of(SparkContext spark) {
     ResourceProfile profile = spark.resourceProfileManager().defaultResourceProfile();
     TaskSchedulerImpl scheduler = (TaskSchedulerImpl) spark.taskScheduler();
@@ -22,6 +26,7 @@ record SlotCount(int total, int free) {
     synchronized (scheduler) {
       Map<String, Object> running =
           new HashMap<>(CollectionConverters.asJava(scheduler.runningTasksByExecutors()));
+      List<String> executors = List.of();
       int total = spark.maxNumConcurrentTasks(profile);
       if (spark.schedulerBackend() instanceof CoarseGrainedSchedulerBackend backend) {
         Map<String, ExecutorData> usable = activeExecutors(backend, profile);
@@ -32,9 +37,14 @@ record SlotCount(int total, int free) {
           total = (int) (total * cores(usable) / activeCores);
         }
         running.keySet().retainAll(usable.keySet());
+        executors =
+            usable.entrySet().stream()
+                .map(each -> Placement.location(each.getValue().executorHost(), each.getKey()))
+                .sorted()
+                .toList();
       }
       int busy = running.values().stream().mapToInt(tasks -> (Integer) tasks).sum();
-      return new SlotCount(total, Math.max(0, total - busy));
+      return new SlotCount(total, Math.max(0, total - busy), executors);
     }
   }
 

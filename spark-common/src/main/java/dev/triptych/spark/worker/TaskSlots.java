@@ -1,12 +1,20 @@
 package dev.triptych.spark.worker;
 
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Resources;
+import dev.triptych.spark.rdd.Placement;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.apache.commons.lang3.math.NumberUtils;
 import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
-import org.apache.spark.scheduler.SchedulingMode;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,6 +25,11 @@ public final class TaskSlots {
 
   /** How long a gang waits for more slots when fewer than half of those it needs are free. */
   private static final long PATIENCE = 30 * SECOND;
+
+  private static final String LINK_SPEED = "spark.triptych.linkGbps";
+
+  /** Concurrent fits with few replicas each start on different executors. */
+  private static final AtomicLong NEXT_EXECUTOR = new AtomicLong();
 
   private TaskSlots() {}
 
@@ -120,10 +133,45 @@ public final class TaskSlots {
 
   /** Describes the cluster to the planner. */
   public static Resources resources(SparkContext spark, int numSlots) {
+    SlotCount slots = SlotCount.of(spark);
+    int numExecutors = Math.max(1, slots.executors().size());
+    long heap = Runtime.getRuntime().maxMemory();
+    String link = spark.conf().get(LINK_SPEED, String.valueOf(8e-9 * Resources.DEFAULT_LINK));
+    double gigabits = NumberUtils.toDouble(link);
+    require(
+        gigabits > 0 && Double.isFinite(gigabits),
+        "%s: expected a positive number of Gbit/s, such as 10, got %s",
+        LINK_SPEED,
+        link);
     return new Resources(
         spark.isLocal(),
-        spark.isLocal() && spark.getSchedulingMode().equals(SchedulingMode.FIFO()),
+        spark.isLocal(),
         Math.max(1, numSlots),
-        Runtime.getRuntime().maxMemory());
+        heap,
+        numExecutors,
+        Math.max(1, slots.total() / numExecutors),
+        spark.isLocal() ? heap : (long) spark.executorMemory() << 20,
+        gigabits / 8e-9);
+  }
+
+  /**
+   * Returns the same RDD, with an equal run of consecutive partitions on each replica's executor.
+   *
+   * @param replicas null to leave the placement to Spark
+   */
+  public static <T> JavaRDD<T> placed(JavaRDD<T> rdd, @Nullable Replicas replicas) {
+    List<String> executors = replicas == null ? List.of() : SlotCount.of(rdd.context()).executors();
+    if (replicas == null || executors.isEmpty()) {
+      return rdd;
+    }
+    int count = replicas.count().value();
+    long first = NEXT_EXECUTOR.getAndAdd(count);
+    int length = rdd.getNumPartitions();
+    return Placement.preferring(
+        rdd,
+        IntStream.range(0, length)
+            .mapToObj(
+                p -> executors.get((int) ((first + (long) p * count / length) % executors.size())))
+            .toList());
   }
 }

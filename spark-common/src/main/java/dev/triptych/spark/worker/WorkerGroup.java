@@ -238,7 +238,8 @@ public final class WorkerGroup {
 
   /** The tasks' results as an RDD with one element per task, for reductions; nothing runs yet. */
   public <R> JavaRDD<R> results(TaskBody<R> body) {
-    return workers.mapPartitions(hosted -> List.of(body.run(inOrder(hosted))).iterator());
+    return workers.mapPartitions(
+        hosted -> List.of(LentCores.borrowing(body, inOrder(hosted))).iterator());
   }
 
   private static List<Worker> inOrder(Iterator<Worker> hosted) {
@@ -260,7 +261,7 @@ public final class WorkerGroup {
     @Override
     public R apply(scala.collection.Iterator<Worker> hosted) {
       try {
-        return body.run(inOrder(CollectionConverters.asJava(hosted)));
+        return LentCores.borrowing(body, inOrder(CollectionConverters.asJava(hosted)));
       } catch (RuntimeException e) {
         throw e;
       } catch (Exception e) {

@@ -15,7 +15,9 @@ import java.util.stream.Stream;
 class PieceFuzzTest extends FuzzTarget {
   @Override
   protected List<byte[]> seeds() {
-    return Stream.of(new PieceHeader("run", 0, 0, 0, 1, 6), new PieceHeader("run", 1, 1, 0, 3, 7))
+    return Stream.of(
+            new PieceHeader("run", 0, 0, 0, 1, 6, false),
+            new PieceHeader("run", 1, 1, 0, 3, 7, true))
         .map(
             header -> {
               ByteBuffer bytes = PieceHeader.CODEC.encode(header);

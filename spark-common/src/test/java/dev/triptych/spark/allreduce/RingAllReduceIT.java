@@ -69,6 +69,42 @@ class RingAllReduceIT {
   }
 
   @Test
+  void rowSumsSendOnlyChangedRowsInFloat32WithTheSameBitsEverywhere() throws Exception {
+    List<double[]> results = new ArrayList<>();
+    for (int[] groups : new int[][] {{1, 1, 1}, {1, 2}, {3}}) {
+      List<RingAllReduce> ring = connect(open(plain(), WAIT, groups));
+      double[] exact = new double[900_002];
+      List<CompletableFuture<Long>> counted = new ArrayList<>();
+      for (int node = 0; node < 3; node++) {
+        double[] values = new double[exact.length];
+        for (int j = 0; j < values.length; j++) {
+          values[j] = j / 9 % 10 == node || j / 9 % 10 == 0 ? Math.sin(j + node) : 0;
+          exact[j] += values[j];
+        }
+        RingAllReduce own = ring.get(node);
+        counted.add(inThread(() -> RowSum.sum(own, values, 9)));
+        results.add(values);
+      }
+      CompletableFuture.allOf(counted.toArray(CompletableFuture[]::new)).get(60, TimeUnit.SECONDS);
+
+      assertThat(
+              IntStream.range(0, exact.length)
+                  .filter(j -> Math.abs(results.get(0)[j] - exact[j]) > 1e-6)
+                  .count())
+          .isZero();
+      if (groups.length == 3) {
+        double sent = ring.stream().mapToDouble(node -> (double) node.endpoint().bytesSent()).sum();
+        assertThat(sent)
+            .isCloseTo((double) counted.get(0).join(), within(0.01 * sent))
+            .isLessThan(0.32 * 4 * Float.BYTES * exact.length);
+      }
+      closeAll();
+      opened.clear();
+    }
+    assertThat(results).allMatch(values -> Arrays.equals(values, results.get(0)));
+  }
+
+  @Test
   void tasksOfOneProcessNeedNoMessages() throws Exception {
     List<RingAllReduce> ring = connect(open(plain(), WAIT, 2));
     sumsAreExact(ring, 2, new int[] {5, 100_001});

@@ -166,6 +166,11 @@ public final class NodeState implements Serializable {
     return state;
   }
 
+  /** Returns the live state of its optimizer. */
+  public OptimizerState optimizerState() {
+    return optimizerState;
+  }
+
   /** One optimizer step on {@code vector}, in place, with this node's optimizer state. */
   public void adapt(double[] vector, double[] gradient, double stepSize) {
     optimizer.apply(vector, gradient, stepSize, optimizerState);

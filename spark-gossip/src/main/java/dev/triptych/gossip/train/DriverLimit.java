@@ -12,7 +12,8 @@ final class DriverLimit {
   private DriverLimit() {}
 
   static boolean allowsStates(Objective objective, RunSettings run) {
-    return allowsVectors(objective, run, VECTORS_PER_STATE);
+    // Moving the states of replicas would cost more than all their rounds.
+    return run.steps().local() == null && allowsVectors(objective, run, VECTORS_PER_STATE);
   }
 
   static boolean allowsVectors(Objective objective, RunSettings run, int vectorsPerNode) {

@@ -23,8 +23,12 @@ final class LocalGradient implements GossipNode.Gradient {
   /** An interrupt shortens a slow worker's sleep and stays for the thread's next wait. */
   @Override
   public void at(long step, double[] weights, double[] gradient) {
+    paced(step, () -> objective.batchGradient(sampler, step, 1, weights, gradient));
+  }
+
+  void paced(long step, Runnable computation) {
     long begin = System.nanoTime();
-    objective.batchGradient(sampler, step, 1, weights, gradient);
+    computation.run();
     try {
       pacer.finish(step, begin);
     } catch (InterruptedException e) {

@@ -66,8 +66,7 @@ final class TaskNodes implements Nodes {
     this.run = settings.run();
     this.progress = progress;
     this.spark = data.blocks().context();
-    this.gang =
-        new Gang(spark, run.numWorkers(), run.maxWait(), slots -> WorkerGroup.of(data, slots));
+    this.gang = new Gang(spark, run, slots -> WorkerGroup.of(data, slots));
   }
 
   @Override

@@ -294,9 +294,13 @@ record FinalPhases(
                 smooth,
                 phases.data(),
                 new SyncSettings(
-                        settings
-                            .with(new Budget(maxPasses, null, null, 4, 0, checks))
-                            .with(Stragglers.none()),
+                        new RunSettings(
+                            phases.data().numWorkers(),
+                            new Budget(maxPasses, null, null, 4, 0, checks),
+                            settings.steps().inner(),
+                            settings.seed(),
+                            Stragglers.none(),
+                            settings.maxWait()),
                         SyncSettings.Algorithm.LBFGS,
                         stop)
                     .with(OptionName.parse(Aggregation.class, plan.finish().aggregation().value()))

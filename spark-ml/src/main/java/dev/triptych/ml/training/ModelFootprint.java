@@ -33,6 +33,10 @@ public record ModelFootprint(int onDriver, int perTask, int perWorker) {
   public static ModelFootprint of(Plan plan, boolean collectsWeights) {
     if (plan.request().method().isModelParallel()) {
       return new ModelFootprint(0, 0, 0);
+    } else if (plan.replicas() != null) {
+      // A gradient for each core, and its share of the weights, the state and the messages.
+      return new ModelFootprint(
+          STEP_VECTORS, 0, 1 + 8 / plan.replicas().replicas().cores().value());
     } else if (plan.sparseMessages() != null) {
       return new ModelFootprint(collectsWeights ? 1 : 0, 0, 0);
     } else if (plan.aggregation() == null) {

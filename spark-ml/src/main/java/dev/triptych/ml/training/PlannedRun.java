@@ -60,7 +60,7 @@ public final class PlannedRun implements Training {
     this.validationRows = validationRows;
     this.testRows = testRows;
     this.mode = mode;
-    this.settings = settings.with(plan.steps().steps());
+    this.settings = settings.with(plan.trainerSteps());
     this.resumesRefinement = resumesRefinement;
   }
 
@@ -210,7 +210,13 @@ public final class PlannedRun implements Training {
     // Each pass of the warm start is one update.
     long numWarm = Math.min(plan.warmStartPasses(), Math.round(run.epochs()) - 1);
     ProgressListener listener = numWarm > 0 ? new WarmStartListener(progress, numWarm) : progress;
-    TrainingRun result = DivergenceRule.judge(mode.train(plan, data, run, listener));
+    TrainingRun result =
+        DivergenceRule.judge(
+            mode.train(
+                plan,
+                plan.replicas() == null ? data : data.ofReplicas(plan.replicas().count()),
+                run,
+                listener));
     NavigableMap<Long, Phase> phases =
         new TreeMap<>(Map.of(0L, numWarm > 0 ? Phase.WARM_START : Phase.MAIN));
     if (numWarm > 0 && result.updates() > numWarm) {

@@ -12,8 +12,10 @@ import dev.triptych.core.optimizer.DampedAdaGrad;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.SmoothedAdaGrad;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.training.LocalSteps;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.TrainingData;
@@ -68,7 +70,13 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
   static Map<String, String> words(Plan plan, TrainingData data) {
     Map<String, String> words =
         new LinkedHashMap<>(
-            Checkpoints.origin(data.blocks().context().applicationId(), data.numWorkers()));
+            Checkpoints.origin(
+                data.blocks().context().applicationId(),
+                plan.replicas() == null ? data.numWorkers() : plan.replicas().count()));
+    LocalSteps local = plan.trainerSteps().local();
+    if (local != null) {
+      words.putAll(local.inWords());
+    }
     if (plan.validation() != null || plan.safeguards().considersValidation()) {
       words.put(Checkpoints.VALIDATION, String.valueOf(plan.safeguards().heldOut().value()));
     }
@@ -102,6 +110,15 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
             word.contains("scales-values=true"),
             word.contains("standardizes=true"),
             word.contains("splits-rows=true"));
+  }
+
+  /** Replicas and workers cannot continue each other's state. */
+  void checkReplicas(Layout layout) {
+    boolean wereReplicas = manifest.containsKey(LocalSteps.CORES);
+    require(
+        manifest.isEmpty() || isRefinement || wereReplicas == (layout.replicas() != null),
+        "%s: the checkpoint is from a fit with replicas; resume it with the same estimator, and leave numWorkers, batchSize and the algorithm unset",
+        Setting.RESUME);
   }
 
   /** Rejects another penalty scale, which the checksum of the data does not show. */

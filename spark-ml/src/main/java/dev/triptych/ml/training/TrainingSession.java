@@ -139,6 +139,7 @@ public final class TrainingSession implements AutoCloseable {
     Configuration hadoop = HadoopConf.of(spark);
     ModeRunner mode = ModeRunner.of(method, settings, given.steps()).resumingIfSaved(hadoop);
     SavedPlan saved = SavedPlan.read(mode, hadoop);
+    saved.checkReplicas(input.summary().layout());
     Safeguards safeguards =
         Planner.safeguards(
             Checkpoints.lacksSafeguards(saved.manifest())

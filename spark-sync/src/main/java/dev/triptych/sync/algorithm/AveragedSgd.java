@@ -8,9 +8,9 @@ import java.util.List;
  * Synchronous SGD whose optimizer returns an average of the weights. The average is kept here,
  * because with reduce-scatter no task has the optimizer's whole state.
  */
-final class AveragedSgd extends SynchronousTraining {
+class AveragedSgd extends SynchronousTraining {
   private final Optimizer rule;
-  private double[] average = {};
+  double[] average = {};
 
   AveragedSgd(Workers workers, MiniBatches batches) {
     super(workers, batches);

@@ -64,7 +64,7 @@ class SynchronousTraining implements Algorithm {
       reason = observer.see(steps, epochs(), () -> result(next), null, isLast);
       if (reason == null && isLast) {
         reason = StopReason.COMPLETED;
-      } else if (reason == null) {
+      } else if (reason == null && isResumable()) {
         observer.offer(steps, epochs(), () -> state(next));
       }
     }
@@ -85,6 +85,11 @@ class SynchronousTraining implements Algorithm {
         w, // broadcast
         batches.gradients(steps), // map
         optimizer.step(w, stepSize(), steps + 1)); // reduce, and step where a part is complete
+  }
+
+  /** Returns true if {@link #state} is complete after the latest step. */
+  boolean isResumable() {
+    return true;
   }
 
   /** Returns the weights, followed by all that later steps depend on. */

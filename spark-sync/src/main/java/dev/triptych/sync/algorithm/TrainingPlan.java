@@ -14,6 +14,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.worker.WatchedJob;
+import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import java.io.Serializable;
 import java.time.Duration;
@@ -164,9 +165,11 @@ public record TrainingPlan(
   public Algorithm on(Workers workers) {
     return switch (settings.algorithm()) {
       case GD, SGD ->
-          averages()
-              ? new AveragedSgd(workers, batches)
-              : new SynchronousTraining(workers, batches);
+          settings.run().steps().local() != null
+              ? new ReplicaSgd(workers, batches, settings.aggregation() != Aggregation.TREE)
+              : averages()
+                  ? new AveragedSgd(workers, batches)
+                  : new SynchronousTraining(workers, batches);
       case LOCAL_SGD -> new LocalSgd(workers, batches, settings.localSteps());
       case SVRG -> new Svrg(workers, batches, all);
       case GD_LINE_SEARCH, LBFGS -> new QuasiNewton(workers, this);
@@ -175,7 +178,10 @@ public record TrainingPlan(
 
   /** Estimates the heap that one copy of the algorithm takes, with its temporary vectors. */
   public long heapBytes() {
-    return heapBytes(numParameters());
+    return heapBytes(numParameters())
+        + (settings.run().steps().local() == null
+            ? 0
+            : (4L + settings.run().coresPerWorker()) * Double.BYTES * numParameters());
   }
 
   public long heapBytes(long numWeights) {

@@ -1,6 +1,7 @@
 package dev.triptych.sync.algorithm;
 
 import dev.triptych.core.minimizer.Reduction;
+import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.spark.data.WorkerRows;
 import java.io.Serializable;
@@ -22,6 +23,11 @@ public interface Workers {
   /** The sum itself. */
   default double[] sum(double[] shared, Round round) {
     return sum(shared, round, (sum, from, to) -> {});
+  }
+
+  /** Returns the cores of each worker, where the algorithm runs beside it. */
+  default Cores cores() {
+    return Cores.ONE;
   }
 
   /** Sums over the other slices of the weights, where the algorithm holds only one. */

@@ -1,0 +1,152 @@
+package dev.triptych.core.plan;
+
+import static dev.triptych.core.plan.Choice.text;
+
+import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.Steps;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+
+/**
+ * What replicas do between two exchanges.
+ *
+ * @param gain multiplies the local step size
+ * @param sentShare of the weights in one message
+ */
+public record ReplicaPlan(
+    Replicas replicas,
+    Choice<Integer> batchSize,
+    Choice<Integer> numSteps,
+    double gain,
+    boolean isSparse,
+    double sentShare) {
+  /** Synchronous replicas average their optimizers' state in one exchange of this many. */
+  public static final int EXCHANGES_PER_STATE = 8;
+
+  private static final double MIN_BATCH = 4;
+
+  static ReplicaPlan of(
+      Replicas replicas,
+      Safeguards safeguards,
+      Request.StepSettings savedSteps,
+      Workload work,
+      double epochs) {
+    int count = replicas.count().value();
+    int cores = replicas.cores().value();
+    DataSummary data = work.data();
+    ReplicaRequest.Saved saved = Objects.requireNonNull(safeguards.request().replicas()).saved();
+
+    double rows = (double) data.numRows() / count;
+    Choice<Integer> batch;
+    Choice<Integer> numSteps;
+    double gain;
+    if (saved != null && savedSteps.batchSize() != null) {
+      batch = new Choice<>(savedSteps.batchSize(), Planner.RESUMED);
+      numSteps = new Choice<>(saved.numSteps(), Planner.RESUMED);
+      gain = saved.gain();
+    } else {
+      double least =
+          Math.max(rules(safeguards, work).localStepsPerEpoch(), StepPlan.MIN_STEPS / epochs);
+      double ample = replicas.costs().ampleBatch(cores, work.objective().hasPenalty());
+      double steps = Math.max(1, Math.min(Math.max(least, rows / ample), rows / MIN_BATCH));
+      double exchanges =
+          Math.min(Math.floor(steps), replicas.costs().exchangesPerEpoch(count, cores));
+      int each = (int) Math.round(steps / exchanges);
+      batch =
+          new Choice<>(
+              (int) Math.max(1, Math.ceil(rows / exchanges / each)),
+              rows / ample > least
+                  ? "computing outweighs the overhead of a step"
+                  : "an epoch needs enough steps");
+      numSteps =
+          Choice.of(each, "%.0f per epoch, from the time of computing and sending", exchanges);
+      gain = rules(safeguards, work).localGain(count);
+    }
+    boolean isSparse =
+        work.family().obstacleToSparse() == null
+            && ReplicaCosts.isSparse(data.numRows(), data.numStored(), data.numFeatures());
+    Method.Family family = replicas.costs().family();
+    boolean sendsAll = !isSparse || work.objective().hasPenalty() || family.isAdaptiveGossip();
+    double rowsPerMessage =
+        (double) batch.value() * numSteps.value() * (family.isSync() ? count : 1);
+    return new ReplicaPlan(
+        replicas,
+        batch,
+        numSteps,
+        gain,
+        isSparse,
+        sendsAll ? 1 : touchedShare(work, rowsPerMessage));
+  }
+
+  static FlexibleSteps rules(Safeguards safeguards, Workload work) {
+    return Objects.requireNonNullElseGet(work.family().steps(safeguards), ConvexLocalSteps::new);
+  }
+
+  private static double touchedShare(Workload work, double numRows) {
+    FeatureStatistics features = work.data().features();
+
+    double touched =
+        features == null || features.numFeatures() == 0
+            ? Messages.touchedFeatures(work.sample(), numRows)
+            : IntStream.range(0, features.numFeatures())
+                .mapToDouble(
+                    j ->
+                        1
+                            - Math.pow(
+                                1 - (double) features.count(j) / (double) features.numRows(),
+                                numRows))
+                .sum();
+    return Math.min(1, touched / work.data().numFeatures());
+  }
+
+  public int count() {
+    return replicas.count().value();
+  }
+
+  /** Returns the steps of the trainer. A server applies the replicas' changes one by one. */
+  Steps outer(Steps inner) {
+    return new LocalSteps(inner, numSteps.value(), replicas.cores().value(), gain, isSparse)
+        .outer(replicas.costs().family().usesServers() ? 1.0 / count() : 1);
+  }
+
+  /** Returns the payload that all processes together send in an epoch of training. */
+  public double bytesPerEpoch(long numRows) {
+    ReplicaCosts costs = replicas.costs();
+    double exchanges = (double) numRows / count() / batchSize.value() / numSteps.value();
+    double share = sentShare + (costs.family().isSync() ? 1.0 / EXCHANGES_PER_STATE : 0);
+    return exchanges * costs.copiesSent(count()) * share * costs.numWeights() * Float.BYTES;
+  }
+
+  List<Decision> lines(long numRows) {
+    ReplicaCosts costs = replicas.costs();
+    return List.of(
+        numSteps.line(
+            "Exchange",
+            text("every %,d %s", numSteps.value(), numSteps.value() == 1 ? "step" : "steps")),
+        new Decision(
+            "Traffic",
+            text("about %s MB per epoch", megabytes(bytesPerEpoch(numRows))),
+            costs.copiesSent(count()) == 0
+                ? "one process"
+                : text(
+                    "%s, %.0f%% of the weights per message, links of %s Gbit/s",
+                    costs.family().usesServers() ? "int8 pushes and float32 pulls" : "float32",
+                    Math.ceil(100 * sentShare),
+                    PlanText.number(8e-9 * costs.resources().linkBytesPerSecond()))),
+        new Decision(
+            "Memory",
+            text(
+                "about %s MB per executor, besides the rows",
+                megabytes(costs.executorBytes(count(), replicas.cores().value()))),
+            ""));
+  }
+
+  private static String megabytes(double bytes) {
+    return new BigDecimal(bytes / 1e6, new MathContext(2)).stripTrailingZeros().toPlainString();
+  }
+}

@@ -1,0 +1,60 @@
+package dev.triptych.core.training;
+
+import static dev.triptych.core.Arguments.check;
+
+import dev.triptych.core.optimizer.OuterStep;
+import dev.triptych.core.optimizer.StepSize;
+import java.io.Serializable;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * What a {@link ModelReplica} does between two exchanges.
+ *
+ * @param steps the mini-batch, step size and optimizer of one local step
+ * @param count of local steps
+ * @param cores into how many parts a mini-batch is split
+ * @param gain multiplies the step size, to make up for averaging over the replicas
+ * @param isSparse whether it pays to track the features that a mini-batch touches
+ */
+public record LocalSteps(Steps steps, int count, int cores, double gain, boolean isSparse)
+    implements Serializable {
+  /** Keys of a checkpoint's manifest and of a run's settings. */
+  public static final String COUNT = "steps-per-exchange";
+
+  public static final String CORES = "replica-cores";
+  public static final String GAIN = "replica-gain";
+
+  public LocalSteps {
+    check(
+        count >= 1 && cores >= 1 && gain > 0,
+        "expected positive values, got %s",
+        List.of(count, cores, gain));
+    check(
+        steps.optimizer().averages(),
+        "expected an averaging optimizer, got %s",
+        steps.optimizer().name());
+  }
+
+  /** Returns the steps of a trainer, to which all local steps of a round are one mini-batch. */
+  public Steps outer(double stepSize) {
+    return new Steps(
+        Math.multiplyExact(count, steps.batchSize()),
+        StepSize.constant(stepSize),
+        new OuterStep(),
+        this);
+  }
+
+  /** Returns the values by their keys. */
+  public Map<String, String> inWords() {
+    return new TreeMap<>(
+        Map.of(
+            COUNT,
+            String.valueOf(count),
+            CORES,
+            String.valueOf(cores),
+            GAIN,
+            String.valueOf(gain)));
+  }
+}

@@ -1,0 +1,71 @@
+package dev.triptych.core.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.training.Decision;
+import java.util.Objects;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.IntRange;
+import org.junit.jupiter.api.Test;
+
+class ReplicasTest {
+  private static Scenario machine(Method.Family family, long numRows, Resources resources) {
+    return new Scenario(family, numRows, 40_000, 16, Scenario.Values.ONE_HOT)
+        .on(resources)
+        .with(s -> s.model = new FactorizationMachine(new LogisticLoss(), 40_000, 8, 0.01));
+  }
+
+  private static Resources cluster(int numExecutors, int slots, double link) {
+    return new Resources(
+        false, false, numExecutors * slots, 4L << 30, numExecutors, slots, 4L << 30, link);
+  }
+
+  private static ReplicaPlan replicas(Method.Family family, long numRows, Resources resources) {
+    return Objects.requireNonNull(machine(family, numRows, resources).plan().replicas());
+  }
+
+  @Property(tries = 30)
+  void replicasUseOnlyGrantedSlots(
+      @ForAll @IntRange(min = 2, max = 64) int numExecutors,
+      @ForAll @IntRange(min = 1, max = 16) int slots,
+      @ForAll @IntRange(min = 3, max = 9) int digits) {
+    ReplicaPlan plan =
+        replicas(
+            Method.Family.GRADIENT_TRACKING,
+            (long) Math.pow(10, digits),
+            cluster(numExecutors, slots, 1e9));
+
+    assertThat(plan.count()).isBetween(2, numExecutors);
+    assertThat(plan.replicas().cores().value()).isBetween(1, slots);
+  }
+
+  @Test
+  void moreRowsAndFasterLinksGetMoreReplicas() {
+    Method.Family sync = Method.Family.LBFGS;
+
+    assertThat(replicas(sync, 50_000, cluster(25, 8, 1e9)).replicas().workers().value())
+        .isEqualTo(1);
+    assertThat(replicas(sync, 1_000_000_000, cluster(25, 8, 1e9)).replicas().workers().value())
+        .isEqualTo(200);
+    assertThat(replicas(sync, 10_000_000, cluster(25, 8, 1e10)).count())
+        .isGreaterThan(replicas(sync, 10_000_000, cluster(25, 8, 1e7)).count());
+  }
+
+  @Test
+  void twoLocalWorkersAndFullPassesNeedNoReplicas() {
+    assertThat(machine(Method.Family.SERVER, 500_000, Scenario.LAPTOP).plan().replicas()).isNull();
+    assertThat(Scenario.clicks(Method.Family.LBFGS).on(Scenario.TEST_HOSTS).plan().replicas())
+        .isNull();
+  }
+
+  @Test
+  void aModelThatExceedsTheHeapStaysOnTheServers() {
+    Resources small = new Resources(false, false, 8, 4L << 30, 2, 4, 32L << 20, 1e9);
+
+    assertThat(Decision.text(machine(Method.Family.SERVER, 500_000, small).decisions()))
+        .contains("8 (one per task slot; a replica would not fit the heap)");
+  }
+}

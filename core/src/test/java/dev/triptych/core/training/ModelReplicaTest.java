@@ -1,0 +1,122 @@
+package dev.triptych.core.training;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import dev.triptych.core.data.BatchStream;
+import dev.triptych.core.data.BlockBuilder;
+import dev.triptych.core.data.BlockSource;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Prior;
+import dev.triptych.core.optimizer.AveragedAdaGrad;
+import dev.triptych.core.optimizer.OptimizerState;
+import dev.triptych.core.optimizer.SmoothedAdaGrad;
+import dev.triptych.core.optimizer.StepSize;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ModelReplicaTest {
+  private static final int FEATURES = 300;
+  private static final int BATCH = 7;
+  private static final Steps STEPS =
+      new Steps(BATCH, StepSize.constant(0.1), new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.05));
+
+  /** Runs the parts backward, as threads might. */
+  private static final Cores REVERSED =
+      (numParts, part) -> IntStream.range(0, numParts).forEach(k -> part.accept(numParts - 1 - k));
+
+  private static BatchStream batches() {
+    SplittableRandom random = new SplittableRandom(1);
+    List<ExampleBlock> blocks = new ArrayList<>();
+    for (int b = 0; b < 3; b++) {
+      BlockBuilder rows = new BlockBuilder(FEATURES);
+      for (int r = 0; r < 20; r++) {
+        int[] features = {random.nextInt(3), 3 + random.nextInt(100), 200 + random.nextInt(100)};
+        rows.addSparse(random.nextBoolean() ? 1 : -1, features, random.doubles(3).toArray(), 3);
+      }
+      blocks.add(rows.build());
+    }
+    BlockSource source =
+        new BlockSource() {
+          @Override
+          public long[] rowsPerBlock() {
+            return new long[] {20, 20, 20};
+          }
+
+          @Override
+          public ExampleBlock block(int index) {
+            return blocks.get(index);
+          }
+        };
+    return new BatchStream(source, BATCH, 1, 0);
+  }
+
+  private static Objective objective(double lambda, boolean hasPrior) {
+    Objective objective =
+        new Objective(new FactorizationMachine(new LogisticLoss(), FEATURES, 2, 0.1), lambda);
+    double[] ones = new double[objective.model().numParameters()];
+    Arrays.fill(ones, 1);
+    return hasPrior
+        ? objective.withPrior(new Prior(ones, ones, ones, null), Arrays.copyOf(ones, FEATURES))
+        : objective;
+  }
+
+  private static double[] start(Objective objective) {
+    return objective.model().initialWeights(1).toArray(objective.model().numParameters());
+  }
+
+  private static double[] change(Objective objective, LocalSteps local, Cores cores) {
+    double[] start = start(objective);
+    double[] change = new double[start.length];
+    new ModelReplica(objective, local, batches(), cores)
+        .train(1, start, new double[start.length], 0, change);
+    return change;
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1, true, 0, false",
+    "3, true, 0, false",
+    "3, false, 0, false",
+    "9, true, 0.1, false",
+    "2, true, 0, true"
+  })
+  void aRoundIsTheOptimizersOwnStepsOnAnyNumberOfCores(
+      int cores, boolean isSparse, double lambda, boolean hasPrior) {
+    Objective objective = objective(lambda, hasPrior);
+    double[] start = start(objective);
+    double[] expected = start.clone();
+    double[] gradient = new double[start.length];
+    OptimizerState state = STEPS.optimizer().newState(start.length);
+    BatchStream batches = batches();
+    for (int step = 5; step < 10; step++) {
+      objective.batchGradient(batches, step, 1, expected, gradient);
+      STEPS.optimizer().apply(expected, gradient, 0.2, state);
+    }
+    Arrays.setAll(expected, j -> start[j] - expected[j]);
+    LocalSteps local = new LocalSteps(STEPS, 5, cores, 2, isSparse);
+
+    assertThat(change(objective, local, Cores.ONE))
+        .containsExactly(expected, within(1e-12))
+        .isEqualTo(change(objective, local, REVERSED));
+  }
+
+  @Test
+  void aRoundChangesExactlyTheParametersThatItAnnounces() {
+    LocalSteps local = new LocalSteps(STEPS, 5, 2, 1, true);
+    double[] change = change(objective(0, false), local, Cores.ONE);
+
+    assertThat(ModelReplica.parametersOf(1, objective(0, false), local, batches()))
+        .containsExactly(IntStream.range(0, change.length).filter(j -> change[j] != 0).toArray());
+    assertThat(ModelReplica.parametersOf(1, objective(0.1, false), local, batches())).isNull();
+  }
+}

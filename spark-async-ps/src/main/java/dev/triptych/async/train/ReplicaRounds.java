@@ -1,0 +1,86 @@
+package dev.triptych.async.train;
+
+import dev.triptych.async.worker.MiniBatch;
+import dev.triptych.core.data.BatchStream;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.ModelReplica;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.spark.rdd.BlockStore;
+import dev.triptych.spark.worker.LentCores;
+import dev.triptych.spark.worker.Worker;
+import java.io.Serializable;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rounds of a {@link ModelReplica} as the mini-batches of an asynchronous worker: it pulls the
+ * weights that a round touches, takes local steps, and pushes their change (Downpour SGD; Dean et
+ * al. 2012). Not thread-safe.
+ */
+final class ReplicaRounds implements LongFunction<MiniBatch> {
+  private final Objective objective;
+  private final LocalSteps local;
+  private final Stores stores;
+  private final int worker;
+  private final ModelReplica replica;
+  private final BatchStream ahead;
+  private final double[] start;
+  private final double[] change;
+  private final double[] sums;
+  private final boolean isWarm;
+  private long numRounds;
+
+  /**
+   * Where replicas leave their optimizers' squared gradients from one job to the next. Only the
+   * servers' state is durable: a replica that finds none warms its optimizer up again.
+   */
+  record Stores(@Nullable BlockStore previous, BlockStore next) implements Serializable {}
+
+  ReplicaRounds(Objective objective, RunSettings run, Worker worker, Stores stores) {
+    this.objective = objective;
+    this.local = Objects.requireNonNull(run.steps().local());
+    this.stores = stores;
+    this.worker = worker.index();
+    int batchSize = local.steps().batchSize();
+    this.replica =
+        new ModelReplica(
+            objective,
+            local,
+            new BatchStream(worker.rows(), batchSize, run.seed(), worker.index()),
+            new LentCores(run.maxWait()));
+    this.ahead = new BatchStream(worker.rows(), batchSize, run.seed(), worker.index());
+    this.start = new double[objective.model().numParameters()];
+    this.change = new double[start.length];
+    double[] saved =
+        stores.previous == null ? null : stores.previous.get(worker.index(), double[].class);
+    this.isWarm = saved != null;
+    this.sums = saved != null ? saved : new double[start.length];
+  }
+
+  @Override
+  public MiniBatch apply(long round) {
+    int[] keys = ModelReplica.parametersOf(round, objective, local, ahead);
+    double[] pulled = keys == null ? start : new double[keys.length];
+    return new MiniBatch(
+        round,
+        Math.toIntExact(local.count() * ahead.batchSize()),
+        keys,
+        pulled,
+        () -> train(round, keys, pulled));
+  }
+
+  private double[] train(long round, int @Nullable [] keys, double[] pulled) {
+    for (int k = 0; keys != null && k < keys.length; k++) {
+      start[keys[k]] = pulled[k];
+    }
+    replica.train(round, start, sums, isWarm ? round : numRounds++, change);
+    return keys == null ? change : Arrays.stream(keys).mapToDouble(key -> change[key]).toArray();
+  }
+
+  void save() {
+    stores.next.put(worker, sums);
+  }
+}

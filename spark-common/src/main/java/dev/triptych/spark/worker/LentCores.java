@@ -1,0 +1,112 @@
+package dev.triptych.spark.worker;
+
+import dev.triptych.core.training.Cores;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntConsumer;
+import org.apache.commons.collections4.map.LRUMap;
+import org.apache.commons.lang3.exception.ExceptionUtils;
+import org.apache.spark.TaskContext;
+import org.apache.spark.TaskKilledException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The task slots that a {@link Gang} holds beside its own tasks in this JVM. A lending task does
+ * nothing but run parts for them. The caller runs parts too, so lenders may come late, land on
+ * another executor or leave at any time. Thread-safe.
+ *
+ * @param maxWait the longest that one part may take
+ */
+public record LentCores(Duration maxWait) implements Cores {
+  /** The local property that names a task's gang, if that has lenders. */
+  static final String GANG = "triptych.gang";
+
+  private static final long POLL_MILLIS = 100;
+
+  /** How long a lender waits for a task of its gang, which may have to load its rows first. */
+  private static final long START_NANOS = 10_000_000_000L;
+
+  private static final int MAX_REMEMBERED = 1000;
+  private static final Runnable WAKE_UP = () -> {};
+
+  private static final BlockingQueue<Runnable> WORK = new LinkedBlockingQueue<>();
+  private static final AtomicInteger LENDERS = new AtomicInteger();
+
+  /** The running tasks of recent gangs; 0 tells a late lender that they have ended. */
+  private static final Map<String, Integer> TASKS =
+      Collections.synchronizedMap(new LRUMap<>(MAX_REMEMBERED));
+
+  @Override
+  public void run(int numParts, IntConsumer part) {
+    AtomicInteger next = new AtomicInteger();
+    CountDownLatch done = new CountDownLatch(numParts);
+    AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+    Runnable work =
+        () -> {
+          for (int k = next.getAndIncrement(); k < numParts; k = next.getAndIncrement()) {
+            try {
+              part.accept(k);
+            } catch (RuntimeException | Error e) {
+              failure.set(e);
+            } finally {
+              done.countDown();
+            }
+          }
+        };
+    WORK.addAll(Collections.nCopies(Math.min(numParts - 1, LENDERS.get()), work));
+    work.run();
+    WORK.removeIf(work::equals);
+    try {
+      if (!done.await(maxWait.toNanos(), TimeUnit.NANOSECONDS)) {
+        throw new IllegalStateException(
+            "a core did not finish its part of a step in " + maxWait.toSeconds() + " s");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new TaskKilledException("interrupted in a local step");
+    }
+    if (failure.get() != null) {
+      ExceptionUtils.<RuntimeException>rethrow(failure.get());
+    }
+  }
+
+  /** Runs a gang's task, for which its lenders stay. */
+  static <R> R borrowing(TaskBody<R> body, List<Worker> workers) throws Exception {
+    String gang = TaskContext.get().getLocalProperty(GANG);
+    if (gang == null) {
+      return body.run(workers);
+    }
+    TASKS.merge(gang, 1, Integer::sum);
+    try {
+      return body.run(workers);
+    } finally {
+      TASKS.merge(gang, -1, Integer::sum);
+      WORK.addAll(Collections.nCopies(LENDERS.get(), WAKE_UP));
+    }
+  }
+
+  /** Is the body of a lending task. */
+  static void lend(String gang) throws InterruptedException {
+    long start = System.nanoTime();
+    LENDERS.incrementAndGet();
+    try {
+      while (!TaskContext.get().isInterrupted()
+          && TASKS.getOrDefault(gang, System.nanoTime() - start < START_NANOS ? 1 : 0) > 0) {
+        Objects.requireNonNullElse(WORK.poll(POLL_MILLIS, TimeUnit.MILLISECONDS), WAKE_UP).run();
+      }
+    } finally {
+      if (LENDERS.decrementAndGet() == 0) {
+        WORK.clear();
+      }
+    }
+  }
+}

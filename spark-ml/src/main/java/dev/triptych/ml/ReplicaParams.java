@@ -1,0 +1,73 @@
+package dev.triptych.ml;
+
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.Planner;
+import dev.triptych.core.plan.ReplicaRequest;
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.spark.checkpoint.Checkpoints;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.spark.SparkContext;
+import org.jspecify.annotations.Nullable;
+
+/** Finds out whether an estimator's params and checkpoint leave room for replicas. */
+final class ReplicaParams {
+  /** Local steps, and then an average with one peer. */
+  static final String GOSSIP_ALGORITHM = "dpsgd-atc";
+
+  static final String TOPOLOGY = "one-peer-exponential";
+
+  /** These refer to workers that exchange every gradient. */
+  private static final List<String> OF_WORKERS =
+      List.of("numWorkers", "batchSize", "optimizer", "schedule");
+
+  private static final Map<String, List<String>> OF_ALGORITHM =
+      Map.of(
+          "sync",
+          List.of("syncAlgorithm", "aggregation"),
+          "async",
+          List.of("consistency"),
+          "gossip",
+          List.of("gossipAlgorithm", "topology", "mixing"));
+
+  private ReplicaParams() {}
+
+  /** Returns null if they do not. */
+  static @Nullable ReplicaRequest request(ModeParams<?> params, SparkContext spark) {
+    if (params.isModelParallel()
+        || Stream.concat(
+                OF_WORKERS.stream(),
+                OF_ALGORITHM.getOrDefault(params.getMode(), List.of()).stream())
+            .anyMatch(name -> params.isSet(params.getParam(name)))) {
+      return null;
+    }
+    Map<String, String> manifest = manifest(params, spark);
+    Choice<Integer> count =
+        params.isDefined(params.numReplicas())
+            ? new Choice<>(params.getNumReplicas(), Choice.SET)
+            : null;
+    if (manifest.isEmpty()) {
+      return new ReplicaRequest(count, null);
+    }
+    return !manifest.containsKey(LocalSteps.CORES)
+        ? null
+        : new ReplicaRequest(
+            count != null
+                ? count
+                : new Choice<>(Integer.valueOf(manifest.get(Checkpoints.WORKERS)), Planner.RESUMED),
+            new ReplicaRequest.Saved(
+                Integer.parseInt(manifest.get(LocalSteps.CORES)),
+                Integer.parseInt(manifest.get(LocalSteps.COUNT)),
+                Double.parseDouble(manifest.get(LocalSteps.GAIN))));
+  }
+
+  /** A run may have saved only its refinement, whose held-out rows depend on the layout too. */
+  private static Map<String, String> manifest(ModeParams<?> params, SparkContext spark) {
+    Map<String, String> main = EarlierCheckpoints.manifest(params, spark);
+    return !main.isEmpty() || !params.isDefined(params.resumeFrom())
+        ? main
+        : EarlierCheckpoints.manifest(
+            Checkpoints.refinementDirectory(params.getResumeFrom()), "sync", "", spark);
+  }
+}

@@ -1,0 +1,169 @@
+package dev.triptych.ml;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.TracePoint;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.classification.FMClassifier;
+import dev.triptych.ml.classification.LogisticRegression;
+import dev.triptych.testing.SparkSessions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.spark.ml.classification.FMClassificationModel;
+import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.functions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Replicas in one JVM; {@link ReplicaClusterIT} has the network and the failures. */
+class ReplicasIT {
+  @TempDir Path folder;
+
+  private static Dataset<Row> rows(int count) {
+    return PairwiseClicks.rows(SparkSessions.local2(), count, 1);
+  }
+
+  private static TrainingRun run(FMClassifier machine, Dataset<Row> rows) {
+    return RunSummary.of(machine.fit(rows)).run();
+  }
+
+  private static double testLoss(FMClassifier machine, Dataset<Row> rows) {
+    return PairwiseClicks.testLoss(machine.fit(rows), SparkSessions.local2());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sync", "async", "gossip"})
+  void fourReplicasPredictAsWellAsTwoWorkers(String mode) {
+    Dataset<Row> rows = rows(20_000);
+
+    assertThat(testLoss(PairwiseClicks.machine(mode).setNumReplicas(4), rows))
+        .isLessThan(1.01 * testLoss(PairwiseClicks.machine("sync"), rows))
+        .isLessThan(0.55);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("drill")
+  @Tag("extended")
+  void manyReplicasKeepTheQualityAndTheBytesOfEach(String mode) {
+    double few = 0;
+    for (int count : new int[] {4, 16, 64}) {
+      Dataset<Row> rows = rows(5000 * count);
+      FMClassificationModel model = PairwiseClicks.machine(mode).setNumReplicas(count).fit(rows);
+      TracePoint end = RunSummary.of(model).run().trace().get(1);
+      double bytes = (double) end.bytes() / end.epochs() / count;
+      few = count == 4 ? bytes : few;
+
+      assertThat(PairwiseClicks.testLoss(model, SparkSessions.local2()))
+          .as("%d replicas", count)
+          .isLessThan(1.01 * testLoss(PairwiseClicks.machine("sync"), rows));
+      assertThat(bytes).as("%d replicas", count).isLessThanOrEqualTo(2 * few);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"async", "gossip"})
+  @Tag("drill")
+  void aConvexFitEndsAtTheOptimum(String mode) {
+    LogisticRegression logistic = new LogisticRegression().setRegParam(0.01);
+    double optimum = RunSummary.of(logistic.fit(rows(5000))).run().finalObjective();
+
+    TrainingRun run = RunSummary.of(logistic.setMode(mode).setNumReplicas(3).fit(rows(5000))).run();
+
+    assertThat(run.settings()).containsKey(LocalSteps.COUNT);
+    assertThat(run.finalObjective()).isCloseTo(optimum, within(1e-4));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"sync, sync", "gossip, gossip-dpsgd-atc"})
+  @Tag("drill")
+  void aResumedFitTakesItsReplicasFromTheCheckpointAndEndsWithTheSameBits(
+      String mode, String subfolder) throws IOException {
+    FMClassifier machine = PairwiseClicks.machine(mode).setEpochs(3);
+    TrainingRun whole =
+        run(
+            machine
+                .copy(ParamMap.empty())
+                .setNumReplicas(2)
+                .setCheckpointDir(folder.toString())
+                .setCheckpointSeconds(1e-9),
+            rows(5000));
+    try (Stream<Path> saved = Files.list(folder.resolve(subfolder))) {
+      assertThat(saved).isNotEmpty();
+    }
+
+    TrainingRun resumed = run(machine.setResumeFrom(folder.toString()), rows(5000));
+
+    assertThat(resumed.settings()).containsEntry("resumed", "yes").containsKey(LocalSteps.COUNT);
+    assertThat(resumed.weights()).isEqualTo(whole.weights());
+  }
+
+  @Test
+  @Tag("drill")
+  @Tag("extended")
+  void replicasInSparkJobsReachTheSameLoss() {
+    // These validation rows are too many for the driver, so every round is a job.
+    Dataset<Row> rows =
+        rows(5000)
+            .withColumn("held", functions.lit(false))
+            .union(
+                rows(1000)
+                    .crossJoin(SparkSessions.local2().range(2900).toDF())
+                    .drop("id")
+                    .withColumn("held", functions.lit(true)));
+    FMClassifier machine = PairwiseClicks.machine("sync").setNumReplicas(2).setEpochs(2);
+    double inTasks = run(machine, rows(5000)).finalObjective();
+
+    TrainingRun inJobs = run(machine.setValidationIndicatorCol("held"), rows);
+
+    assertThat(inJobs.settings()).containsEntry("aggregation", "tree");
+    assertThat(inJobs.finalObjective()).isCloseTo(inTasks, within(0.01));
+  }
+
+  @Test
+  void settingsOfWorkersKeepTheirMeaning() {
+    FMClassifier machine = PairwiseClicks.machine("gossip").setNumReplicas(3);
+    Dataset<Row> rows = rows(1000);
+
+    assertThat(machine.explain(rows))
+        .contains("Replicas:    3 (set explicitly)", "Traffic:", "Memory:");
+    for (FMClassifier explicit :
+        List.of(
+            machine.copy(ParamMap.empty()).setNumWorkers(2),
+            machine.copy(ParamMap.empty()).setBatchSize(8),
+            machine.copy(ParamMap.empty()).setTopology("ring"))) {
+      assertThat(explicit.explain(rows))
+          .contains("gradient-tracking", "Workers:     2")
+          .doesNotContain("Replicas:");
+    }
+  }
+
+  @Test
+  @Tag("drill")
+  void fairSchedulingKeepsAllReduceAndABadLinkSpeedIsRefused() throws IOException {
+    try (SparkSession spark = SparkSessions.local2(Map.of("spark.scheduler.mode", "FAIR"))) {
+      Dataset<Row> rows = PairwiseClicks.rows(spark, 1000, 1);
+      assertThat(new LogisticRegression().explain(rows))
+          .contains("Workers:     2", "Aggregation: all-reduce");
+
+      spark.sparkContext().conf().set("spark.triptych.linkGbps", "10g");
+      assertThatThrownBy(() -> new LogisticRegression().explain(rows))
+          .hasMessage(
+              "spark.triptych.linkGbps: expected a positive number of Gbit/s, such as 10, got 10g");
+    }
+  }
+}

@@ -1,0 +1,137 @@
+package dev.triptych.sync.algorithm;
+
+import dev.triptych.core.data.BatchStream;
+import dev.triptych.core.kernel.Kernels;
+import dev.triptych.core.plan.ReplicaPlan;
+import dev.triptych.core.training.Cores;
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.ModelReplica;
+import dev.triptych.spark.data.WorkerRows;
+import java.io.Serializable;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Synchronous training of {@link ModelReplica}s: in each round all take local steps from the same
+ * weights, which then move by the mean change. The optimizers' squared gradients are averaged less
+ * often, and only then is the state of a run the same everywhere, so that it can be saved.
+ */
+final class ReplicaSgd extends AveragedSgd {
+  private final Workers workers;
+  private final MiniBatches batches;
+  private final int roundsPerState;
+  private final Rounds rounds;
+
+  // Null while each replica has its own.
+  private double @Nullable [] sums;
+
+  /**
+   * Creates the algorithm.
+   *
+   * @param keepsReplicas whether the workers stay in memory from one sum to the next
+   */
+  ReplicaSgd(Workers workers, MiniBatches batches, boolean keepsReplicas) {
+    super(workers, batches);
+    this.workers = workers;
+    this.batches = batches;
+    this.roundsPerState = keepsReplicas ? ReplicaPlan.EXCHANGES_PER_STATE : 1;
+    this.rounds = new Rounds(batches, workers.cores());
+    this.sums = new double[batches.objective().model().numParameters()];
+  }
+
+  @Override
+  double[] step(double[] weights) {
+    int length = weights.length;
+    long round = steps();
+    Rounds each = rounds;
+    double[] start = sums;
+    double[] sum =
+        workers.sum(
+            weights,
+            batches.round(
+                (round + 1) % roundsPerState == 0 ? 2 * length : length,
+                round,
+                1,
+                (into, shared, worker, rows) ->
+                    each.addChange(round, start, into, shared, worker, rows)));
+    sums = sum.length > length ? Arrays.copyOfRange(sum, length, sum.length) : null;
+    double[] next = new double[length];
+    double stepSize = stepSize();
+    Arrays.setAll(next, j -> weights[j] - stepSize * sum[j]);
+    return next;
+  }
+
+  @Override
+  boolean isResumable() {
+    return sums != null;
+  }
+
+  @Override
+  List<double[]> state(double[] weights) {
+    return List.of(weights, Objects.requireNonNull(sums), new double[0], average);
+  }
+
+  @Override
+  void restore(List<double[]> state) {
+    sums = state.get(1);
+    average = state.get(SlicedOptimizer.NUM_VECTORS);
+  }
+
+  /** The replicas of one process. A copy that is sent to a task starts without them. */
+  private static final class Rounds implements Serializable {
+    private static final long serialVersionUID = 1L;
+
+    private final MiniBatches batches;
+    private final transient @Nullable Cores cores;
+    private transient @Nullable Map<Integer, Kept> replicas;
+
+    @SuppressWarnings("ArrayRecordComponent")
+    private record Kept(ModelReplica replica, double[] sums, double[] change) {}
+
+    Rounds(MiniBatches batches, Cores cores) {
+      this.batches = batches;
+      this.cores = cores;
+    }
+
+    private synchronized Kept of(int worker, WorkerRows rows, int length) {
+      LocalSteps local = Objects.requireNonNull(batches.run().steps().local());
+      replicas = replicas == null ? new HashMap<>() : replicas;
+      return replicas.computeIfAbsent(
+          worker,
+          key ->
+              new Kept(
+                  new ModelReplica(
+                      batches.objective(),
+                      local,
+                      new BatchStream(
+                          rows, local.steps().batchSize(), batches.run().seed(), worker),
+                      Objects.requireNonNullElse(cores, Cores.ONE)),
+                  new double[length],
+                  new double[length]));
+    }
+
+    void addChange(
+        long round,
+        double @Nullable [] sums,
+        double[] into,
+        double[] weights,
+        int worker,
+        WorkerRows rows) {
+      int length = weights.length;
+      Kept kept = of(worker, rows, length);
+      if (sums != null) {
+        System.arraycopy(sums, 0, kept.sums, 0, length);
+      }
+      kept.replica.train(round, weights, kept.sums, round, kept.change);
+      double share = batches.shares()[worker];
+      Kernels.axpy(share, kept.change, 0, into, 0, length);
+      if (into.length > length) {
+        Kernels.axpy(share, kept.sums, 0, into, length, length);
+      }
+    }
+  }
+}
