@@ -35,6 +35,7 @@ class Fit(NamedTuple):
     seconds: float
     metric: float
     trace: list[Any]
+    megabytes: float = 0
 
 
 def parse(arguments: list[str]) -> argparse.Namespace:
@@ -54,6 +55,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("--master", default="local[2]")
     parser.add_argument("--heap", default="4g", help="of the driver and of each executor")
     parser.add_argument("--conf", action="append", default=[], metavar="KEY=VALUE")
+    parser.add_argument("--switch", help=argparse.SUPPRESS)
     return parser.parse_args(arguments)
 
 
@@ -76,17 +78,31 @@ def _estimator(problem: problems.Problem, solver: str, params: dict[str, Any], s
     return estimator.setSeed(seed) if estimator.hasParam("seed") else estimator
 
 
+def _megabytes_sent(switch: str | None) -> float:
+    """Reads the kernel's counters of the test hosts."""
+    if switch is None:
+        return 0
+    sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "system-tests" / "cluster"))
+    return float(importlib.import_module("network_switch").bytes_sent(switch) / 1e6)
+
+
 def _run(
-    spark: Any, problem: problems.Problem, folder: str, solver: str, params: dict[str, Any], seed: int
+    spark: Any,
+    problem: problems.Problem,
+    folder: str,
+    solver: str,
+    params: dict[str, Any],
+    seed: int,
+    switch: str | None,
 ) -> Fit:
-    start = time.monotonic()
+    before, start = _megabytes_sent(switch), time.monotonic()
     if solver not in ESTIMATORS:
         predict = problem.peers[solver]()
         return Fit(time.monotonic() - start, problem.metric(predict()), [])
     model = _estimator(problem, solver, params, seed).fit(spark.read.parquet(folder))
-    seconds = time.monotonic() - start
-    has_trace = solver != "mllib" and problem.estimator != "recommendation.ALS"
-    return Fit(seconds, problem.metric(problem.predict(model)), triptych.trace(model).collect() if has_trace else [])
+    seconds, megabytes = time.monotonic() - start, _megabytes_sent(switch) - before
+    trace = [] if solver == "mllib" else triptych.trace(model).collect()
+    return Fit(seconds, problem.metric(problem.predict(model)), trace, megabytes)
 
 
 def _seconds_to(target: float, trace: list[Any]) -> float:
@@ -98,6 +114,8 @@ def _describe(fits: list[Fit], metric_name: str, target: float | None) -> str:
     warm = fits[1:] or fits
     first = f" (first {fits[0].seconds:.1f} s)" if len(fits) > 1 else ""
     text = f"{median(fit.seconds for fit in warm):.1f} s{first}, {metric_name} {median(fit.metric for fit in warm):.4f}"
+    if warm[0].megabytes:
+        text += f", {median(fit.megabytes for fit in warm):.0f} MB sent"
     ends = [fit.trace[-1] for fit in warm if fit.trace]
     if ends:
         text += f", {median(end.epochs for end in ends):.0f} epochs"
@@ -120,7 +138,9 @@ def main(arguments: list[str], jar: Path) -> int:
                 print(f"{name}: expected solvers among {', '.join(known)}", file=sys.stderr)
                 return 2
             for params, solver in itertools.product(_grid(options.param), chosen):
-                fits = [_run(spark, problem, folder, solver, params, seed) for _ in range(1 + options.runs)]
+                fits = [
+                    _run(spark, problem, folder, solver, params, seed, options.switch) for _ in range(1 + options.runs)
+                ]
                 label = " ".join([solver, *(f"{key}={value}" for key, value in params.items())])
                 result = _describe(fits, problem.metric_name, options.target)
                 print(f"{name}, seed {seed}, {label}: {result}", flush=True)

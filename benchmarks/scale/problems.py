@@ -90,6 +90,11 @@ def pairs(folder: Path, seed: int) -> Problem:
     return _clicks(folder, seed, np.geomspace(4, 1 << 14, 16), 500_000, 0.25)
 
 
+def many_pairs(folder: Path, seed: int) -> Problem:
+    """Ten times as many rows."""
+    return _clicks(folder, seed, np.geomspace(4, 1 << 14, 16), 5_000_000, 0.25)
+
+
 def rare_pairs(folder: Path, seed: int) -> Problem:
     """200,000 such clicks with 2^24 features, most of which never occur."""
     return _clicks(folder, seed, np.geomspace(4, 1 << 20, 16), 200_000, 0.25)
@@ -281,5 +286,6 @@ def wide(folder: Path, seed: int) -> Problem:
     )
 
 
-_PROBLEMS = pairs, rare_pairs, many_rare_pairs, few_pairs, ratings, plays, movielens, text, digits, claims, wide
+_CLICKS = pairs, many_pairs, rare_pairs, many_rare_pairs, few_pairs
+_PROBLEMS = *_CLICKS, ratings, plays, movielens, text, digits, claims, wide
 ALL = {make.__name__.replace("_", "-"): make for make in _PROBLEMS}

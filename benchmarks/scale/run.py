@@ -11,7 +11,7 @@ from statistics import median
 
 import held_out
 import incremental
-import slow_host
+import on_hosts
 import solvers
 import workloads
 
@@ -38,6 +38,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
         "benchmark-scale all LIBSVM_FILE runs every comparison on wide, dense and that real data;"
         " benchmark-scale held-out --help lists the problems of the other models;"
         " benchmark-scale incremental replays drifting days;"
+        " benchmark-scale hosts fits those problems on test hosts, and counts the bytes;"
         " benchmark-scale slow-host fits them on four test hosts, of which one is five times slower."
     )
     parser = argparse.ArgumentParser("benchmark-scale", description=__doc__, epilog=epilog)
@@ -90,7 +91,9 @@ def main(arguments: list[str]) -> int:
     if arguments[:1] == ["incremental"]:
         return incremental.main(arguments[1:], JAR, WORK / "data")
     if arguments[:1] == ["slow-host"]:
-        return slow_host.main(arguments[1:], JAR)
+        return on_hosts.with_slow_host(arguments[1:], JAR)
+    if arguments[:1] == ["hosts"]:
+        return on_hosts.main(arguments[1:], JAR)
     if len(arguments) == 2 and arguments[0] == "all":
         runs = suite(arguments[1])
         parse(runs[-1])  # Rejects a missing file before the long runs.

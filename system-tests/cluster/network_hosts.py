@@ -15,6 +15,7 @@ import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
+from network_switch import Switch
 from network_wire import Wire
 
 MASTER_PORT = 7077
@@ -37,15 +38,19 @@ def host_name(host: int) -> str:
 
 
 class Cluster:
-    """Host 0 runs Spark's master and the drivers, every other host a worker. Use it in a ``with`` statement."""
+    """Host 0 runs Spark's master and the drivers, every other host a worker. Use it in a ``with`` statement.
+
+    Without a latency, a switch in the kernel joins the hosts, because the wire's process would take a core.
+    """
 
     wire: Wire
+    switch: Switch
 
     def __init__(
         self,
         spark: str | Path,
         bits_per_second: float,
-        latency_seconds: float,
+        latency_seconds: float | None,
         num_workers: int = 4,
         cores: int = 2,
         folder: Path | None = None,
@@ -68,8 +73,7 @@ class Cluster:
 
     def __enter__(self) -> Cluster:  # noqa: PYI034 (typing.Self needs Python 3.11)
         with contextlib.ExitStack() as cleanup:
-            self.wire = Wire([self._create(host, cleanup) for host in range(len(self._namespaces))], *self._link)
-            cleanup.callback(self.wire.close)
+            self._connect(cleanup)
             cleanup.callback(self._shut_down)
             self._start(0, "master.Master", "--port", str(MASTER_PORT))
             time.sleep(5)  # Workers that find no master retry only after several seconds.
@@ -104,6 +108,11 @@ class Cluster:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(int(pid), number)
         return len(pids)
+
+    def pin(self, host: int, core: int) -> None:
+        """Confines a worker, and the executors that it starts later, to one core."""
+        command = ["taskset", "--all-tasks", "--cpu-list", "--pid", str(core), str(self._daemons[host].pid)]
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL, timeout=30)
 
     @contextlib.contextmanager
     def slowed(self, host: int, factor: float) -> Iterator[None]:
@@ -155,8 +164,25 @@ class Cluster:
                 start_new_session=True,
             )
 
-    def _create(self, host: int, cleanup: contextlib.ExitStack) -> int:
-        """Creates a host's namespace and returns the descriptor of its TUN device."""
+    def _connect(self, cleanup: contextlib.ExitStack) -> None:
+        rate, latency = self._link
+        for host in range(len(self._namespaces)):
+            self._create(host, cleanup)
+        if latency is None:
+            self.switch = Switch(f"tri{os.getpid()}s", rate)
+            cleanup.callback(self.switch.close)
+            for name in self._namespaces:
+                self.switch.connect(name, name)
+        else:
+            self.wire = Wire([_open_device(name, cleanup) for name in self._namespaces], rate, latency)
+            cleanup.callback(self.wire.close)
+        for host, name in enumerate(self._namespaces):
+            for link in ([name, "up"], ["lo", "up"]):
+                subprocess.run(["ip", "-n", name, "link", "set", *link], check=True)
+            subprocess.run(["ip", "-n", name, "addr", "add", address(host) + "/24", "dev", name], check=True)
+
+    def _create(self, host: int, cleanup: contextlib.ExitStack) -> None:
+        """Creates a host's namespace."""
         name = self._namespaces[host]
         subprocess.run(["ip", "netns", "add", name], check=True)
         cleanup.callback(subprocess.run, ["ip", "netns", "del", name], check=False)
@@ -166,11 +192,13 @@ class Cluster:
         cleanup.callback(shutil.rmtree, files)
         names = "".join(f"{address(other)} {host_name(other)}\n" for other in range(len(self._namespaces)))
         (files / "hosts").write_text("127.0.0.1 localhost\n" + names, encoding="utf-8")
-        device = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK)
-        cleanup.callback(os.close, device)
-        fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH22x", name.encode(), IFF_TUN_NO_PI))
-        subprocess.run(["ip", "link", "set", name, "netns", name], check=True)
-        for link in ([name, "mtu", "9000", "up"], ["lo", "up"]):
-            subprocess.run(["ip", "-n", name, "link", "set", *link], check=True)
-        subprocess.run(["ip", "-n", name, "addr", "add", address(host) + "/24", "dev", name], check=True)
-        return device
+
+
+def _open_device(name: str, cleanup: contextlib.ExitStack) -> int:
+    """Creates a TUN device in the namespace of the same name, and returns its descriptor."""
+    device = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK)
+    cleanup.callback(os.close, device)
+    fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH22x", name.encode(), IFF_TUN_NO_PI))
+    subprocess.run(["ip", "link", "set", name, "netns", name], check=True)
+    subprocess.run(["ip", "-n", name, "link", "set", name, "mtu", "9000"], check=True)
+    return device

@@ -1,0 +1,66 @@
+"""Runs the held-out benchmark on test hosts, which are network namespaces.  Needs root and iproute2."""
+
+from __future__ import annotations
+
+import argparse
+import importlib
+import os
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import held_out
+import pyspark
+import solvers
+
+HERE = Path(__file__).resolve().parent
+SLOWDOWN = 5
+
+
+def _hosts() -> Any:
+    sys.path.insert(0, str(HERE.parents[1] / "system-tests" / "cluster"))
+    hosts = importlib.import_module("network_hosts")
+    if not hosts.is_supported():
+        print("benchmark-scale: test hosts need root and iproute2", file=sys.stderr)
+        raise SystemExit(2)
+    os.environ.update(SPARK_HOME=pyspark.__path__[0], PYSPARK_PYTHON=sys.executable)
+    return hosts
+
+
+def _run(hosts: Any, cluster: Any, slots: int, heap: str, arguments: list[str], jar: Path) -> int:
+    master = f"--master=spark://{hosts.address(0)}:{hosts.MASTER_PORT}"
+    script = [str(HERE / "run.py"), "held-out", *arguments, master, f"--heap={heap}"]
+    wait = "--conf=spark.scheduler.maxRegisteredResourcesWaitingTime=5m"
+    command = [*cluster.submit(slots), "--jars", str(jar), *script, wait]
+    return subprocess.run(command, check=False, timeout=solvers.TIMEOUT_SECONDS).returncode
+
+
+def main(arguments: list[str], jar: Path) -> int:
+    """Passes all other arguments to the held-out benchmark."""
+    parser = argparse.ArgumentParser(
+        "benchmark-scale hosts", description=__doc__, epilog="Other arguments are those of benchmark-scale held-out."
+    )
+    parser.add_argument("--hosts", type=int, default=4)
+    parser.add_argument("--slots", type=int, default=4, help="of each host")
+    parser.add_argument("--gbps", type=float, default=1, help="of each link, in each direction")
+    parser.add_argument("--pin", action="store_true", help="gives each host one core")
+    options, rest = parser.parse_known_args(arguments)
+    held_out.parse(rest)
+    hosts = _hosts()
+    with hosts.Cluster(
+        pyspark.__path__[0], 1e9 * options.gbps, None, options.hosts, options.slots, worker_memory="4g"
+    ) as cluster:
+        cores = sorted(os.sched_getaffinity(0))
+        for host in cluster.workers if options.pin else []:
+            cluster.pin(host, cores[(host - 1) % len(cores)])
+        rest += [f"--switch={cluster.switch.name}", f"--conf=spark.triptych.linkGbps={options.gbps}"]
+        return _run(hosts, cluster, options.hosts * options.slots, "3g", rest, jar)
+
+
+def with_slow_host(arguments: list[str], jar: Path) -> int:
+    """Uses four hosts with a slot each and 10 Gbit/s links, of which one is five times slower."""
+    held_out.parse(arguments)
+    hosts = _hosts()
+    with hosts.Cluster(pyspark.__path__[0], 10e9, 1e-4, 4, cores=1) as cluster, cluster.slowed(4, SLOWDOWN):
+        return _run(hosts, cluster, 4, "1g", arguments, jar)
