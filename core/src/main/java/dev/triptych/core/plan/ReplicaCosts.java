@@ -27,12 +27,10 @@ public record ReplicaCosts(
   /** The round trips of an exchange. */
   private static final double LATENCY = 2e6;
 
-  /** Scheduling, evaluating and validating one more replica, in each epoch. */
+  /** Scheduling and validation in each epoch, which grow with the root of the replicas. */
   private static final double PER_REPLICA = 3e7;
 
-  /**
-   * A core's share of a step takes at least this many times its overhead, and at best 4 times more.
-   */
+  /** A core's share of a step takes at least this many times its overhead. */
   private static final double MIN_EFFICIENCY = 4;
 
   /** Exchanges may take this share of the computing time. */

@@ -40,7 +40,6 @@ public record ReplicaPlan(
     int cores = replicas.cores().value();
     DataSummary data = work.data();
     ReplicaRequest.Saved saved = Objects.requireNonNull(safeguards.request().replicas()).saved();
-
     double rows = (double) data.numRows() / count;
     Choice<Integer> batch;
     Choice<Integer> numSteps;
@@ -55,7 +54,9 @@ public record ReplicaPlan(
       double ample = replicas.costs().ampleBatch(cores, work.objective().hasPenalty());
       double steps = Math.max(1, Math.min(Math.max(least, rows / ample), rows / MIN_BATCH));
       double exchanges =
-          Math.min(Math.floor(steps), replicas.costs().exchangesPerEpoch(count, cores));
+          Math.floor(
+              Math.min(
+                  steps, replicas.costs().exchangesPerEpoch(count, cores) / Math.min(1, epochs)));
       int each = (int) Math.round(steps / exchanges);
       batch =
           new Choice<>(
@@ -89,7 +90,6 @@ public record ReplicaPlan(
 
   private static double touchedShare(Workload work, double numRows) {
     FeatureStatistics features = work.data().features();
-
     double touched =
         features == null || features.numFeatures() == 0
             ? Messages.touchedFeatures(work.sample(), numRows)

@@ -55,6 +55,17 @@ class ReplicasTest {
   }
 
   @Test
+  void aFractionOfAnEpochHasSeveralExchanges() {
+    Plan plan =
+        machine(Method.Family.GRADIENT_TRACKING, 500_000, Scenario.TEST_HOSTS)
+            .with(s -> s.epochs = 0.1)
+            .plan();
+
+    assertThat(0.1 * 500_000 / plan.replicas().count() / plan.trainerSteps().batchSize())
+        .isGreaterThan(7.5);
+  }
+
+  @Test
   void twoLocalWorkersAndFullPassesNeedNoReplicas() {
     assertThat(machine(Method.Family.SERVER, 500_000, Scenario.LAPTOP).plan().replicas()).isNull();
     assertThat(Scenario.clicks(Method.Family.LBFGS).on(Scenario.TEST_HOSTS).plan().replicas())
