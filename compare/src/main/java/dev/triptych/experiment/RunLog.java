@@ -176,7 +176,7 @@ final class RunLog {
   RunsFile file(String ending) {
     return new RunsFile(
         RunsFile.SCHEMA,
-        experiment.arguments().command(),
+        experiment.estimator() == null ? experiment.arguments().command() : null,
         environment(),
         facts,
         problem.facts(),

@@ -49,7 +49,7 @@ function facts(id, entries) {
 
 /** A plan names a penalty only if it replaces the problem's λ. */
 function hasWeightDecay() {
-  return runs.every((run) => (run.plan || []).some(({ topic }) => topic === "Penalty"));
+  return runs.every((run) => run.algorithm === "als" || (run.plan || []).some(({ topic }) => topic === "Penalty"));
 }
 
 function drawFacts() {

@@ -153,6 +153,7 @@ class EstimatorComparisonIT {
     assertThat(done.toString())
         .contains("sync could not train: explicit steps", "async could not train: ", "plugin");
     assertThat(done.bestParams()).containsEntry("mode", "gossip");
+    assertThat(done.file().command()).as("no command can repeat it").isNull();
   }
 
   @Test
