@@ -21,7 +21,8 @@ class PieceFuzzTest extends FuzzTarget {
         .map(
             header -> {
               ByteBuffer bytes = PieceHeader.CODEC.encode(header);
-              return ByteBuffer.allocate(1 + bytes.limit() + 2 * Double.BYTES)
+              return ByteBuffer.allocate(
+                      1 + bytes.limit() + 2 * header.wire(new double[0]).valueBytes())
                   .put((byte) bytes.limit())
                   .put(bytes)
                   .array();
@@ -62,7 +63,8 @@ class PieceFuzzTest extends FuzzTarget {
     }
     PieceHeader piece = PieceHeader.CODEC.decode(header);
     assertThat(PieceHeader.CODEC.encode(piece)).isEqualTo(header);
-    assertThat((input.length - bodyStart) / Double.BYTES).isBetween(1, piece.length());
+    assertThat((input.length - bodyStart) / piece.wire(new double[0]).valueBytes())
+        .isBetween(1, piece.length());
     return true;
   }
 }
