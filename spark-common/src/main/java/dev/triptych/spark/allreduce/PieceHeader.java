@@ -1,5 +1,7 @@
 package dev.triptych.spark.allreduce;
 
+import static dev.triptych.core.Arguments.check;
+
 import dev.triptych.core.message.RecordCodec;
 import dev.triptych.spark.transport.Values;
 
@@ -11,15 +13,24 @@ import dev.triptych.spark.transport.Values;
  * @param piece of the chunk
  * @param hop that brings it to the receiver
  * @param length of the whole vector, not negative
- * @param isRounded whether the values travel in float32
+ * @param valueBytes 8, or 4 if the values travel in float32
  */
 record PieceHeader(
-    String runId, long sequence, int chunk, int piece, int hop, int length, boolean isRounded) {
+    String runId, long sequence, int chunk, int piece, int hop, int length, byte valueBytes) {
   static final RecordCodec<PieceHeader> CODEC = RecordCodec.of(PieceHeader.class);
+
+  PieceHeader {
+    check(
+        valueBytes == Float.BYTES || valueBytes == Double.BYTES, "values of %s bytes", valueBytes);
+  }
+
+  boolean isRounded() {
+    return valueBytes == Float.BYTES;
+  }
 
   /** The same piece at its next hop. */
   PieceHeader next() {
-    return new PieceHeader(runId, sequence, chunk, piece, hop + 1, length, isRounded);
+    return new PieceHeader(runId, sequence, chunk, piece, hop + 1, length, valueBytes);
   }
 
   /** Node that it comes to. */
@@ -29,6 +40,6 @@ record PieceHeader(
 
   /** Returns an array in the form in which it travels. */
   Values wire(double[] values) {
-    return isRounded ? new Values.Narrowed(values) : new Values.Doubles(values);
+    return isRounded() ? new Values.Narrowed(values) : new Values.Doubles(values);
   }
 }

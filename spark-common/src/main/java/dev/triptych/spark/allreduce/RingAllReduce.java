@@ -123,19 +123,19 @@ public final class RingAllReduce implements AutoCloseable {
    * reduce-scatter, something done with each part where it is, and an all-gather.
    */
   public void sum(double[] values, Completion completion) throws InterruptedException {
-    sum(values, completion, false);
+    sum(values, completion, Double.BYTES);
   }
 
   /** Like {@link #sum(double[])}, but every partial sum is rounded to float32 before it is sent. */
   void sumRounded(double[] values) throws InterruptedException {
-    sum(values, (begin, end) -> {}, true);
+    sum(values, (begin, end) -> {}, Float.BYTES);
   }
 
   int numNodes() {
     return numNodes;
   }
 
-  private void sum(double[] values, Completion completion, boolean isRounded)
+  private void sum(double[] values, Completion completion, int valueBytes)
       throws InterruptedException {
     if (addresses.isEmpty()) {
       throw new IllegalStateException(this + ": call connect() first");
@@ -150,7 +150,8 @@ public final class RingAllReduce implements AutoCloseable {
       carry(
           passOn(
               begun,
-              new PieceHeader(runId, begun.sequence, node, piece, 1, values.length, isRounded)));
+              new PieceHeader(
+                  runId, begun.sequence, node, piece, 1, values.length, (byte) valueBytes)));
     }
     await(begun);
     end();

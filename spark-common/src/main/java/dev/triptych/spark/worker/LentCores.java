@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -36,7 +35,6 @@ public record LentCores(Duration maxWait) implements Cores {
   private static final long START_NANOS = 10_000_000_000L;
 
   private static final int MAX_REMEMBERED = 1000;
-  private static final Runnable WAKE_UP = () -> {};
 
   private static final BlockingQueue<Runnable> WORK = new LinkedBlockingQueue<>();
   private static final AtomicInteger LENDERS = new AtomicInteger();
@@ -90,7 +88,7 @@ public record LentCores(Duration maxWait) implements Cores {
       return body.run(workers);
     } finally {
       TASKS.merge(gang, -1, Integer::sum);
-      WORK.addAll(Collections.nCopies(LENDERS.get(), WAKE_UP));
+      WORK.addAll(Collections.<Runnable>nCopies(LENDERS.get(), () -> {})); // Wakes them.
     }
   }
 
@@ -101,7 +99,10 @@ public record LentCores(Duration maxWait) implements Cores {
     try {
       while (!TaskContext.get().isInterrupted()
           && TASKS.getOrDefault(gang, System.nanoTime() - start < START_NANOS ? 1 : 0) > 0) {
-        Objects.requireNonNullElse(WORK.poll(POLL_MILLIS, TimeUnit.MILLISECONDS), WAKE_UP).run();
+        Runnable work = WORK.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
+        if (work != null) {
+          work.run();
+        }
       }
     } finally {
       if (LENDERS.decrementAndGet() == 0) {

@@ -16,13 +16,12 @@ class PieceFuzzTest extends FuzzTarget {
   @Override
   protected List<byte[]> seeds() {
     return Stream.of(
-            new PieceHeader("run", 0, 0, 0, 1, 6, false),
-            new PieceHeader("run", 1, 1, 0, 3, 7, true))
+            new PieceHeader("run", 0, 0, 0, 1, 6, (byte) 8),
+            new PieceHeader("run", 1, 1, 0, 3, 7, (byte) 4))
         .map(
             header -> {
               ByteBuffer bytes = PieceHeader.CODEC.encode(header);
-              return ByteBuffer.allocate(
-                      1 + bytes.limit() + 2 * header.wire(new double[0]).valueBytes())
+              return ByteBuffer.allocate(1 + bytes.limit() + 2 * header.valueBytes())
                   .put((byte) bytes.limit())
                   .put(bytes)
                   .array();
@@ -63,8 +62,7 @@ class PieceFuzzTest extends FuzzTarget {
     }
     PieceHeader piece = PieceHeader.CODEC.decode(header);
     assertThat(PieceHeader.CODEC.encode(piece)).isEqualTo(header);
-    assertThat((input.length - bodyStart) / piece.wire(new double[0]).valueBytes())
-        .isBetween(1, piece.length());
+    assertThat((input.length - bodyStart) / piece.valueBytes()).isBetween(1, piece.length());
     return true;
   }
 }
