@@ -50,8 +50,9 @@ class ReplicasIT {
   void fourReplicasPredictAsWellAsTwoWorkers(String mode) {
     Dataset<Row> rows = rows(20_000);
 
-    assertThat(testLoss(PairwiseClicks.machine(mode).setNumReplicas(4), rows))
-        .isLessThan(1.01 * testLoss(PairwiseClicks.machine("sync"), rows))
+    // With a limit on the epochs, replicas that only converge more slowly fail too.
+    assertThat(testLoss(PairwiseClicks.machine(mode).setNumReplicas(4).setEpochs(6), rows))
+        .isLessThan(1.01 * testLoss(PairwiseClicks.machine("sync").setEpochs(4), rows))
         .isLessThan(0.55);
   }
 
