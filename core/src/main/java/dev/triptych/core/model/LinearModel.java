@@ -88,29 +88,35 @@ public record LinearModel(Loss loss, int numFeatures, boolean hasIntercepts) imp
   public double addLossGradient(
       ExampleBlock block, double[] weights, double scale, double[] gradient) {
     int numRows = block.numRows();
-    int tile = Math.min(numRows, block.rowsAtOnce());
-    double[] scores = new double[tile];
-    double[] labels = new double[tile];
-    double[] values = new double[tile];
-    double[] derivatives = new double[tile];
+    // The scores of a tile, which its slopes then replace.
+    double[] tile = new double[Math.min(numRows, block.rowsAtOnce())];
+    int phase = Math.min(tile.length, ROWS_PER_PHASE);
+    double[] scores = new double[phase];
+    double[] labels = new double[phase];
+    double[] values = new double[phase];
+    double[] derivatives = new double[phase];
     double offset = hasIntercepts ? weights[numFeatures] : 0;
     double sum = 0;
     double interceptGradient = 0;
-    for (int from = 0; from < numRows; from += tile) {
-      int length = Math.min(tile, numRows - from);
-      block.scores(from, from + length, weights, scores);
-      for (int k = 0; k < length; k++) {
-        scores[k] += offset;
-        labels[k] = block.label(from + k);
+    for (int from = 0; from < numRows; from += tile.length) {
+      int to = Math.min(numRows, from + tile.length);
+      block.scores(from, to, weights, tile);
+      for (int start = from; start < to; start += phase) {
+        int length = Math.min(phase, to - start);
+        for (int k = 0; k < length; k++) {
+          scores[k] = tile[start - from + k] + offset;
+          labels[k] = block.label(start + k);
+        }
+        loss.evaluate(scores, labels, length, values, derivatives);
+        for (int k = 0; k < length; k++) {
+          double weight = block.weight(start + k);
+          double slope = derivatives[k] * (scale * weight);
+          sum += weight * values[k];
+          interceptGradient += slope;
+          tile[start - from + k] = slope;
+        }
       }
-      loss.evaluate(scores, labels, length, values, derivatives);
-      for (int k = 0; k < length; k++) {
-        double weight = block.weight(from + k);
-        sum += weight * values[k];
-        derivatives[k] *= scale * weight;
-        interceptGradient += derivatives[k];
-      }
-      block.addRows(from, from + length, derivatives, gradient);
+      block.addRows(from, to, tile, gradient);
     }
     if (hasIntercepts) {
       gradient[numFeatures] += interceptGradient;
