@@ -15,9 +15,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.apache.spark.SparkContext;
 import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
@@ -133,6 +138,35 @@ class ReplicasIT {
 
     assertThat(inJobs.settings()).containsEntry("aggregation", "tree");
     assertThat(inJobs.finalObjective()).isCloseTo(inTasks, within(0.01));
+  }
+
+  @Test
+  void aValidatedFitReadsItsShuffleOnceAndReleasesTheCopy() throws TimeoutException {
+    SparkContext spark = SparkSessions.local2().sparkContext();
+    AtomicLong written = new AtomicLong();
+    AtomicLong read = new AtomicLong();
+    SparkListener counter =
+        new SparkListener() {
+          @Override
+          public void onTaskEnd(SparkListenerTaskEnd task) {
+            if (task.taskMetrics() != null) {
+              written.addAndGet(task.taskMetrics().shuffleWriteMetrics().bytesWritten());
+              read.addAndGet(task.taskMetrics().shuffleReadMetrics().totalBytesRead());
+            }
+          }
+        };
+    int numCached = spark.getPersistentRDDs().size();
+    spark.listenerBus().waitUntilEmpty();
+    spark.addSparkListener(counter);
+    try {
+      PairwiseClicks.machine("sync").setMaxIter(1).fit(rows(2000));
+      spark.listenerBus().waitUntilEmpty();
+    } finally {
+      spark.removeSparkListener(counter);
+    }
+
+    assertThat(read.get()).isPositive().isEqualTo(written.get());
+    assertThat(spark.getPersistentRDDs().size()).isLessThanOrEqualTo(numCached);
   }
 
   @Test

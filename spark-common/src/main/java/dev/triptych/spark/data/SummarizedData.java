@@ -107,6 +107,24 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
         0);
   }
 
+  /**
+   * Returns a copy that its first job caches, if every read of these rows would repeat a shuffle.
+   * Otherwise returns this.
+   */
+  public SummarizedData cachingShuffle() {
+    if (uncachedBytes == 0 || data.isInPlace()) {
+      return this;
+    }
+    TrainingData copy =
+        TrainingData.of(
+            data.grouped().copy(uncachedBytes).toJavaRDD(),
+            data.numFeatures(),
+            data.rowsPerWorker(),
+            data.numStored(),
+            data.meanSquaredNorm());
+    return withCached(copy.with(data.test(), data.known()), summary.sample());
+  }
+
   /** The training rows and the validation rows of a split; neither is cached yet. */
   public record Split(SummarizedData training, JavaRDD<ExampleBlock> validation) {}
 

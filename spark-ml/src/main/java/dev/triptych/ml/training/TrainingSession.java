@@ -69,6 +69,7 @@ public final class TrainingSession implements AutoCloseable {
   private @Nullable JavaRDD<ExampleBlock> givenValidation;
   private @Nullable JavaRDD<ExampleBlock> tracedTest;
   private @Nullable PartitionLabels labels;
+  private boolean ownsInput;
   private boolean hasTrainedStart;
   private List<Decision> earlier = List.of();
 
@@ -152,7 +153,9 @@ public final class TrainingSession implements AutoCloseable {
     if (safeguards.heldOut().value() > 0 && saved.allowsStratifying() && !hasRatings) {
       safeguards =
           safeguards.stratified(
-              labels().total().minoritySize(), input.data().numRows(), input.data().numStored());
+              labels(given).total().minoritySize(),
+              input.data().numRows(),
+              input.data().numStored());
     }
     Request request = safeguards.request();
     long numHeldOut = safeguards.heldOut().value();
@@ -161,7 +164,8 @@ public final class TrainingSession implements AutoCloseable {
             ? null
             : hasRatings
                 ? input.holdOutRatings(numHeldOut, seed)
-                : input.holdOut(numHeldOut, safeguards.isStratified() ? labels() : null, seed);
+                : input.holdOut(
+                    numHeldOut, safeguards.isStratified() ? labels(request) : null, seed);
     Variables variables = variables(safeguards, saved, split == null ? input : split.training());
     if (hasTrainedStart) {
       variables = new Variables(variables.rows, variables.preparation.withTrainedStart());
@@ -200,11 +204,20 @@ public final class TrainingSession implements AutoCloseable {
         earlier);
   }
 
-  private PartitionLabels labels() {
+  /**
+   * A split reads the rows twice more, so a fit first replaces the given cache by shuffled rows.
+   */
+  private PartitionLabels labels(Request request) {
     if (labels == null) {
+      SummarizedData source = input;
+      input = request.frontEnd().isTimed() ? source : source.cachingShuffle();
+      ownsInput = input != source;
       labels =
           ReadFailure.unwrapped(
               () -> PartitionLabels.of(input.data(), objective.model().labelKind()));
+      if (ownsInput) {
+        source.data().blocks().unpersist(false);
+      }
     }
     return labels;
   }
@@ -364,6 +377,10 @@ public final class TrainingSession implements AutoCloseable {
         each.data.blocks().unpersist(false);
         each.data.compact().unpersist(false);
       }
+    }
+    if (ownsInput) {
+      input.data().blocks().unpersist(false);
+      input.data().compact().unpersist(false);
     }
     heldOut.values().forEach(ValidationRows::close);
     columns.values().forEach(ColumnPartitions::close);
