@@ -52,6 +52,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("--param", action="append", default=[], metavar="NAME=A,B", help="fits all combinations")
     parser.add_argument("--runs", type=int, default=0, help="repeats each fit, and prints the medians")
     parser.add_argument("--target", type=float, help="prints the training seconds to this validation loss")
+    parser.add_argument("--trace", action="store_true", help="prints the training seconds to each validation loss")
     parser.add_argument("--master", default="local[2]")
     parser.add_argument("--heap", default="4g", help="of the driver and of each executor")
     parser.add_argument("--conf", action="append", default=[], metavar="KEY=VALUE")
@@ -144,4 +145,7 @@ def main(arguments: list[str], jar: Path) -> int:
                 label = " ".join([solver, *(f"{key}={value}" for key, value in params.items())])
                 result = _describe(fits, problem.metric_name, options.target)
                 print(f"{name}, seed {seed}, {label}: {result}", flush=True)
+                if options.trace:
+                    checks = [point for point in fits[-1].trace if point.validationLoss is not None]
+                    print(*(f"  {point.seconds:.1f} s: {point.validationLoss:.4f}" for point in checks), flush=True)
     return 0

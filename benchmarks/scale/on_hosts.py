@@ -31,8 +31,9 @@ def _hosts() -> Any:
 def _run(hosts: Any, cluster: Any, slots: int, heap: str, arguments: list[str], jar: Path) -> int:
     master = f"--master=spark://{hosts.address(0)}:{hosts.MASTER_PORT}"
     script = [str(HERE / "run.py"), "held-out", *arguments, master, f"--heap={heap}"]
-    wait = "--conf=spark.scheduler.maxRegisteredResourcesWaitingTime=5m"
-    command = [*cluster.submit(slots), "--jars", str(jar), *script, wait]
+    # The second is Spark's default, which the test hosts change.
+    waits = ["--conf=spark.scheduler.maxRegisteredResourcesWaitingTime=5m", "--conf=spark.locality.wait=3s"]
+    command = [*cluster.submit(slots), "--jars", str(jar), *script, *waits]
     return subprocess.run(command, check=False, timeout=solvers.TIMEOUT_SECONDS).returncode
 
 

@@ -33,8 +33,8 @@ class Problem:
     peers: dict[str, Callable[[], baselines.Scorer]] = field(default_factory=dict)
 
 
-def _write_vectors(x: Any, y: Any, folder: Path) -> None:
-    for number, rows in enumerate(np.array_split(np.arange(len(y)), NUM_FILES)):
+def _write_vectors(x: Any, y: Any, folder: Path, part: int = 0) -> None:
+    for number, rows in enumerate(np.array_split(np.arange(len(y)), NUM_FILES), part * NUM_FILES):
         workloads.write(x[rows], y[rows], folder / f"{number}.parquet")
 
 
@@ -226,11 +226,11 @@ def text(folder: Path, seed: int) -> Problem:
     )
 
 
-def digits(folder: Path, seed: int) -> Problem:
-    """MNIST with a 784-128-10 network."""
+def _digits(folder: Path, seed: int, shifts: list[tuple[int, int]]) -> Problem:
     files = sorted((load_svmlight_file(file, n_features=784) for file in _fetch("mnist")), key=lambda f: len(f[1]))
     (test, test_digits), (pixels, labels) = ((x.toarray() / 255, y) for x, y in files)
-    _write_vectors(pixels, labels, folder)
+    for number, shift in enumerate(shifts):
+        _write_vectors(np.roll(pixels.reshape(-1, 28, 28), shift, (1, 2)).reshape(-1, 784), labels, folder, number)
 
     def predict(model: Any) -> Any:
         first, second = np.split(model.weights.toArray(), [785 * 128])
@@ -245,6 +245,16 @@ def digits(folder: Path, seed: int) -> Problem:
         predict,
         {"sklearn": lambda: baselines.network(*_read_vectors(folder, "values"), test, seed)},
     )
+
+
+def digits(folder: Path, seed: int) -> Problem:
+    """MNIST with a 784-128-10 network."""
+    return _digits(folder, seed, [(0, 0)])
+
+
+def many_digits(folder: Path, seed: int) -> Problem:
+    """Ten copies, shifted by up to two pixels.  Held-out rows have copies in training, so set the param epochs."""
+    return _digits(folder, seed, [(down, right) for down in (-1, 0, 1) for right in (-1, 0, 1)] + [(0, 2)])
 
 
 def claims(folder: Path, seed: int) -> Problem:
@@ -287,5 +297,5 @@ def wide(folder: Path, seed: int) -> Problem:
 
 
 _CLICKS = pairs, many_pairs, rare_pairs, many_rare_pairs, few_pairs
-_PROBLEMS = *_CLICKS, ratings, plays, movielens, text, digits, claims, wide
+_PROBLEMS = *_CLICKS, ratings, plays, movielens, text, digits, many_digits, claims, wide
 ALL = {make.__name__.replace("_", "-"): make for make in _PROBLEMS}
