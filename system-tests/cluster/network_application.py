@@ -52,7 +52,7 @@ class Application:
         self._events: queue.Queue[dict[str, Any]] = queue.Queue()
         folder = cluster.folder
         jvm = f"{JVM_OPTIONS} -Dlog4j2.configurationFile={folder}/log4j2.properties"
-        command = cluster.submit(len(cluster.workers))
+        command = cluster.submit(len(cluster.workers) * cluster.cores)
         command += ["--conf", "spark.plugins=dev.triptych.async.plugin.TriptychPlugin"]
         for role in ("driver", "executor"):
             command += ["--conf", f"spark.{role}.extraJavaOptions={jvm}"]

@@ -11,6 +11,7 @@ Faults start after a third of a run and affect one of three executors:
   blocked    the same firewall without spark.triptych.port; only tree aggregation may finish
 
 A run must reach the undisturbed objective. After a partition it may instead stop in time and name who is missing.
+Hosts have one task slot, or two for the modes with replicas.
 Partitions last until the run ends, unless healed. All faults but the pause use spark.network.timeout=20s, which makes
 --max-wait 60s. Exits with status 1 if a case fails.
 Needs root, iproute2, a JDK, triptych.jar (mvn package) and SPARK_HOME or an installed pyspark.
@@ -46,6 +47,11 @@ TRAINING = (
     f"--data synthetic:clicklog,rows=3000,features=200 --workers {NUM_WORKERS} --epochs 3 --pace 3s --snapshots 6"
     " --optimizer sgd --schedule constant"
 )
+# Enough rows to keep two cores of each replica busy.
+REPLICAS = (
+    "--problem fm --data synthetic:clicklog,rows=150000,features=2000,nonzeros=40"
+    f" --model-replicas {NUM_WORKERS} --epochs 12 --snapshots 6"
+)
 
 
 @dataclass(frozen=True)
@@ -55,12 +61,17 @@ class Mode:
 
 
 MODES = {
-    "tree": Mode("--mode sync --aggregation tree --batch 100 --step-size 0.2", 1e-9),
-    "all-reduce": Mode("--mode sync --aggregation all-reduce --batch 10 --step-size 0.02", 1e-9),
-    "async": Mode("--mode async --shards 2 --batch 10 --step-size 0.007", 0.02),
-    "async-executors": Mode("--mode async --deployment executors --shards 3 --batch 10 --step-size 0.007", 0.02),
-    "gossip": Mode("--mode gossip --batch 10 --step-size 0.02", 0.02),
+    "tree": Mode(f"{TRAINING} --mode sync --aggregation tree --batch 100 --step-size 0.2", 1e-9),
+    "all-reduce": Mode(f"{TRAINING} --mode sync --aggregation all-reduce --batch 10 --step-size 0.02", 1e-9),
+    "async": Mode(f"{TRAINING} --mode async --shards 2 --batch 10 --step-size 0.007", 0.02),
+    "async-executors": Mode(
+        f"{TRAINING} --mode async --deployment executors --shards 3 --batch 10 --step-size 0.007", 0.02
+    ),
+    "gossip": Mode(f"{TRAINING} --mode gossip --batch 10 --step-size 0.02", 0.02),
 }
+WORKER_MODES = list(MODES)
+REPLICA_MODES = {f"{mode}-replicas": Mode(f"{REPLICAS} --mode {mode}", 0.02) for mode in ("sync", "async", "gossip")}
+MODES.update(REPLICA_MODES)
 
 SHORT_TIMEOUTS = {
     "spark.network.timeout": "20s",
@@ -140,7 +151,7 @@ def train(cluster: Cluster, application: Application, mode: Mode, fault: Fault |
     sizes = application.log_sizes()
     if fault and fault.is_firewall:
         cluster.wire.apply(fault.rules)
-    application.train(f"{TRAINING} {mode.options}")
+    application.train(mode.options)
     if fault and fault.is_firewall:
         result.suspects = [name for host in range(NUM_WORKERS + 1) for name in names_of(application, host, r"\d")]
     start = disturbed = time.monotonic()
@@ -200,6 +211,8 @@ def judge(name: str, mode_name: str, result: Result, undisturbed: dict[str, Any]
         if not any(re.search(suspect, cause) for suspect in result.suspects):
             raise CaseError(f"stopped without naming who is missing{result.victim}: {result.message}")
         return f"stopped{result.victim}: `{result.message}`"
+    if mode_name in REPLICA_MODES and result.run["settings"]["replica-cores"] != "2":
+        raise CaseError("expected replicas of two cores")
     if must_stop:
         raise CaseError("finished although the firewall should have blocked it")
     if fault and result.dropped == 0 and name in ("loss", "partition", "one-way", "healed"):
@@ -275,8 +288,12 @@ def main() -> int:
     shutil.copy(JAR, folder)
     compile_driver(spark, folder)
     daemons = {"SPARK_DAEMON_JAVA_OPTS": f"{JVM_OPTIONS} -Dspark.deploy.maxExecutorRetries=-1"}
-    with Cluster(spark, 1e9, 0.0005, NUM_WORKERS, 1, folder, daemons) as cluster:
-        return 0 if run_cases(cluster, options.faults, options.modes) else 1
+    passed = True
+    for slots, names in (1, WORKER_MODES), (2, list(REPLICA_MODES)):
+        if modes := [mode for mode in options.modes if mode in names]:
+            with Cluster(spark, 1e9, 0.0005, NUM_WORKERS, slots, folder, daemons) as cluster:
+                passed &= run_cases(cluster, options.faults, modes)
+    return 0 if passed else 1
 
 
 if __name__ == "__main__":

@@ -61,7 +61,7 @@ class Cluster:
         self.workers = range(1, num_workers + 1)
         self._spark = spark
         self._link = (bits_per_second, latency_seconds)
-        self._cores = cores
+        self.cores = cores
         self._worker_memory = worker_memory
         self._environment = {**os.environ, **(daemon_environment or {})}
         # The process ID keeps concurrent clusters apart. A device name has at most 15 characters.
@@ -97,7 +97,7 @@ class Cluster:
     def start_worker(self, host: int) -> None:
         port = next(self._worker_ports)
         self._start(
-            host, "worker.Worker", "--port", str(port), "--cores", str(self._cores), "--memory", self._worker_memory,
+            host, "worker.Worker", "--port", str(port), "--cores", str(self.cores), "--memory", self._worker_memory,
             "--work-dir", str(self.folder), f"spark://{address(0)}:{MASTER_PORT}",
         )  # fmt: skip
 
