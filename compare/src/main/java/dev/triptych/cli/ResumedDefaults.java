@@ -3,6 +3,8 @@ package dev.triptych.cli;
 import static dev.triptych.cli.CommandText.isSet;
 
 import dev.triptych.cli.output.YarnApplication;
+import dev.triptych.core.plan.ReplicaPlan;
+import dev.triptych.core.training.LocalSteps;
 import dev.triptych.experiment.Mode;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.train.GossipSettings;
@@ -61,6 +63,7 @@ final class ResumedDefaults {
             ? manifests(options, directory, conf).findFirst().orElse(Map.of())
             : gossip;
     async.hasCheckpoint = !saved.isEmpty();
+    options.replicas.manifest = saved;
     if (!isSet(command, "--workers")) {
       options.run.workers =
           NumberUtils.toInt(
@@ -87,9 +90,15 @@ final class ResumedDefaults {
       folders.add(SyncSettings.checkpointFolder(directory));
     }
     folders.add(SyncSettings.checkpointFolder(Checkpoints.refinementDirectory(directory)));
-    return folders.stream()
-        .map(folder -> CheckpointDirectory.newestFingerprint(folder, conf))
-        .filter(saved -> !saved.isEmpty());
+    Stream<Map<String, String>> ofReplicas =
+        options.modes.contains(Mode.GOSSIP)
+            ? Stream.of(fingerprint(directory, ReplicaPlan.GOSSIP_ALGORITHM, conf))
+            : Stream.empty();
+    return Stream.concat(
+        ofReplicas.filter(saved -> saved.containsKey(LocalSteps.CORES)),
+        folders.stream()
+            .map(folder -> CheckpointDirectory.newestFingerprint(folder, conf))
+            .filter(saved -> !saved.isEmpty()));
   }
 
   /** Returns the fingerprint of the gossip checkpoint, or an empty map. */

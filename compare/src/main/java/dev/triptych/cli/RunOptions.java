@@ -9,6 +9,7 @@ import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
@@ -37,7 +38,7 @@ final class RunOptions {
       names = "--workers",
       paramLabel = "N",
       description =
-          "Logical workers, at most 100000 (default: one per task slot and at least"
+          "Logical workers that exchange every gradient, at most 100000 (default: see --model-replicas, or one per task slot and at least"
               + " ${DEFAULT-VALUE}, or 2 in a comparison without --epochs; with --resume, the checkpoint's).")
   int workers = DEFAULT_WORKERS;
 
@@ -230,7 +231,7 @@ final class RunOptions {
   }
 
   /** Returns the checked options as a value. */
-  RunSpec spec(boolean followsSlots, SparkConf conf) {
+  RunSpec spec(boolean followsSlots, @Nullable ReplicaRequest replicas, SparkConf conf) {
     Request.StepSettings steps =
         new Request.StepSettings(
             optimizer == null ? null : stochasticOptimizer(), stepSize, schedule, batch);
@@ -245,7 +246,8 @@ final class RunOptions {
         seed,
         stragglers(seed),
         timeout,
-        snapshots);
+        snapshots,
+        replicas);
   }
 
   /** What steps along mini-batch gradients are taken with. */

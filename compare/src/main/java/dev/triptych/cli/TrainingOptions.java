@@ -70,6 +70,7 @@ final class TrainingOptions {
 
   @Mixin final RunOptions run = new RunOptions();
 
+  @Mixin final ReplicaOptions replicas = new ReplicaOptions();
   @Mixin final SyncOptions sync = new SyncOptions(run);
 
   @Mixin final AsyncOptions async = new AsyncOptions(run);
@@ -190,7 +191,10 @@ final class TrainingOptions {
         new Experiment(
             modes,
             problem.spec(data, run.seed, conf),
-            run.spec(followsSlots, conf),
+            run.spec(
+                followsSlots,
+                replicas.request(spec.commandLine(), obstacleToReplicas(simulated != null)),
+                conf),
             sync.spec(gossip.localSteps),
             async.spec(),
             gossip.spec(),
@@ -202,6 +206,15 @@ final class TrainingOptions {
             estimator);
     checkValidation(experiment);
     return experiment;
+  }
+
+  private @Nullable String obstacleToReplicas(boolean isSimulated) {
+    if (isSimulated) {
+      return "the simulator";
+    }
+    return compares && (async.checkpointDir != null || async.resume != null)
+        ? "a comparison with checkpoints"
+        : null;
   }
 
   private void checkValidation(Experiment experiment) {

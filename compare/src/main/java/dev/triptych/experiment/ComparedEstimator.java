@@ -10,6 +10,7 @@ import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Request;
 import dev.triptych.ml.Fitting;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.RatingProblem;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.TrainingProblem;
@@ -48,6 +49,7 @@ public final class ComparedEstimator {
   private static final Map<String, String> OPTIONS =
       Map.ofEntries(
           Map.entry("numWorkers", "--workers"),
+          Map.entry("numReplicas", "--model-replicas"),
           Map.entry("epochs", "--epochs"),
           Map.entry("batchSize", "--batch"),
           Map.entry("stepSize", "--step-size"),
@@ -70,6 +72,7 @@ public final class ComparedEstimator {
       List.of(
           "--modes",
           "--workers",
+          "--model-replicas",
           "--epochs",
           "--seed",
           "--seeds",
@@ -243,18 +246,22 @@ public final class ComparedEstimator {
       InputNotes notes,
       Choice<Integer> workers) {
     Objective objective = problem.objective();
-    Request request =
-        new Requests(experiment, problem.generalization())
-            .of(Variant.all(experiment).get(0), experiment.run().settings().budget(), workers);
+    Request request = new Requests(experiment, problem.generalization()).ofLayout(workers);
     QualityTarget target = experiment.run().qualityTarget();
     require(
         target == null || !ModelFamily.of(objective.model()).has(ModelFamily.Trait.NO_VALIDATION),
         "--target %s: this model has no held-out loss; name an objective, or no target",
         target);
     experiment.checkTarget(objective.model().labelKind(), name());
-    SummarizedData rows = problem.rows().apply(request);
+    RatingProblem ratings =
+        problem.ratings() == null || request.replicas() == null
+            ? null
+            : problem.ratings().assigned(request);
+    TrainingProblem assigned =
+        ratings == null ? problem : ratings.problem(problem.generalization());
+    SummarizedData rows = assigned.rows().apply(request);
     return new LoadedProblem(
-        problem,
+        assigned,
         new LoadedInput(
             rows, InputSchema.ofVectors(rows.data().numFeatures(), List.of(), 1), null, null),
         notes,
@@ -271,7 +278,12 @@ public final class ComparedEstimator {
             null,
             Map.of("estimator", call(Map.of(), Set.of("mode")))),
         null,
-        fitting::close);
+        () -> {
+          if (ratings != null) {
+            ratings.close();
+          }
+          fitting.close();
+        });
   }
 
   private String name() {

@@ -56,6 +56,10 @@ record EstimatorCall(
     if (start == null
         || variant.mode() == Mode.MLLIB
         || (variant.mode() == Mode.ASYNC && variant.transport() != Transport.SOCKET)
+        // An estimator ignores stepSize in sync mode unless syncAlgorithm rules out replicas.
+        || (variant.mode() == Mode.SYNC
+            && run.hasReplicas()
+            && experiment.run().steps().stepSize() != null)
         || (problem.ratings() != null && !estimatorStepsOnSingleRatings())) {
       return null;
     }
@@ -73,7 +77,11 @@ record EstimatorCall(
     Map<String, @Nullable Object> params = new LinkedHashMap<>();
     params.put("weightCol", experiment.problem().columns().weight());
     params.put("mode", variant.mode().optionName());
-    params.put("numWorkers", experiment.run().workers());
+    if (run.hasReplicas()) {
+      params.put("numReplicas", experiment.run().numReplicas());
+    } else {
+      params.put("numWorkers", problem.data().numWorkers());
+    }
     params.put("validationFraction", experiment.problem().validationShare());
     Double epochs = experiment.run().epochs();
     Request.StepSettings steps = experiment.run().steps();
@@ -139,7 +147,7 @@ record EstimatorCall(
           "deployment",
           async.placement().deployment() == Deployment.EXECUTORS ? "executors" : null);
     } else {
-      params.put("gossipAlgorithm", variant.way());
+      params.put("gossipAlgorithm", run.hasReplicas() ? null : variant.way());
       params.put("topology", given.contains("--topology") ? experiment.gossip().topology() : null);
       params.put("mixing", experiment.gossip().mixing());
     }

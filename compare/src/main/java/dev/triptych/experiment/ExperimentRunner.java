@@ -59,7 +59,7 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
         isSimulated
             ? loaded.gathered(experiment.run().workers(), experiment.mayValidate())
             : loaded;
-    Experiment resolved = experiment.withWorkers(problem.data().numWorkers());
+    Experiment resolved = experiment.withWorkers(problem.layout().numTrainers());
     try (TrainingSession session = problem.newSession(resolved)) {
       return new Trials(this, resolved, problem, session, sink).run();
     } finally {
@@ -71,7 +71,7 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
 
   /** Returns the plan of a training, after preparing its data. */
   public List<Decision> explain(Experiment experiment, LoadedProblem problem) {
-    Experiment resolved = experiment.withWorkers(problem.data().numWorkers());
+    Experiment resolved = experiment.withWorkers(problem.layout().numTrainers());
     Variant variant = Variant.all(resolved).get(0);
     if (variant.mode() == Mode.MLLIB) {
       return List.of(new Decision("Solver", "MLlib", Choice.SET));
@@ -111,6 +111,12 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
     } catch (InvalidInputException e) {
       loaded.close();
       throw e;
+    }
+    if (experiment.run().numReplicas() != null && loaded.layout().replicas() == null) {
+      loaded
+          .notes()
+          .warn(
+              "--model-replicas: ignored, because this solver has a worker per task slot; see train --explain");
     }
     return loaded;
   }

@@ -6,6 +6,7 @@ import dev.triptych.core.metrics.ExposureSums;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.ml.training.TrainingSession;
@@ -68,6 +69,10 @@ public record LoadedProblem(
   /** Returns true if a variant runs alternating least squares. */
   boolean alternates(Variant variant) {
     return training.ratings() != null && variant.mode() == Mode.SYNC && !variant.isExtra();
+  }
+
+  Layout layout() {
+    return input.summarized().summary().layout();
   }
 
   public TrainingData data() {

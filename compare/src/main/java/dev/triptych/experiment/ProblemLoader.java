@@ -60,9 +60,7 @@ record ProblemLoader(
     if (workers != null && experiment.simulated() != null && !dependsOnLabels) {
       workers = new Choice<>(Math.min(workers.value(), TASKS_OF_SIMULATION), workers.reason());
     }
-    Request request =
-        new Requests(experiment)
-            .of(Variant.all(experiment).get(0), run.settings().budget(), workers);
+    Request request = new Requests(experiment).ofLayout(workers);
     InputLoader loader =
         new InputLoader(
             spark,

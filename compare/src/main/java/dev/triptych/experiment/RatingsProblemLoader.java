@@ -65,7 +65,8 @@ record RatingsProblemLoader(ProblemLoader load, Choice<Integer> workers) {
       als.setMaxIter((int) Math.ceil(experiment.run().epochs()));
     }
     RatingProblem ratings =
-        new RatingProblem(als, table, RatingsPlan.workers(workers, 0, table.numUsers()));
+        new RatingProblem(
+            als, table, RatingsPlan.workers(workers, 0, table.numUsers()), load.request());
     TrainingProblem training = ratings.problem(Requests.generalization(experiment));
     SummarizedData rows = training.rows().apply(load.request());
     return load.problem(

@@ -55,6 +55,9 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
   /** Returns how to train a complete model with the plan of a run. */
   Recipe of(Variant variant, TrainingRun run) {
     Map<String, String> options = optionsOf(variant);
+    if (!run.hasReplicas()) {
+      options.remove("--model-replicas");
+    }
     boolean alternates = problem.alternates(variant);
     if (variant.mode() == Mode.SYNC
         && !alternates
@@ -78,10 +81,10 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
                       + variant.way());
       case ASYNC ->
           words.add(variant.transport() == Transport.SOCKET ? "" : "--transport " + variant.way());
-      case GOSSIP -> words.add("--gossip-algorithm " + variant.way());
+      case GOSSIP -> words.add(run.hasReplicas() ? "" : "--gossip-algorithm " + variant.way());
       case MLLIB -> {}
     }
-    words.add("--workers " + experiment.run().workers());
+    words.add(run.hasReplicas() ? "" : "--workers " + problem.data().numWorkers());
     Double epochs = experiment.run().epochs();
     if (epochs != null || (experiment.run().hasTarget() && !alternates)) {
       words.add("--epochs " + plain(Objects.requireNonNullElse(epochs, RunLimits.MAX_EPOCHS)));
@@ -101,6 +104,7 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
   @Nullable String likeForLike() {
     Map<String, String> options = new LinkedHashMap<>(experiment.arguments().options());
     options.keySet().removeAll(OUTPUT);
+    options.remove("--model-replicas");
     options.replace("--workers", "--workers " + experiment.run().workers());
     options.put("--sync-algorithm", "--sync-algorithm sgd");
     boolean needsPlainSteps =

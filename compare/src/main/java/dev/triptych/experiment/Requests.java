@@ -9,6 +9,7 @@ import dev.triptych.core.training.Budget;
 import dev.triptych.ml.training.Methods;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -50,7 +51,19 @@ record Requests(Experiment experiment, Generalization ofProblem) {
         sync.localPasses(),
         aggregation == null ? null : aggregation.optionName(),
         refinement(),
-        generalization());
+        generalization(),
+        variant.mode() == Mode.MLLIB ? null : experiment.run().replicas());
+  }
+
+  /** Returns the request for which the rows are laid out. Any layout suits full passes. */
+  Request ofLayout(@Nullable Choice<Integer> workers) {
+    List<Variant> variants = Variant.all(experiment);
+    Variant variant =
+        variants.stream()
+            .filter(each -> each.mode() == Mode.ASYNC || each.mode() == Mode.GOSSIP)
+            .findFirst()
+            .orElse(variants.get(0));
+    return of(variant, experiment.run().settings().budget(), workers);
   }
 
   /** As in an estimator's own fit, a step size alone is not meant for the default of sync mode. */

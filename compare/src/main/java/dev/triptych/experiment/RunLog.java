@@ -9,6 +9,7 @@ import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
+import dev.triptych.ml.training.ReplicaTraining;
 import dev.triptych.peer.MllibEvaluation;
 import dev.triptych.report.Contest;
 import dev.triptych.report.GraphPicture;
@@ -109,7 +110,10 @@ final class RunLog {
         testMetrics(run, trained),
         variant.mode() == Mode.GOSSIP
             ? GraphPicture.of(
-                experiment.gossip().graph(experiment.run().workers(), variant.way()).mixing())
+                (run.hasReplicas()
+                        ? ReplicaTraining.graph(experiment.run().workers())
+                        : experiment.gossip().graph(experiment.run().workers(), variant.way()))
+                    .mixing())
             : null,
         slowdown,
         experiment.compares() && !variant.isExtra() ? recipes.of(variant, run) : null);

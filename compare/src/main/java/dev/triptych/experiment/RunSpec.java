@@ -3,6 +3,7 @@ package dev.triptych.experiment;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param followsSlots whether {@code workers} is only the minimum of one worker per task slot
  * @param target an objective; at most one of the two targets is set
  * @param seed of the partitioning, and of the first run of each mode
+ * @param replicas null if a setting refers to one worker per task slot
  */
 public record RunSpec(
     int workers,
@@ -29,7 +31,8 @@ public record RunSpec(
     long seed,
     Stragglers stragglers,
     Duration maxWait,
-    @Nullable Integer snapshots) {
+    @Nullable Integer snapshots,
+    @Nullable ReplicaRequest replicas) {
   static final double DEFAULT_EPOCHS = 10;
   private static final int DEFAULT_SNAPSHOTS = 60;
 
@@ -53,9 +56,24 @@ public record RunSpec(
     return target != null || qualityTarget != null;
   }
 
+  /** Returns the number of replicas if the user or a checkpoint has fixed it. */
+  @Nullable Integer numReplicas() {
+    return replicas == null || replicas.count() == null ? null : replicas.count().value();
+  }
+
   RunSpec withWorkers(int number) {
     return new RunSpec(
-        number, false, epochs, target, qualityTarget, steps, seed, stragglers, maxWait, snapshots);
+        number,
+        false,
+        epochs,
+        target,
+        qualityTarget,
+        steps,
+        seed,
+        stragglers,
+        maxWait,
+        snapshots,
+        replicas);
   }
 
   RunSpec withStragglers(Stragglers others) {
@@ -69,6 +87,7 @@ public record RunSpec(
         seed,
         others,
         maxWait,
-        snapshots);
+        snapshots,
+        replicas);
   }
 }

@@ -164,7 +164,12 @@ final class VariantTrainer {
       trained = problem.objective().model();
       new ModelFootprint(CostModel.LBFGS_VECTORS, 1, 0).check("mllib", trained, problem.data());
       return DivergenceRule.judge(
-          new MllibTrainer().train(problem.objective(), problem.data(), settings, progress));
+          new MllibTrainer()
+              .train(
+                  problem.objective(),
+                  problem.data(),
+                  settings.withWorkers(problem.data().numWorkers()),
+                  progress));
     }
     Training planned = plan(variant, settings, keep);
     if (stop != null) {

@@ -1,5 +1,6 @@
 package dev.triptych.report;
 
+import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.Phase;
 import dev.triptych.report.RunsFile.Run;
 import dev.triptych.sync.ModelParallelTrainer;
@@ -10,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What limits an answer, or happened on the way to it, as far as the runs themselves show it. */
@@ -162,21 +165,35 @@ final class Notes {
   /** Returns text such as {@code 4 workers on 2 cores (local[2], AMD EPYC)}, or an empty string. */
   static String hardware(RunsFile file, List<Run> runs) {
     RunsFile.Environment environment = file.environment();
-    int workers = runs.stream().mapToInt(run -> run.workers().size()).max().orElse(0);
-    if (environment == null || environment.cores() == null || workers == 0) {
+    String workers =
+        Stream.of(trainers(runs, false), trainers(runs, true))
+            .filter(text -> !text.isEmpty())
+            .collect(Collectors.joining(" or "));
+    if (environment == null || environment.cores() == null || workers.isEmpty()) {
       return "";
     }
     String cpu = runs.get(0).versions().get("cpu");
-    return "%d %s on %d %s (%s%s)"
+    return "%s on %d %s (%s%s)"
         .formatted(
             workers,
-            workers == 1 ? "worker" : "workers",
             environment.cores(),
             environment.cores() == 1 ? "core" : "cores",
             environment.master(),
             cpu == null
                 ? ""
                 : (environment.master().startsWith("local") ? ", " : ", driver: ") + cpu);
+  }
+
+  private static String trainers(List<Run> runs, boolean areReplicas) {
+    int count =
+        runs.stream()
+            .filter(run -> run.settings().containsKey(LocalSteps.CORES) == areReplicas)
+            .mapToInt(run -> run.workers().size())
+            .max()
+            .orElse(0);
+    return count == 0
+        ? ""
+        : count + (areReplicas ? " replica" : " worker") + (count == 1 ? "" : "s");
   }
 
   /** Where runs ended with their epochs, another bound might have let more of them get there. */

@@ -19,7 +19,8 @@ class CustomFamilyIT {
 
   private CommandLineRun run(String command, String... more) {
     String problem =
-        " --workers 2 --master local[2] --no-weights --data synthetic:interactions,rows=3000,test=1000,features=40,groups=4,seed=3 --problem class:"
+        (command.contains("--model-replicas") ? "" : " --workers 2")
+            + " --master local[2] --no-weights --data synthetic:interactions,rows=3000,test=1000,features=40,groups=4,seed=3 --problem class:"
             + TwoTowers.class.getName();
     CommandLineRun run = CommandLineRun.of((command + problem).split(" "), more);
     assertThat(run.status()).as(run.err()).isZero();
@@ -50,6 +51,17 @@ class CustomFamilyIT {
       assertThat(run.at("/settings/validation").asText()).startsWith("AUC");
       assertThat(run.get("settings").has("resumed")).isEqualTo(name.equals("second"));
     }
+  }
+
+  @Test
+  void itTrainsOnReplicas() throws IOException {
+    run("train --model-replicas 2 --mode async", "--out", folder + "/out");
+
+    assertThat(
+            CommandLineRun.run(folder.resolve("out"), "async")
+                .at("/finalTestMetrics/accuracy")
+                .asDouble())
+        .isGreaterThan(0.7);
   }
 
   @Test

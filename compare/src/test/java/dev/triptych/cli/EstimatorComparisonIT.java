@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.LocalSteps;
 import dev.triptych.experiment.Mode;
 import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Trainable;
@@ -73,7 +74,7 @@ class EstimatorComparisonIT {
     return plan.stream()
         .filter(
             line ->
-                Set.of("Solver", "Mode", "Optimizer", "Warm start", "Penalty")
+                Set.of("Solver", "Mode", "Replicas", "Optimizer", "Warm start", "Penalty")
                     .contains(line.topic()))
         .map(line -> line.topic() + ": " + line.value().replaceFirst("\\d pass(es)? of ", ""))
         .toList();
@@ -115,6 +116,24 @@ class EstimatorComparisonIT {
   @Tag("drill")
   void fixedEpochsRecommendTheSolverThatTheyTimed(Estimator<?> estimator) {
     assertEachModePlansWhatWasTimed(of(estimator).epochs(3).run(SparkSessions.local2()));
+  }
+
+  @ParameterizedTest
+  @MethodSource("families")
+  @Tag("drill")
+  void replicasRecommendTheSolverThatTheyTimed(Estimator<?> estimator) {
+    Comparison done =
+        Comparison.builder()
+            .data(rows())
+            .estimator(estimator)
+            .option("model-replicas", "2")
+            .epochs(3)
+            .run(SparkSessions.local2());
+
+    assertEachModePlansWhatWasTimed(done);
+    assertThat(done.file().runs())
+        .filteredOn(run -> !run.mode().equals("sync"))
+        .allMatch(run -> run.settings().containsKey(LocalSteps.CORES));
   }
 
   @Test

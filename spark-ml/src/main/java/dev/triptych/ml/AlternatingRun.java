@@ -56,7 +56,7 @@ final class AlternatingRun implements Training {
       @Nullable Checkpoints saving,
       @Nullable String resumeFrom) {
     this.ratings = ratings;
-    this.settings = settings;
+    this.settings = settings.withWorkers(ratings.workers.value());
     this.saving = saving;
     this.resumeFrom = resumeFrom;
     this.stop = request.generalization().target();

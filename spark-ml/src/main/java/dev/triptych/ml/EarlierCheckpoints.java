@@ -1,6 +1,7 @@
 package dev.triptych.ml;
 
 import dev.triptych.core.model.ItemFactors;
+import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.train.GossipSettings;
@@ -51,7 +52,7 @@ public final class EarlierCheckpoints {
       return own;
     }
     Map<String, String> ofReplicas =
-        manifest(params.getResumeFrom(), params.getMode(), ReplicaParams.GOSSIP_ALGORITHM, spark);
+        manifest(params.getResumeFrom(), params.getMode(), ReplicaPlan.GOSSIP_ALGORITHM, spark);
     return ofReplicas.containsKey(LocalSteps.CORES) ? ofReplicas : own;
   }
 

@@ -3,13 +3,11 @@ package dev.triptych.ml;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.AsyncTrainer;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
-import dev.triptych.async.worker.Traffic;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.Setting;
 import dev.triptych.core.minimizer.StopRule;
@@ -22,7 +20,6 @@ import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.IncrementalPlan;
-import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Request;
@@ -35,8 +32,6 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
-import dev.triptych.gossip.algorithm.RoundAlgorithm;
-import dev.triptych.gossip.algorithm.SinglePrecision;
 import dev.triptych.gossip.mixing.MixingSequences;
 import dev.triptych.gossip.train.GossipGraph;
 import dev.triptych.gossip.train.GossipSettings;
@@ -92,17 +87,14 @@ record ModeTraining(ModeParams<?> params) {
       TrainingMethod method =
           switch (params.getMode()) {
             case "sync" -> params.isModelParallel() ? modelParallel(session, objective) : sync();
-            case "gossip" -> gossip(input.summary().layout());
-            default -> async(input.summary().layout());
+            case "gossip" -> gossip();
+            default -> async();
           };
       PlannedRun planned =
           session.plan(
               request,
               method,
-              settings(
-                  input.summary().layout().numTrainers(),
-                  params.getEpochs(),
-                  data.blocks().context()));
+              settings(data.numWorkers(), params.getEpochs(), data.blocks().context()));
       ModelFootprint.of(planned.plan(), true).check(params.getMode(), objective.model(), data);
       return action.apply(planned);
     }
@@ -230,7 +222,7 @@ record ModeTraining(ModeParams<?> params) {
         run -> new SyncSettings(run, algorithm()));
   }
 
-  private TrainingMethod async(Layout layout) {
+  private TrainingMethod async() {
     Consistency consistency = consistency();
     Deployment deployment = OptionName.parse(Deployment.class, params.getDeployment());
 
@@ -241,10 +233,6 @@ record ModeTraining(ModeParams<?> params) {
         resumeFrom(),
         run ->
             AsyncSettings.of(run, params.getNumServers(), deployment, consistency)
-                .withTraffic(
-                    Traffic.plain()
-                        .withValues(
-                            layout.replicas() == null ? ValueFormat.FLOAT64 : ValueFormat.INT8))
                 .withDurability(Durability.of(checkpoints(), resumeFrom())));
   }
 
@@ -262,30 +250,24 @@ record ModeTraining(ModeParams<?> params) {
     };
   }
 
-  private TrainingMethod gossip(Layout layout) {
-    if (layout.replicas() != null) {
-      return gossip(
-          new SinglePrecision(
-              (RoundAlgorithm) GossipAlgorithms.byName(ReplicaParams.GOSSIP_ALGORITHM)),
-          GossipGraph.of(ReplicaParams.TOPOLOGY, layout.replicas().count().value(), null));
-    }
+  private TrainingMethod gossip() {
     GossipAlgorithm algorithm = GossipAlgorithms.byName(params.getGossipAlgorithm());
     String topology = params.getTopology();
     boolean namesMixing =
         params.isDefined(params.mixing()) && !MixingSequences.isName(topology); // Has its own.
-    GossipGraph graph =
-        GossipGraph.of(
-            topology, layout.workers().value(), namesMixing ? params.getMixing() : null, algorithm);
-
-    return gossip(algorithm, graph);
-  }
-
-  private TrainingMethod gossip(GossipAlgorithm algorithm, GossipGraph graph) {
+    String mixing = namesMixing ? params.getMixing() : null;
     return new TrainingMethod.Gossip(
         new GossipTrainer(),
         algorithm,
         resumeFrom(),
-        run -> new GossipSettings(run, graph, algorithm, false, checkpoints(), resumeFrom()));
+        run ->
+            new GossipSettings(
+                run,
+                GossipGraph.of(topology, run.numWorkers(), mixing, algorithm),
+                algorithm,
+                false,
+                checkpoints(),
+                resumeFrom()));
   }
 
   @Nullable Checkpoints checkpoints() {

@@ -13,7 +13,6 @@ import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.RatingsPlan;
-import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
@@ -25,7 +24,6 @@ import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.read.InternalRows;
-import dev.triptych.spark.worker.TaskSlots;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -168,22 +166,14 @@ public final class RatingFits implements AutoCloseable {
           params.isDefined(params.numWorkers())
               ? new Choice<>(params.getNumWorkers(), Choice.SET)
               : null;
-      Replicas replicas =
-          Replicas.ofRatings(
-              training.request(generalization()),
-              new ItemFactors(loss(), table.numItems(), als.getRank(), 1),
-              table.numUsers(),
-              table.numRatings(),
-              TaskSlots.resources(spark(), spark().defaultParallelism()));
+
       grouped =
           new RatingProblem(
               als,
               table,
               validation(),
-              replicas != null
-                  ? replicas.workers()
-                  : RatingsPlan.workers(asked, spark().defaultParallelism(), table.numUsers()),
-              replicas,
+              RatingsPlan.workers(asked, spark().defaultParallelism(), table.numUsers()),
+              training.request(generalization()),
               initial());
       releases.add(grouped::close);
     }

@@ -19,6 +19,7 @@ import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.model.AlsModels;
+import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.sync.AlternatingLeastSquares;
 import dev.triptych.sync.AlternatingTrainer;
 import java.util.HashMap;
@@ -42,13 +43,18 @@ public final class RatingProblem implements AutoCloseable {
   final RatingMatrix matrix;
   final @Nullable InitialRatings initial;
   private final JavaRDD<ExampleBlock> byUser;
+  private final @Nullable RatingTable validation;
   private final @Nullable JavaRDD<ExampleBlock> given;
   private final Map<Double, AlternatingTrainer.Rows> splits = new HashMap<>();
   private @Nullable JavaRDD<ExampleBlock> byItem;
 
-  /** Takes the rank, penalty, iterations and seed from MLlib's params. Runs no job. */
-  public RatingProblem(ALS als, RatingTable table, Choice<Integer> workers) {
-    this(als, table, null, workers, null, null);
+  /**
+   * Takes the rank, penalty, iterations and seed from MLlib's params. Runs no job.
+   *
+   * @param workers unless the request leads to replicas
+   */
+  public RatingProblem(ALS als, RatingTable table, Choice<Integer> workers, Request request) {
+    this(als, table, null, workers, request, null);
   }
 
   RatingProblem(
@@ -56,15 +62,33 @@ public final class RatingProblem implements AutoCloseable {
       RatingTable table,
       @Nullable RatingTable validation,
       Choice<Integer> workers,
-      @Nullable Replicas replicas,
+      Request request,
       @Nullable InitialRatings initial) {
+    SparkContext spark = table.context();
+    Replicas replicas =
+        Replicas.ofRatings(
+            request,
+            new ItemFactors(
+                RatingLoss.ofMllib(als.getImplicitPrefs(), als.getAlpha(), als.getRegParam()),
+                table.numItems(),
+                als.getRank(),
+                1),
+            table.numUsers(),
+            table.numRatings(),
+            TaskSlots.resources(spark, spark.defaultParallelism()));
+    this.validation = validation;
     this.als = als;
     this.table = table;
-    this.workers = workers;
+    this.workers = replicas == null ? workers : replicas.workers();
     this.initial = initial;
-    this.matrix = new RatingMatrix(table, workers.value(), replicas, als.getSeed());
+    this.matrix = new RatingMatrix(table, this.workers.value(), replicas, als.getSeed());
     this.byUser = matrix.byUser();
     this.given = validation == null ? null : matrix.byUser(validation);
+  }
+
+  /** Returns the same ratings in the layout of another request, with caches of their own. */
+  public RatingProblem assigned(Request request) {
+    return new RatingProblem(als, table, validation, workers, request, initial);
   }
 
   /** Chooses the solver of sync mode for ratings of this size. */

@@ -1,9 +1,7 @@
 package dev.triptych.ml;
 
-import dev.triptych.core.plan.Choice;
-import dev.triptych.core.plan.Planner;
 import dev.triptych.core.plan.ReplicaRequest;
-import dev.triptych.core.training.LocalSteps;
+import dev.triptych.ml.training.ReplicaTraining;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import java.util.List;
 import java.util.Map;
@@ -13,10 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds out whether an estimator's params and checkpoint leave room for replicas. */
 final class ReplicaParams {
-  /** Local steps, and then an average with one peer. */
-  static final String GOSSIP_ALGORITHM = "dpsgd-atc";
-
-  static final String TOPOLOGY = "one-peer-exponential";
 
   /** These refer to workers that exchange every gradient. */
   private static final List<String> OF_WORKERS =
@@ -42,24 +36,9 @@ final class ReplicaParams {
             .anyMatch(name -> params.isSet(params.getParam(name)))) {
       return null;
     }
-    Map<String, String> manifest = manifest(params, spark);
-    Choice<Integer> count =
-        params.isDefined(params.numReplicas())
-            ? new Choice<>(params.getNumReplicas(), Choice.SET)
-            : null;
-    if (manifest.isEmpty()) {
-      return new ReplicaRequest(count, null);
-    }
-    return !manifest.containsKey(LocalSteps.CORES)
-        ? null
-        : new ReplicaRequest(
-            count != null
-                ? count
-                : new Choice<>(Integer.valueOf(manifest.get(Checkpoints.WORKERS)), Planner.RESUMED),
-            new ReplicaRequest.Saved(
-                Integer.parseInt(manifest.get(LocalSteps.CORES)),
-                Integer.parseInt(manifest.get(LocalSteps.COUNT)),
-                Double.parseDouble(manifest.get(LocalSteps.GAIN))));
+    return ReplicaTraining.request(
+        params.isDefined(params.numReplicas()) ? (Integer) params.getNumReplicas() : null,
+        manifest(params, spark));
   }
 
   /** A run may have saved only its refinement, whose held-out rows depend on the layout too. */

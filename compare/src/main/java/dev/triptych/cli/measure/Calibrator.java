@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.groupingBy;
 
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.ModelFamily;
+import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Calibration.Correction;
@@ -62,6 +63,7 @@ public record Calibrator(RunsFile file, Model model, Costs costs, boolean measur
         && run.workers().size() <= cores
         && run.slowdown() == null
         && !run.diverged()
+        && !run.settings().containsKey(LocalSteps.CORES)
         && !run.mode().equals("mllib")
         && run.settings().getOrDefault("transport", "socket").equals("socket")
         && Question.of(run) != Question.SAME_OPTIMIZER

@@ -39,7 +39,7 @@ public record Layout(
     }
   }
 
-  /** Returns the workers as a trainer sees them. */
+  /** Returns the replicas, or without them the workers. */
   public int numTrainers() {
     return replicas == null ? workers.value() : replicas.count().value();
   }
@@ -51,8 +51,8 @@ public record Layout(
 
   static Layout of(Safeguards safeguards, Input input, Resources resources) {
     Request request = safeguards.request();
-    Replicas replicas =
-        Replicas.of(request, ReplicaCosts.of(request.method().family(), input, resources));
+    ReplicaCosts costs = ReplicaCosts.of(request.method().family(), input, resources);
+    Replicas replicas = Replicas.of(request, costs);
     if (replicas != null) {
       return new Layout(
           replicas.workers(),
@@ -62,7 +62,8 @@ public record Layout(
     Choice<Integer> workers = workers(request, input, resources, request.frontEnd().minWorkers);
     if (Replicas.areWanted(request, resources)) {
       workers =
-          new Choice<>(workers.value(), workers.reason() + "; a replica would not fit the heap");
+          new Choice<>(
+              workers.value(), workers.reason() + "; " + Replicas.obstacle(request, costs));
     }
     // Full passes gain nothing from more workers than slots.
     Choice<Integer> inPlace = workers(request, input, resources, 0);
@@ -124,5 +125,10 @@ public record Layout(
     double limit = Math.max(1, MAX_SHARE * (double) input.numRows() / numWorkers);
     return (!isExact || numWorkers <= input.rowsPerPartition().length)
         && Arrays.stream(input.rowsPerPartition()).allMatch(rows -> (double) rows <= limit);
+  }
+
+  /** Returns the replicas of a run on these rows, or null if it has a worker per share. */
+  public @Nullable Replicas replicasOf(Request request) {
+    return replicas == null ? null : replicas.inRun(request);
   }
 }

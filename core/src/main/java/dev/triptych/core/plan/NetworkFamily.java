@@ -45,6 +45,15 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
       return 2 * STEPS_PER_EPOCH;
     }
 
+    /**
+     * RMSProp's steps do not shrink, so R replicas need as many of them as one, up to the gain's
+     * limit.
+     */
+    @Override
+    protected double localBatchShare(int numReplicas) {
+      return 1.0 / Math.min(4, numReplicas);
+    }
+
     @Override
     protected Choice<Double> stepSize(Workload work) {
       // Of the largest input to a layer, with its bias. Hidden activations are about 1/2.

@@ -22,7 +22,7 @@ record PlanText(Plan plan) {
         new Decision(
             "Mode",
             plan.replicas() != null && method.family().isAdaptiveGossip()
-                ? "gossip, one peer per round"
+                ? "gossip, " + ReplicaPlan.GOSSIP_ALGORITHM + " on " + ReplicaPlan.TOPOLOGY
                 : method.name(),
             plan.safeguards().replacesLbfgs() ? "mini-batches generalize better than L-BFGS" : ""));
     lines.add(
@@ -37,7 +37,7 @@ record PlanText(Plan plan) {
                     data.numRows(), data.numFeatures(), data.numStored()),
             ""));
     addValidation(lines);
-    Replicas replicas = layout.replicas();
+    Replicas replicas = plan.replicas() == null ? null : plan.replicas().replicas();
     if (replicas != null) {
       lines.add(replicas.count().line("Replicas", text("%d", replicas.count().value())));
       lines.add(replicas.cores().line("Cores", text("%d per replica", replicas.cores().value())));

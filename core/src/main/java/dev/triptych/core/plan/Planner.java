@@ -1,5 +1,6 @@
 package dev.triptych.core.plan;
 
+
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Decision;
@@ -87,7 +88,7 @@ public final class Planner {
                     objective, work.data().layout().inPlace().value(), localPasses)
                 == null;
     Choice<Double> epochs = MainRun.epochs(safeguards, work, validation != null);
-    Replicas layout = work.data().layout().replicas();
+    Replicas layout = work.data().layout().replicasOf(request);
     ReplicaPlan replicas =
         layout == null ? null : ReplicaPlan.of(layout, safeguards, saved, work, epochs.value());
     StepPlan stepPlan =

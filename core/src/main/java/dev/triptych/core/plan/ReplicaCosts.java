@@ -84,6 +84,11 @@ public record ReplicaCosts(
         resources);
   }
 
+  ReplicaCosts inMode(Method.Family other) {
+    return new ReplicaCosts(
+        other, numRows, numStored, numFeatures, width, perValue, perPart, resources);
+  }
+
   static boolean isSparse(long numRows, long numStored, int numFeatures) {
     return (double) numStored
         <= MachineFamily.MAX_EMBEDDING_DENSITY * (double) numRows * numFeatures;

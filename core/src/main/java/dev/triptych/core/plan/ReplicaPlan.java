@@ -28,6 +28,11 @@ public record ReplicaPlan(
   /** Synchronous replicas average their optimizers' state in one exchange of this many. */
   public static final int EXCHANGES_PER_STATE = 8;
 
+  /** Gossip between replicas: local steps, and then an average with one peer. */
+  public static final String GOSSIP_ALGORITHM = "dpsgd-atc";
+
+  public static final String TOPOLOGY = "one-peer-exponential";
+
   private static final double MIN_BATCH = 4;
 
   static ReplicaPlan of(
@@ -51,12 +56,19 @@ public record ReplicaPlan(
     } else {
       double least =
           Math.max(rules(safeguards, work).localStepsPerEpoch(), StepPlan.MIN_STEPS / epochs);
-      double ample = replicas.costs().ampleBatch(cores, work.objective().hasPenalty());
+      double ample =
+          replicas.costs().ampleBatch(cores, work.objective().hasPenalty())
+              * rules(safeguards, work).localBatchShare(count);
       double steps = Math.max(1, Math.min(Math.max(least, rows / ample), rows / MIN_BATCH));
       double exchanges =
           Math.floor(
               Math.min(
-                  steps, replicas.costs().exchangesPerEpoch(count, cores) / Math.min(1, epochs)));
+                  steps,
+                  replicas
+                          .costs()
+                          .inMode(safeguards.request().stepMethod().family())
+                          .exchangesPerEpoch(count, cores)
+                      / Math.min(1, epochs)));
       int each = (int) Math.round(steps / exchanges);
       batch =
           new Choice<>(

@@ -4,13 +4,17 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.model.ItemFactors;
 import java.util.Comparator;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many copies of the model train, and on how many cores each. The rows have a share per core.
+ * How many copies of the model train, and on how many cores each.
+ *
+ * @param workers the shares of the rows, of which each replica has at least one per core
  */
-public record Replicas(Choice<Integer> count, Choice<Integer> cores, ReplicaCosts costs) {
+public record Replicas(
+    Choice<Integer> count, Choice<Integer> cores, Choice<Integer> workers, ReplicaCosts costs) {
 
   /** Returns the replicas of async or gossip mode on ratings, or null for one worker per slot. */
   public static @Nullable Replicas ofRatings(
@@ -24,48 +28,88 @@ public record Replicas(Choice<Integer> count, Choice<Integer> cores, ReplicaCost
   static @Nullable Replicas of(Request request, ReplicaCosts costs) {
     ReplicaRequest asked = request.replicas();
     Resources resources = costs.resources();
-    Method.Family family = request.method().family();
-    if (asked == null || !areWanted(request, resources)) {
+    if (asked == null || !areWanted(request, resources) || obstacle(request, costs) != null) {
       return null;
     }
-    Choice<Integer> count = asked.count() != null ? asked.count() : count(family, costs);
+    Choice<Integer> count = count(request, costs);
     require(
         count.value() <= costs.numRows(),
-        "numReplicas: expected at most one for each of the %d rows, got %d",
+        "%s: expected at most one for each of the %d rows, got %d",
+        request.frontEnd() == Request.FrontEnd.ESTIMATOR ? "numReplicas" : "--model-replicas",
         costs.numRows(),
         count.value());
-    if (asked.saved() != null) {
-      return new Replicas(count, new Choice<>(asked.saved().cores(), Planner.RESUMED), costs);
-    }
-    int cores = costs.cores(count.value());
-    return cores == 0 && asked.count() == null
-        ? null
-        : new Replicas(
-            count,
-            new Choice<>(
-                Math.max(1, cores),
-                cores * count.value() >= resources.numSlots()
-                        || cores == resources.slotsPerExecutor()
-                    ? "all task slots"
-                    : costs.areLimitedByHeap(count.value())
-                        ? "the heap holds no more gradients"
-                        : "a mini-batch keeps no more busy"),
-            costs);
+    Choice<Integer> cores =
+        asked.saved() != null
+            ? new Choice<>(asked.saved().cores(), Planner.RESUMED)
+            : cores(count.value(), costs);
+    long slots = Math.min(resources.numSlots(), costs.numRows()) / count.value();
+    return new Replicas(
+        count,
+        cores,
+        request.frontEnd().isTimed() && slots > cores.value()
+            ? new Choice<>(count.value() * (int) slots, "full passes use every task slot")
+            : new Choice<>(count.value() * cores.value(), "the cores of the replicas"),
+        costs);
   }
 
-  /** Returns true if the run gets replicas, provided that they fit the heap. */
-  static boolean areWanted(Request request, Resources resources) {
+  private static Choice<Integer> cores(int count, ReplicaCosts costs) {
+    Resources resources = costs.resources();
+    int cores = costs.cores(count);
+    return new Choice<>(
+        Math.max(1, cores),
+        cores * count >= resources.numSlots() || cores == resources.slotsPerExecutor()
+            ? "all task slots"
+            : costs.areLimitedByHeap(count)
+                ? "the heap holds no more gradients"
+                : "a mini-batch keeps no more busy");
+  }
+
+  /** Returns true if a run can be one of replicas. */
+  static boolean suit(Request request) {
     Method.Family family = request.method().family();
-    // Two workers in one JVM exchange every gradient for free.
     return request.replicas() != null
         && (family == Method.Family.SGD
             || family == Method.Family.SERVER
-            || family.isAdaptiveGossip())
-        && (request.replicas().count() != null || !resources.isLocal() || resources.numSlots() > 2);
+            || family.isAdaptiveGossip());
   }
 
-  private static Choice<Integer> count(Method.Family family, ReplicaCosts costs) {
+  /**
+   * Returns true if the run gets replicas unless there is an obstacle. Two workers in one JVM
+   * exchange every gradient for free, and in a local comparison each slot stands for a machine.
+   */
+  static boolean areWanted(Request request, Resources resources) {
+    return suit(request)
+        && (Objects.requireNonNull(request.replicas()).count() != null
+            || !resources.isLocal()
+            || (resources.numSlots() > 2 && !request.frontEnd().isTimed()));
+  }
+
+  /** Returns null, or why the default has no replicas. Only estimators drop unused features. */
+  static @Nullable String obstacle(Request request, ReplicaCosts costs) {
+    if (Objects.requireNonNull(request.replicas()).count() != null) {
+      return null;
+    } else if (costs.cores(count(request, costs).value()) == 0) {
+      return "a replica would not fit the heap";
+    }
+    return request.frontEnd() != Request.FrontEnd.ESTIMATOR
+            && costs.family().usesServers()
+            && (costs.numFeatures() > costs.numStored()
+                || costs.numWeights() > CostModel.MAX_COLLECTED_WEIGHTS)
+        ? "so many weights stay on the servers"
+        : null;
+  }
+
+  private static Choice<Integer> count(Request request, ReplicaCosts costs) {
+    Choice<Integer> asked = Objects.requireNonNull(request.replicas()).count();
     Resources resources = costs.resources();
+    Method.Family family = costs.family();
+    if (asked != null) {
+      return asked;
+    } else if (request.frontEnd().isTimed()) {
+      return new Choice<>(
+          (int) Math.min(costs.numRows(), Math.max(2, resources.numExecutors())),
+          "a comparison uses every executor");
+    }
     int least =
         (int)
             Math.min(
@@ -86,8 +130,10 @@ public record Replicas(Choice<Integer> count, Choice<Integer> cores, ReplicaCost
                 : "more would cost more time than they save");
   }
 
-  /** Returns the shares of the rows. */
-  public Choice<Integer> workers() {
-    return new Choice<>(count.value() * cores.value(), "the cores of the replicas");
+  /** Returns the same replicas for another run on their rows, or null if that cannot use them. */
+  @Nullable Replicas inRun(Request request) {
+    return suit(request)
+        ? new Replicas(count, cores, workers, costs.inMode(request.method().family()))
+        : null;
   }
 }

@@ -114,6 +114,11 @@ public record RunSettings(
         optimizer().name());
   }
 
+  /** The same settings with another number of workers. */
+  public RunSettings withWorkers(int number) {
+    return new RunSettings(number, budget, steps, seed, stragglers, maxWait);
+  }
+
   /** The same settings with another end. */
   public RunSettings with(Budget other) {
     return new RunSettings(numWorkers, other, steps, seed, stragglers, maxWait);

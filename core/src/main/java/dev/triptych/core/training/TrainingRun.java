@@ -186,4 +186,9 @@ public record TrainingRun(
     int first = TargetRule.firstAtOrBelow(target, trace);
     return first < 0 ? null : (Double) trace.get(first).seconds();
   }
+
+  /** Returns true if the workers were replicas that took local steps. */
+  public boolean hasReplicas() {
+    return settings().containsKey(LocalSteps.CORES);
+  }
 }

@@ -1,11 +1,14 @@
 package dev.triptych.core.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.training.Decision;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -52,6 +55,29 @@ class ReplicasTest {
         .isEqualTo(200);
     assertThat(replicas(sync, 10_000_000, cluster(25, 8, 1e10)).count())
         .isGreaterThan(replicas(sync, 10_000_000, cluster(25, 8, 1e7)).count());
+  }
+
+  @Test
+  void twoReplicasOfANetworkTakeAsManyStepsAsOne() {
+    double[] batches =
+        IntStream.of(1, 2)
+            .mapToDouble(
+                count ->
+                    new Scenario(
+                            Method.Family.SERVER, 2_000_000, 100, 100, Scenario.Values.GAUSSIAN)
+                        .on(cluster(count, 1, 1e9))
+                        .with(s -> s.model = new MultilayerPerceptron(new int[] {100, 64, 2}))
+                        .with(
+                            s ->
+                                s.replicas =
+                                    new ReplicaRequest(new Choice<>(count, Choice.SET), null))
+                        .plan()
+                        .steps()
+                        .batchSize()
+                        .value())
+            .toArray();
+
+    assertThat(batches[0] / batches[1]).isCloseTo(2, within(0.1));
   }
 
   @Test

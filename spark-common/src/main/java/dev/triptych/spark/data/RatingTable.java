@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import org.apache.commons.collections4.IteratorUtils;
+import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -164,5 +165,10 @@ public final class RatingTable implements AutoCloseable {
       max = Math.max(max, other.max);
       return this;
     }
+  }
+
+  /** Returns the context that holds the ratings. */
+  public SparkContext context() {
+    return triples.context();
   }
 }

@@ -6,6 +6,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Plan;
+import dev.triptych.core.plan.Replicas;
 import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.worker.TaskSlots;
@@ -34,9 +35,12 @@ public record ModelFootprint(int onDriver, int perTask, int perWorker) {
     if (plan.request().method().isModelParallel()) {
       return new ModelFootprint(0, 0, 0);
     } else if (plan.replicas() != null) {
-      // A gradient for each core, and its share of the weights, the state and the messages.
+      // A gradient for each core, and the weights, the state and the messages, over all shares.
+      Replicas replicas = plan.replicas().replicas();
       return new ModelFootprint(
-          STEP_VECTORS, 0, 1 + 8 / plan.replicas().replicas().cores().value());
+          STEP_VECTORS,
+          0,
+          (replicas.cores().value() + 8) * replicas.count().value() / replicas.workers().value());
     } else if (plan.sparseMessages() != null) {
       return new ModelFootprint(collectsWeights ? 1 : 0, 0, 0);
     } else if (plan.aggregation() == null) {

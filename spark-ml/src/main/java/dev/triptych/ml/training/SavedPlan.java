@@ -1,5 +1,6 @@
 package dev.triptych.ml.training;
 
+
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.OptionName;
@@ -117,7 +118,7 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
     boolean wereReplicas = manifest.containsKey(LocalSteps.CORES);
     require(
         manifest.isEmpty() || isRefinement || wereReplicas == (layout.replicas() != null),
-        "%s: the checkpoint is from a fit with replicas; resume it with the same estimator, and leave numWorkers, batchSize and the algorithm unset",
+        "%s: the checkpoint is from a fit with replicas; resume it without setting the workers, the batch size or the algorithm",
         Setting.RESUME);
   }
 

@@ -10,6 +10,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Planner;
@@ -134,6 +135,22 @@ public final class TrainingSession implements AutoCloseable {
    * @param settings their steps are ignored, and so are their epochs unless the run is timed
    */
   public PlannedRun plan(Request given, TrainingMethod method, RunSettings settings) {
+    Layout layout = input.summary().layout();
+    if (layout.replicas() == null) {
+      return planFor(given, method, settings);
+    }
+    // In a comparison, full passes share the rows of replicas.
+    Request request =
+        Planner.safeguards(
+                given, objective.model(), input.data().numRows(), input.data().numStored())
+            .request();
+    return layout.replicasOf(request) == null
+        ? planFor(given, method, settings.withWorkers(layout.workers().value()))
+        : planFor(
+            given, ReplicaTraining.method(method), settings.withWorkers(layout.numTrainers()));
+  }
+
+  private PlannedRun planFor(Request given, TrainingMethod method, RunSettings settings) {
     int numWeights = objective.model().numParameters();
     input = input.profiled(given.statistics(numWeights));
     SparkContext spark = input.data().blocks().context();

@@ -1,0 +1,60 @@
+package dev.triptych.cli;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.plan.ReplicaRequest;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.ml.training.ReplicaTraining;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+
+/** Finds out whether the options and the checkpoint leave room for model replicas. */
+final class ReplicaOptions {
+
+  /** These refer to workers that exchange every gradient. */
+  private static final List<String> OF_WORKERS =
+      List.of(
+          ("--workers --batch --optimizer --schedule --partition --slow-worker --pace --compute-delay --local-steps --wire"
+                  + " --sync-algorithm --aggregation --parallelism --backup-workers"
+                  + " --consistency --staleness --delay-rule --transport --compression --sparsify --kkt-filter --push-every --record-order --replay-order"
+                  + " --gossip-algorithm --topology --mixing --global-average-every --allow-disconnected --exchange-precision")
+              .split(" "));
+
+  @Option(
+      names = "--model-replicas",
+      paramLabel = "N",
+      description =
+          "Copies of the model that take local steps on several cores each, instead of --workers (default: for mini-batches on a cluster, at most one per executor).")
+  @Nullable Integer count;
+
+  /** Of the checkpoint that is resumed; set by {@link ResumedDefaults}. */
+  Map<String, String> manifest = Map.of();
+
+  /**
+   * Returns null if they do not.
+   *
+   * @param obstacle null, or what else rules out replicas
+   */
+  @Nullable ReplicaRequest request(CommandLine command, @Nullable String obstacle) {
+    String other =
+        OF_WORKERS.stream()
+            .filter(option -> CommandText.isSet(command, option))
+            .findFirst()
+            .orElse(obstacle);
+    ReplicaRequest request = other == null ? ReplicaTraining.request(count, manifest) : null;
+    require(
+        count == null || (count >= 1 && count <= RunSettings.MAX_WORKERS),
+        "--model-replicas: expected 1 to %d, got %d",
+        RunSettings.MAX_WORKERS,
+        count);
+    require(
+        count == null || request != null,
+        "--model-replicas: cannot be combined with %s, which is for workers that exchange every gradient; omit one of them",
+        Objects.requireNonNullElse(other, "this checkpoint"));
+    return request;
+  }
+}

@@ -1,0 +1,123 @@
+package dev.triptych.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.testing.SparkSessions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.spark.sql.SparkSession;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Model replicas in {@code train} and {@code compare}. */
+class ReplicaCommandsIT {
+
+  private static final String CLICKS =
+      "--data synthetic:clicklog,rows=4000,features=600,nonzeros=10 --no-weights ";
+
+  @TempDir Path folder;
+
+  private static CommandLineRun run(String command) {
+    return CommandLineRun.of(command.split(" +"));
+  }
+
+  private static String succeed(String command) {
+    CommandLineRun run = run(command);
+    assertThat(run.status()).as(run.err()).isZero();
+    return run.out();
+  }
+
+  @Test
+  void optionsOfWorkersAreRefusedBesideReplicas() {
+    Map.of(
+            "train --model-replicas 2 --workers 2", "cannot be combined with --workers",
+            "train --model-replicas 0", "expected 1 to 100000, got 0",
+            "simulate --model-replicas 2", "cannot be combined with the simulator")
+        .forEach(
+            (command, message) -> {
+              CommandLineRun run = run(command);
+              assertThat(run.status()).as(command).isEqualTo(2);
+              assertThat(run.err()).contains("--model-replicas: " + message).hasLineCount(1);
+            });
+  }
+
+  @Test
+  @Tag("drill")
+  void trainPlansReplicasOnManySlotsUnlessAnOptionRefersToWorkers() {
+    String explain = "train --explain --master local[8] --mode async ";
+    assertThat(succeed(explain + CLICKS)).contains("Replicas:    2", "Traffic:");
+    assertThat(succeed(explain + "--problem mf --data synthetic:ratings"))
+        .contains("Replicas:    2");
+    assertThat(succeed(explain + CLICKS + "--batch 16"))
+        .contains("Workers:     8")
+        .doesNotContain("Replicas:");
+    assertThat(succeed(explain + CLICKS + "--features 1000000"))
+        .contains("8 (one per task slot; so many weights stay on the servers)");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("drill")
+  void trainResumesTheReplicasOfItsCheckpoint(String mode) throws IOException {
+    String train = "train --master local[2] --problem fm --epochs 3 " + CLICKS + "--mode " + mode;
+    Path saved = folder.resolve("saved");
+    succeed(
+        "%s --model-replicas 3 --checkpoint-dir %s --checkpoint-every 1epochs --out %s"
+            .formatted(train, saved, folder.resolve("a")));
+    succeed("%s --resume %s --out %s".formatted(train, saved, folder.resolve("b")));
+
+    JsonNode whole = CommandLineRun.run(folder.resolve("a"), mode);
+    JsonNode resumed = CommandLineRun.run(folder.resolve("b"), mode);
+    assertThat(resumed.at("/settings/resumed").asText()).isNotEmpty();
+    assertThat(resumed.at("/settings/workers").asText()).isEqualTo("3");
+    assertThat(resumed.get("settings").has(LocalSteps.CORES)).isTrue();
+    assertThat(resumed.get("finalObjective").asDouble())
+        .isCloseTo(
+            whole.get("finalObjective").asDouble(), within(mode.equals("async") ? 0.01 : 1e-12));
+  }
+
+  @Test
+  @Tag("drill")
+  void aComparisonOnAClusterTimesAReplicaPerExecutorAndFullPassesOnEverySlot() throws IOException {
+    Path out = folder.resolve("out");
+    try (SparkSession spark =
+        SparkSessions.localCluster(Map.of("spark.master", "local-cluster[2,2,1024]"))) {
+      await().atMost(Duration.ofSeconds(90)).until(() -> TaskSlots.now(spark.sparkContext()) == 4);
+      Comparison done =
+          Comparison.run(
+              spark,
+              CLICKS.replace("--no-weights ", "")
+                  + "--lambda 0.01 --epochs 5 --modes sync,async,gossip,mllib");
+      done.save(out);
+      assertThat(done.failures()).isEmpty();
+      assertThat(done.toString()).contains("4 workers or 2 replicas on 4 cores");
+    }
+
+    JsonNode sync = CommandLineRun.run(out, "sync");
+    assertThat(sync.at("/recipe/command").asText()).contains("--workers 4");
+    assertThat(sync.get("workers")).hasSize(4);
+    for (String mode : List.of("async", "gossip")) {
+      JsonNode run = CommandLineRun.run(out, mode);
+      assertThat(run.get("workers")).hasSize(2);
+      assertThat(run.get("finalObjective").asDouble())
+          .isLessThan(1.01 * sync.get("finalObjective").asDouble());
+      assertThat(run.get("recipe").toString())
+          .doesNotContainIgnoringCase("workers")
+          .doesNotContainIgnoringCase("algorithm");
+      assertThat(run.get("bytesSent").asLong())
+          .as(mode)
+          .isBetween(1L, 5L * 2 * 16 * Double.BYTES * 600);
+    }
+  }
+}
