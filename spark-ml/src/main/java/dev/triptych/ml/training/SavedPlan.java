@@ -1,6 +1,5 @@
 package dev.triptych.ml.training;
 
-
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.OptionName;
