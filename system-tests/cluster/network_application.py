@@ -51,7 +51,8 @@ class Application:
         self._cluster = cluster
         self._events: queue.Queue[dict[str, Any]] = queue.Queue()
         folder = cluster.folder
-        jvm = f"{JVM_OPTIONS} -Dlog4j2.configurationFile={folder}/log4j2.properties"
+        # Runs on several cores compute at full speed, which needs the optimizing compiler.
+        jvm = f"{JVM_OPTIONS if cluster.cores == 1 else ''} -Dlog4j2.configurationFile={folder}/log4j2.properties"
         command = cluster.submit(len(cluster.workers) * cluster.cores)
         command += ["--conf", "spark.plugins=dev.triptych.async.plugin.TriptychPlugin"]
         for role in ("driver", "executor"):

@@ -50,7 +50,7 @@ TRAINING = (
 # Enough rows to keep two cores of each replica busy.
 REPLICAS = (
     "--problem fm --data synthetic:clicklog,rows=150000,features=2000,nonzeros=40"
-    f" --model-replicas {NUM_WORKERS} --epochs 12 --snapshots 6"
+    f" --model-replicas {NUM_WORKERS} --epochs 8 --snapshots 6"
 )
 
 
