@@ -11,6 +11,7 @@ public enum Setting implements OptionName {
   GOSSIP_ALGORITHM,
 
   MIXING,
+  MODEL_REPLICAS,
   OPTIMIZER,
   PARALLELISM,
   REPLICAS,

@@ -15,6 +15,7 @@ final class ParamNames {
           Map.entry(Setting.EPOCHS, "epochs"),
           Map.entry(Setting.GOSSIP_ALGORITHM, "gossipAlgorithm"),
           Map.entry(Setting.MIXING, "mixing"),
+          Map.entry(Setting.MODEL_REPLICAS, "numReplicas"),
           Map.entry(Setting.OPTIMIZER, "optimizer"),
           Map.entry(Setting.PARALLELISM, "syncParallelism"),
           Map.entry(Setting.RESUME, "resumeFrom"),

@@ -176,6 +176,8 @@ class ReplicasIT {
 
     assertThat(machine.explain(rows))
         .contains("Replicas:    3 (set explicitly)", "Traffic:", "Memory:");
+    assertThatThrownBy(() -> machine.explain(rows(2)))
+        .hasMessage("numReplicas: expected at most one for each of the 2 rows, got 3");
     for (FMClassifier explicit :
         List.of(
             machine.copy(ParamMap.empty()).setNumWorkers(2),

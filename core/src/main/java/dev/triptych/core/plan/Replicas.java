@@ -2,6 +2,7 @@ package dev.triptych.core.plan;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.model.ItemFactors;
 import java.util.Comparator;
 import java.util.Objects;
@@ -35,7 +36,7 @@ public record Replicas(
     require(
         count.value() <= costs.numRows(),
         "%s: expected at most one for each of the %d rows, got %d",
-        request.frontEnd() == Request.FrontEnd.ESTIMATOR ? "numReplicas" : "--model-replicas",
+        Setting.MODEL_REPLICAS,
         costs.numRows(),
         count.value());
     Choice<Integer> cores =
