@@ -228,7 +228,7 @@ public final class TrainingSession implements AutoCloseable {
     if (labels == null) {
       SummarizedData source = input;
       input = request.frontEnd().isTimed() ? source : source.cachingShuffle();
-      ownsInput = input != source;
+      ownsInput = input.uncachedBytes() < source.uncachedBytes();
       labels =
           ReadFailure.unwrapped(
               () -> PartitionLabels.of(input.data(), objective.model().labelKind()));
