@@ -3,6 +3,7 @@ package dev.triptych.core.data;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Up to 2^15 sparse rows in column order. A full pass reads the weights in ascending order, and its
@@ -52,15 +53,17 @@ final class ColumnSlab implements Serializable {
       next[occurring[k]] = starts[k];
     }
     char[] rows = new char[end - begin];
-    double[] values = new double[rows.length];
-    // Skipping the ones saves most of the random writes.
-    Arrays.fill(values, 1);
+    double[] values = source.values.areOnes() ? null : new double[rows.length];
+    if (values != null) {
+      // Skipping the ones saves most of the random writes.
+      Arrays.fill(values, 1);
+    }
     for (int r = from, e = begin; r < to; r++) {
       for (int rowEnd = source.start(r + 1); e < rowEnd; e++) {
         int at = next[columns[e]]++;
         rows[at] = (char) (r - from);
         double value = source.values.get(e);
-        if (value != 1) {
+        if (values != null && value != 1) {
           values[at] = value;
         }
       }
@@ -68,8 +71,9 @@ final class ColumnSlab implements Serializable {
     return new ColumnSlab(to - from, occurring, starts, rows, values);
   }
 
-  /** Encodes a CSC matrix, and overwrites its rows and values. */
-  private ColumnSlab(int numRows, int[] columns, int[] starts, char[] rows, double[] values) {
+  /** Encodes a CSC matrix, and overwrites its rows and values; null stands for ones. */
+  private ColumnSlab(
+      int numRows, int[] columns, int[] starts, char[] rows, double @Nullable [] values) {
     this.numRows = numRows;
     int numRuns = 0;
     int numRare = 0;
@@ -82,33 +86,37 @@ final class ColumnSlab implements Serializable {
     runLengths = new int[numRuns];
     rareColumns = new int[numRare];
     rareRows = new char[numRare];
-    double[] ofRare = new double[numRare];
+    double[] ofRare = new double[values == null ? 0 : numRare];
     int keptRows = 0;
     int keptValues = 0;
     for (int k = 0, run = 0, rare = 0; k < starts.length - 1; k++) {
       int start = starts[k];
       int length = starts[k + 1] - start;
       if (length < MIN_RUN) {
-        for (int e = start; e < start + length; e++) {
+        for (int e = start; e < start + length; e++, rare++) {
           rareColumns[rare] = columns[k];
           rareRows[rare] = rows[e];
-          ofRare[rare++] = values[e];
+          if (values != null) {
+            ofRare[rare] = values[e];
+          }
         }
         continue;
       }
-      boolean isConstant = isConstant(values, start, length);
+      boolean isConstant = values == null || isConstant(values, start, length);
       runColumns[run] = columns[k];
       runLengths[run++] = isConstant ? -length : length;
-      System.arraycopy(values, start, values, keptValues, isConstant ? 1 : length);
-      keptValues += isConstant ? 1 : length;
+      if (values != null) {
+        System.arraycopy(values, start, values, keptValues, isConstant ? 1 : length);
+        keptValues += isConstant ? 1 : length;
+      }
       if (isConstant || length < numRows) {
         System.arraycopy(rows, start, rows, keptRows, length);
         keptRows += length;
       }
     }
     runRows = Arrays.copyOf(rows, keptRows);
-    runValues = StoredValues.compress(values, keptValues);
-    rareValues = StoredValues.compress(ofRare, numRare);
+    runValues = values == null ? StoredValues.of(null) : StoredValues.compress(values, keptValues);
+    rareValues = StoredValues.compress(ofRare, ofRare.length);
   }
 
   private static boolean isConstant(double[] values, int start, int length) {
