@@ -99,6 +99,11 @@ public final class ModelReplica {
       cores.run(gradients.length, part -> step(part, slice, update));
       Arrays.stream(touched).forEach(BitSet::clear);
     }
+    subtractFrom(start, change);
+  }
+
+  // With this loop in train, the JIT compiler would spend seconds on inlining all of a step there.
+  private void subtractFrom(double[] start, double[] change) {
     for (int j = 0; j < weights.length; j++) {
       change[j] = start[j] - weights[j];
     }

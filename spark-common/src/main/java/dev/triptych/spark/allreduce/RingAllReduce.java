@@ -321,10 +321,7 @@ public final class RingAllReduce implements AutoCloseable {
     }
     if (at.isRounded() && at.hop() <= numNodes) {
       // Also within a process, and in the sender's own array, so that all nodes get the same bits.
-      int end = plan.end(at.chunk(), at.piece());
-      for (int j = plan.begin(at.chunk(), at.piece()); j < end; j++) {
-        current.values[j] = (float) current.values[j];
-      }
+      round(current.values, plan.begin(at.chunk(), at.piece()), plan.end(at.chunk(), at.piece()));
     }
     if (ring.find(next) != null) {
       return new Piece(at, current.values, 0, current);
@@ -354,6 +351,12 @@ public final class RingAllReduce implements AutoCloseable {
                   }
                 });
     return null;
+  }
+
+  private static void round(double[] values, int from, int to) {
+    for (int j = from; j < to; j++) {
+      values[j] = (float) values[j];
+    }
   }
 
   @Override
