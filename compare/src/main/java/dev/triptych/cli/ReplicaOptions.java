@@ -35,7 +35,7 @@ final class ReplicaOptions {
   Map<String, String> manifest = Map.of();
 
   /**
-   * Returns null if they do not.
+   * Returns null if the checkpoint is one of workers.
    *
    * @param obstacle null, or what else rules out replicas
    */
@@ -55,6 +55,6 @@ final class ReplicaOptions {
         count == null || request != null,
         "--model-replicas: cannot be combined with %s, which is for workers that exchange every gradient; omit one of them",
         Objects.requireNonNullElse(other, "this checkpoint"));
-    return request;
+    return other == null ? request : ReplicaRequest.ruledOutBy(other);
   }
 }

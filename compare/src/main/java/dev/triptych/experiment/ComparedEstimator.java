@@ -254,7 +254,9 @@ public final class ComparedEstimator {
         target);
     experiment.checkTarget(objective.model().labelKind(), name());
     RatingProblem ratings =
-        problem.ratings() == null || request.replicas() == null
+        problem.ratings() == null
+                || request.replicas() == null
+                || request.replicas().conflict() != null
             ? null
             : problem.ratings().assigned(request);
     TrainingProblem assigned =

@@ -5,6 +5,7 @@ import dev.triptych.ml.training.ReplicaTraining;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
 import org.jspecify.annotations.Nullable;
@@ -27,14 +28,19 @@ final class ReplicaParams {
 
   private ReplicaParams() {}
 
-  /** Returns null if they do not. */
+  /** Returns null for model parallelism, and for a checkpoint of workers. */
   static @Nullable ReplicaRequest request(ModeParams<?> params, SparkContext spark) {
-    if (params.isModelParallel()
-        || Stream.concat(
+    if (params.isModelParallel()) {
+      return null;
+    }
+    Optional<String> conflict =
+        Stream.concat(
                 OF_WORKERS.stream(),
                 OF_ALGORITHM.getOrDefault(params.getMode(), List.of()).stream())
-            .anyMatch(name -> params.isSet(params.getParam(name)))) {
-      return null;
+            .filter(name -> params.isSet(params.getParam(name)))
+            .findFirst();
+    if (conflict.isPresent()) {
+      return ReplicaRequest.ruledOutBy(conflict.get());
     }
     return ReplicaTraining.request(
         params.isDefined(params.numReplicas()) ? (Integer) params.getNumReplicas() : null,

@@ -60,7 +60,7 @@ public record Layout(
           replicas);
     }
     Choice<Integer> workers = workers(request, input, resources, request.frontEnd().minWorkers);
-    if (Replicas.areWanted(request, resources)) {
+    if (request.workers() == null && Replicas.areWanted(request, resources)) {
       workers =
           new Choice<>(
               workers.value(), workers.reason() + "; " + Replicas.obstacle(request, costs));

@@ -56,9 +56,8 @@ public record ReplicaPlan(
     } else {
       double least =
           Math.max(rules(safeguards, work).localStepsPerEpoch(), StepPlan.MIN_STEPS / epochs);
-      double ample =
-          replicas.costs().ampleBatch(cores, work.objective().hasPenalty())
-              * rules(safeguards, work).localBatchShare(count);
+      double share = rules(safeguards, work).localBatchShare(count);
+      double ample = share * replicas.costs().ampleBatch(cores, work.objective().hasPenalty());
       double steps = Math.max(1, Math.min(Math.max(least, rows / ample), rows / MIN_BATCH));
       double exchanges =
           Math.floor(
@@ -73,9 +72,11 @@ public record ReplicaPlan(
       batch =
           new Choice<>(
               (int) Math.max(1, Math.ceil(rows / exchanges / each)),
-              rows / ample > least
-                  ? "computing outweighs the overhead of a step"
-                  : "an epoch needs enough steps");
+              rows / ample <= least
+                  ? "an epoch needs enough steps"
+                  : share < 1
+                      ? "the replicas share one mini-batch, so that an epoch keeps its steps"
+                      : "computing outweighs the overhead of a step");
       numSteps =
           Choice.of(each, "%.0f per epoch, from the time of computing and sending", exchanges);
       gain = rules(safeguards, work).localGain(count);

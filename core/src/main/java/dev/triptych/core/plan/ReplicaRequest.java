@@ -7,8 +7,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param count of the replicas, or null to leave it to the planner
  * @param saved null unless the run resumes a checkpoint
+ * @param conflict null, or the setting or kind of run that needs workers instead
  */
-public record ReplicaRequest(@Nullable Choice<Integer> count, @Nullable Saved saved) {
+public record ReplicaRequest(
+    @Nullable Choice<Integer> count, @Nullable Saved saved, @Nullable String conflict) {
+
+  public ReplicaRequest(@Nullable Choice<Integer> count, @Nullable Saved saved) {
+    this(count, saved, null);
+  }
+
+  /** Returns a request that keeps one worker per task slot, for a reason that the plan shows. */
+  public static ReplicaRequest ruledOutBy(String conflict) {
+    return new ReplicaRequest(null, null, conflict);
+  }
+
   /** What a checkpoint fixes; see {@link dev.triptych.core.training.LocalSteps}. */
   public record Saved(int cores, int numSteps, double gain) {}
 }

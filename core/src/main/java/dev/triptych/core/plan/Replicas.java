@@ -87,7 +87,10 @@ public record Replicas(
 
   /** Returns null, or why the default has no replicas. Only estimators drop unused features. */
   static @Nullable String obstacle(Request request, ReplicaCosts costs) {
-    if (Objects.requireNonNull(request.replicas()).count() != null) {
+    ReplicaRequest asked = Objects.requireNonNull(request.replicas());
+    if (asked.conflict() != null) {
+      return asked.conflict() + " rules out replicas";
+    } else if (asked.count() != null) {
       return null;
     } else if (costs.cores(count(request, costs).value()) == 0) {
       return "a replica would not fit the heap";
@@ -133,7 +136,7 @@ public record Replicas(
 
   /** Returns the same replicas for another run on their rows, or null if that cannot use them. */
   @Nullable Replicas inRun(Request request) {
-    return suit(request)
+    return suit(request) && Objects.requireNonNull(request.replicas()).conflict() == null
         ? new Replicas(count, cores, workers, costs.inMode(request.method().family()))
         : null;
   }

@@ -99,6 +99,17 @@ class ReplicasTest {
   }
 
   @Test
+  void thePlanNamesTheSettingThatRulesOutReplicas() {
+    Scenario scenario =
+        machine(Method.Family.SERVER, 500_000, Scenario.TEST_HOSTS)
+            .with(s -> s.replicas = ReplicaRequest.ruledOutBy("batchSize"));
+
+    assertThat(scenario.plan().replicas()).isNull();
+    assertThat(Decision.text(scenario.decisions()))
+        .contains("16 (one per task slot; batchSize rules out replicas)");
+  }
+
+  @Test
   void aModelThatExceedsTheHeapStaysOnTheServers() {
     Resources small = new Resources(false, false, 8, 4L << 30, 2, 4, 32L << 20, 1e9);
 
