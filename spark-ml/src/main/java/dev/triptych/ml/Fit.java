@@ -114,7 +114,10 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
         (planned, run) ->
             new Fit(
                 model,
-                columns.weightsTo(run.collectedWeights(), model),
+                // A machine's factors are all 1, and a copy of its weights can be large.
+                isCompact && params instanceof FactorizationMachinesParams
+                    ? run.collectedWeights()
+                    : columns.weightsTo(run.collectedWeights(), model),
                 run,
                 params instanceof LinearRegression ? planned.residuals() : null));
   }

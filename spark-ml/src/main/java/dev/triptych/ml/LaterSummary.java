@@ -15,7 +15,7 @@ import scala.Option;
 public final class LaterSummary<S> extends Option<S> {
   private static final long serialVersionUID = 1L;
 
-  private final transient TrainingRun run;
+  final transient TrainingRun run;
   private transient @Nullable Supplier<S> maker;
   private transient @Nullable S summary;
 

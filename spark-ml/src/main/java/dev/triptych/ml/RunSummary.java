@@ -37,7 +37,12 @@ public record RunSummary(TrainingRun run) {
    * @throws IllegalArgumentException if there was none
    */
   public static RunSummary of(Object summary) {
-    TrainingRun run = RUNS.get(key(summary));
+    // Making a summary serializes the model, for which a small driver may lack the memory.
+    TrainingRun run =
+        summary instanceof HasTrainingSummary<?> model
+                && model.trainingSummary() instanceof LaterSummary<?> later
+            ? later.run
+            : RUNS.get(key(summary));
     if (run == null) {
       throw new IllegalArgumentException(
           "this model has no Triptych run: it was loaded or learned incrementally, or MLlib solved the problem itself, as it does with LinearRegression's normal equations, constant labels and constant features");

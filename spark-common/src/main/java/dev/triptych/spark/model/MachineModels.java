@@ -55,6 +55,21 @@ final class MachineModels {
       Matrix factors,
       int[] features,
       int numFeatures) {
+    Vector allLinear = Vectors.sparse(numFeatures, features, linear.toArray());
+    int numFactors = factors.numCols();
+    if ((long) numFeatures * numFactors <= MAX_ALWAYS_DENSE || features.length >= numFeatures / 2) {
+      double[] trained = factors.toDenseRowMajor().values();
+      double[] all = new double[Math.multiplyExact(numFeatures, numFactors)];
+      for (int k = 0; k < features.length; k++) {
+        System.arraycopy(trained, k * numFactors, all, features[k] * numFactors, numFactors);
+      }
+      return create(
+          uid,
+          hasClasses,
+          intercept,
+          allLinear.toDense(),
+          new DenseMatrix(numFeatures, numFactors, all, true));
+    }
     SparseMatrix used = factors.toSparseRowMajor();
     int[] starts = new int[numFeatures + 1];
     for (int k = 0; k < features.length; k++) {
@@ -66,12 +81,7 @@ final class MachineModels {
     Matrix allFactors =
         new SparseMatrix(
             numFeatures, used.numCols(), starts, used.rowIndices(), used.values(), true);
-    Vector allLinear = Vectors.sparse(numFeatures, features, linear.toArray());
-    boolean staysSparse =
-        (long) numFeatures * used.numCols() > MAX_ALWAYS_DENSE && features.length < numFeatures / 2;
-    return staysSparse
-        ? create(uid, hasClasses, intercept, allLinear, allFactors)
-        : create(uid, hasClasses, intercept, allLinear.toDense(), allFactors.toDenseRowMajor());
+    return create(uid, hasClasses, intercept, allLinear, allFactors);
   }
 
   private static Model<?> create(
