@@ -52,7 +52,7 @@ class ModeParams(JavaParams):
     consistency : consistency model for async mode: ``bsp``, ``ssp`` or ``asp`` (the default)
     staleness : steps that a worker may be ahead of the slowest one with ``ssp``
     numServers : number of parameter servers in async mode (default: 1)
-    deployment : where parameter servers run: ``driver`` (the default) or ``executors``
+    deployment : where parameter servers run: ``auto`` (the default), ``driver`` or ``executors``
     topology : communication graph for gossip mode (default: ``exponential``)
     mixing : mixing weights for gossip mode; the default depends on the topology
     gossipAlgorithm : algorithm for gossip mode (default: ``gradient-tracking``)
@@ -80,7 +80,7 @@ class ModeParams(JavaParams):
     consistency = _param("consistency", TypeConverters.toString, "bsp, ssp or asp")
     staleness = _param("staleness", TypeConverters.toInt, "staleness bound for ssp (>= 0)")
     numServers = _param("numServers", TypeConverters.toInt, "parameter servers (>= 1)")
-    deployment = _param("deployment", TypeConverters.toString, "driver or executors")
+    deployment = _param("deployment", TypeConverters.toString, "auto, driver or executors")
     topology = _param("topology", TypeConverters.toString, "communication graph for gossip mode")
     mixing = _param("mixing", TypeConverters.toString, "mixing weights for gossip mode")
     gossipAlgorithm = _param("gossipAlgorithm", TypeConverters.toString, "algorithm for gossip mode")
@@ -112,7 +112,7 @@ class ModeParams(JavaParams):
             epochs=10.0,
             consistency="asp",
             numServers=1,
-            deployment="driver",
+            deployment="auto",
             topology="exponential",
             gossipAlgorithm="gradient-tracking",
             tracePoints=4,
@@ -311,11 +311,11 @@ class ModeParams(JavaParams):
         return self.getOrDefault(self.numServers)
 
     def setDeployment(self: Self, value: str) -> Self:
-        """Sets where parameter servers run: driver or executors."""
+        """Sets where parameter servers run: auto, driver or executors."""
         return self._set(deployment=value)
 
     def getDeployment(self) -> str:
-        """Returns where parameter servers run: driver or executors."""
+        """Returns where parameter servers run: auto, driver or executors."""
         return self.getOrDefault(self.deployment)
 
     def setTopology(self: Self, value: str) -> Self:

@@ -34,7 +34,7 @@ final class AsyncOptions {
       paramLabel = "S",
       description =
           "Number of parameter server shards. More shards balance better when servers join"
-              + " or leave (default: 1, or one per server in --servers).")
+              + " or leave (default: as planned; 1 with --deployment, or one per server in --servers).")
   @Nullable Integer shards;
 
   @Option(
@@ -55,8 +55,7 @@ final class AsyncOptions {
       names = "--deployment",
       paramLabel = "WHERE",
       description =
-          "Where parameter servers run: driver, executors (Spark plugin) or standalone"
-              + " (default: standalone with --servers, otherwise driver).")
+          "Where parameter servers run: driver, executors or standalone (default: standalone with --servers, driver with --shards, otherwise as planned).")
   @Nullable Deployment deployment;
 
   @Option(
@@ -109,7 +108,7 @@ final class AsyncOptions {
       paramLabel = "R",
       description =
           "Replicas of each shard, on different servers: 1, or 2 to survive the loss of a server"
-              + " (default: 2 with --deployment executors and several executors, otherwise 1).")
+              + " (default: 2 with servers in several executors, otherwise 1).")
   @Nullable Integer replicas;
 
   @Option(
@@ -222,6 +221,10 @@ final class AsyncOptions {
         : StandaloneServers.parse("--spare-servers", spareServers);
   }
 
+  private boolean isPlanned() {
+    return shards == null && servers == null && deployment == null;
+  }
+
   boolean onExecutors() {
     return deployment == Deployment.EXECUTORS;
   }
@@ -230,8 +233,10 @@ final class AsyncOptions {
   AsyncSpec spec() {
     Deployment usual = servers != null ? Deployment.STANDALONE : Deployment.DRIVER;
     ShardPlacement placement =
-        new ShardPlacement(
-            numServers(), deployment == null ? usual : deployment, addresses(), spares());
+        isPlanned()
+            ? ShardPlacement.planned()
+            : new ShardPlacement(
+                numServers(), deployment == null ? usual : deployment, addresses(), spares());
     return new AsyncSpec(
         transports, placement, consistency(), delayRule, traffic(), durability(), progressInterval);
   }
@@ -267,7 +272,7 @@ final class AsyncOptions {
         required,
         checkpointDir == null ? null : checkpoints(checkpointDir),
         resume,
-        replicas == null && onExecutors());
+        replicas == null && (onExecutors() || isPlanned()));
   }
 
   private Checkpoints checkpoints(String directory) {

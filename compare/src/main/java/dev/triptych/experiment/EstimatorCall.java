@@ -145,7 +145,9 @@ record EstimatorCall(
       params.put("numServers", async.placement().shards() == 1 ? null : async.placement().shards());
       params.put(
           "deployment",
-          async.placement().deployment() == Deployment.EXECUTORS ? "executors" : null);
+          async.placement().isPlanned() || async.placement().deployment() == Deployment.STANDALONE
+              ? null
+              : async.placement().deployment().optionName());
     } else {
       params.put("gossipAlgorithm", run.hasReplicas() ? null : variant.way());
       params.put("topology", given.contains("--topology") ? experiment.gossip().topology() : null);

@@ -33,7 +33,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
     estimator.setDefault(estimator.epochs(), 10.0);
     estimator.setDefault(estimator.consistency(), "asp");
     estimator.setDefault(estimator.numServers(), 1);
-    estimator.setDefault(estimator.deployment(), "driver");
+    estimator.setDefault(estimator.deployment(), "auto");
     estimator.setDefault(estimator.topology(), "exponential");
     estimator.setDefault(estimator.gossipAlgorithm(), "gradient-tracking");
     estimator.setDefault(estimator.tracePoints(), 4);
@@ -347,7 +347,10 @@ public interface ModeParams<E> extends ValidationParams<E> {
         ParamValidators.gtEq(1));
   }
 
-  /** Where the servers live: {@code driver} (the default) or {@code executors}. */
+  /**
+   * Where the servers live: {@code auto} (the default: as planned, or in the driver if {@code
+   * numServers} is set), {@code driver} or {@code executors}.
+   */
   default E setDeployment(String value) {
     return with(deployment(), value);
   }
@@ -359,8 +362,8 @@ public interface ModeParams<E> extends ValidationParams<E> {
   default Param<String> deployment() {
     return choice(
         "deployment",
-        "where parameter servers run in async mode; executors requires the Spark plugin",
-        List.of("driver", "executors"));
+        "where parameter servers run in async mode; auto leaves it to the plan unless numServers is set",
+        List.of("auto", "driver", "executors"));
   }
 
   /** Graph of mode gossip; {@code exponential}. */

@@ -7,6 +7,7 @@ import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.AsyncTrainer;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Durability;
+import dev.triptych.async.train.ShardPlacement;
 import dev.triptych.async.train.Transport;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.Setting;
@@ -52,6 +53,7 @@ import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -224,7 +226,17 @@ record ModeTraining(ModeParams<?> params) {
 
   private TrainingMethod async() {
     Consistency consistency = consistency();
-    Deployment deployment = OptionName.parse(Deployment.class, params.getDeployment());
+    boolean isAutomatic = params.getDeployment().equals("auto");
+    ShardPlacement placement =
+        isAutomatic && !params.isSet(params.numServers())
+            ? ShardPlacement.planned()
+            : new ShardPlacement(
+                params.getNumServers(),
+                isAutomatic
+                    ? Deployment.DRIVER
+                    : OptionName.parse(Deployment.class, params.getDeployment()),
+                List.of(),
+                List.of());
 
     return new TrainingMethod.Async(
         new AsyncTrainer(),
@@ -232,7 +244,7 @@ record ModeTraining(ModeParams<?> params) {
         Transport.SOCKET,
         resumeFrom(),
         run ->
-            AsyncSettings.of(run, params.getNumServers(), deployment, consistency)
+            AsyncSettings.of(run, placement, consistency)
                 .withDurability(Durability.of(checkpoints(), resumeFrom())));
   }
 

@@ -156,6 +156,25 @@ class CheckpointFixturesIT {
   }
 
   @Test
+  void interleavedShardsResumeWhereverThePlanPutsThem() {
+    ALS als =
+        new ALS()
+            .setSeed(1)
+            .setMode("async")
+            .setConsistency("bsp")
+            .setRank(2)
+            .setEpochs(100)
+            .setNumWorkers(2)
+            .setBatchSize(200);
+    double[] expected = RunSummary.of(als.fit(DATA)).run().collectedWeights();
+
+    TrainingRun run = RunSummary.of(resuming(als, "interleaved-1").fit(DATA)).run();
+
+    assertThat(run.settings()).containsEntry("resumed", "yes").containsEntry("servers", "3");
+    assertThat(run.weights()).containsExactly(expected, within(1e-9));
+  }
+
+  @Test
   void implicitFeedbackResumesWithAdaGrad() {
     ALS als = resuming(new ALS(), "implicit-1").setSeed(1).setMode("gossip").setImplicitPrefs(true);
     als.setAlpha(100).setRank(2).setMaxIter(4).clear(als.batchSize());

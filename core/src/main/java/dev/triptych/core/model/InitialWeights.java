@@ -11,7 +11,8 @@ import java.util.List;
  * The weights before the first update, each a function of its own position, so that a server can
  * start its slice without the others and all modes start alike. Immutable and thread-safe.
  */
-public sealed interface InitialWeights extends Serializable {
+public sealed interface InitialWeights extends Serializable
+    permits InitialWeights.Drawn, InitialWeights.Given, InitialWeights.Interleaved {
   /** Weight of parameter {@code index}. */
   double at(int index);
 
@@ -121,6 +122,25 @@ public sealed interface InitialWeights extends Serializable {
     @Override
     public boolean areZero() {
       return false;
+    }
+  }
+
+  /** Drawn weights in another order, from the position {@code start} on. */
+  record Interleaved(Drawn drawn, Interleaving order, int start) implements InitialWeights {
+
+    @Override
+    public double at(int index) {
+      return drawn.at(order.parameterAt(start + index));
+    }
+
+    @Override
+    public Interleaved slice(int from, int length) {
+      return new Interleaved(drawn, order, start + from);
+    }
+
+    @Override
+    public boolean areZero() {
+      return drawn.areZero();
     }
   }
 }

@@ -267,8 +267,16 @@ public final class Objective implements Serializable {
     if (traceStride == 1 || block.numRows() == 0) {
       return model.lossSum(block, weights);
     }
-    int[] rows = IntStream.iterate(0, r -> r < block.numRows(), r -> r + traceStride).toArray();
-    return model.lossSum(block.pick(rows), weights) * block.numRows() / rows.length;
+    ExampleBlock rows = tracedRows(block);
+    return model.lossSum(rows, weights) * block.numRows() / rows.numRows();
+  }
+
+  /** Returns the rows from which {@link #tracedLossSum} estimates. */
+  public ExampleBlock tracedRows(ExampleBlock block) {
+    return traceStride == 1
+        ? block
+        : block.pick(
+            IntStream.iterate(0, r -> r < block.numRows(), r -> r + traceStride).toArray());
   }
 
   /** F(w) from a loss sum over n examples. */

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param aggregation null unless the mode is sync
  * @param sparseMessages null unless the mode is async
  * @param replicas null if every worker exchanges every gradient
+ * @param servers null unless the plan places the parameter servers
  */
 public record Plan(
     Safeguards safeguards,
@@ -28,7 +29,8 @@ public record Plan(
     @Nullable Choice<Boolean> sparseMessages,
     MainRun main,
     Finish finish,
-    @Nullable ReplicaPlan replicas) {
+    @Nullable ReplicaPlan replicas,
+    @Nullable ServerPlan servers) {
 
   /** Creates a plan without replicas. */
   public Plan(
@@ -53,7 +55,30 @@ public record Plan(
         sparseMessages,
         main,
         finish,
+        null,
         null);
+  }
+
+  /** Returns the same plan with these servers. */
+  public Plan with(ServerPlan placed) {
+    return new Plan(
+        safeguards,
+        validation,
+        data,
+        preparation,
+        steps,
+        lbfgs,
+        aggregation,
+        sparseMessages,
+        main,
+        finish,
+        replicas,
+        placed);
+  }
+
+  /** Returns true if the weights and the validation stay away from the driver during training. */
+  public boolean hasServersOnExecutors() {
+    return servers != null && servers.areOnExecutors().value();
   }
 
   /** Returns the steps of the mode's trainer, which for replicas are their rounds. */

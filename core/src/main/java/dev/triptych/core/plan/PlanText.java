@@ -98,6 +98,9 @@ record PlanText(Plan plan) {
           plan.sparseMessages()
               .line("Messages", plan.sparseMessages().value() ? "sparse" : "dense"));
     }
+    if (plan.servers() != null && !plan.servers().areOnExecutors().reason().isEmpty()) {
+      lines.add(plan.servers().line());
+    }
     if (plan.aggregation() != null) {
       lines.add(plan.aggregation().line("Aggregation", plan.aggregation().value()));
     }
@@ -117,7 +120,9 @@ record PlanText(Plan plan) {
                   validation.numRows(),
                   heldOut.value() > 0 ? "held-out" : "given",
                   plan.safeguards().isStratified() ? ", stratified" : "",
-                  validation.isOnDriver() ? "on the driver" : "in Spark jobs")));
+                  validation.isOnDriver() && !plan.hasServersOnExecutors()
+                      ? "on the driver"
+                      : "in Spark jobs")));
       if (validation.objectiveStride() > 1) {
         lines.add(
             new Decision(

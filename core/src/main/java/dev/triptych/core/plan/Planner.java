@@ -135,6 +135,7 @@ public final class Planner {
             steps.optimizer(),
             main,
             preparation.transform().value().hasTrainedStart()),
-        replicas);
+        replicas,
+        null);
   }
 }

@@ -49,6 +49,15 @@ public record ReplicaCosts(
 
   private static final double HEAP_SHARE = 0.75;
 
+  /** The traffic of servers on executors, with their backups, relative to one in the driver. */
+  private static final double SPREAD_TRAFFIC = 1.25;
+
+  /** Waiting for the backups in each message. */
+  private static final double BACKUP_LATENCY = 5e5;
+
+  /** In each epoch with servers on executors, for validating in Spark jobs. */
+  private static final double SPREAD_OVERHEAD = 5e8;
+
   static ReplicaCosts of(Method.Family family, Layout.Input input, Resources resources) {
     int width = input.weightsPerFeature();
     boolean isDense = !isSparse(input.numRows(), input.numStored(), input.numFeatures());
@@ -146,8 +155,32 @@ public record ReplicaCosts(
             : family.isSync() ? 2.0 * (numReplicas - 1) : numReplicas;
   }
 
+  /** Returns true if the driver's link would slow these replicas enough to move the servers. */
+  boolean spreadsServers(int numReplicas) {
+    return family.usesServers()
+        && spreadsServers(
+            numReplicas,
+            Math.max(1, cores(numReplicas)),
+            MIN_EXCHANGES,
+            copiesSent(numReplicas) / numReplicas * Float.BYTES * numWeights());
+  }
+
+  /** The same for senders that each exchange so many messages of this size in an epoch. */
+  boolean spreadsServers(int numSenders, int cores, double numMessages, double bytesEach) {
+    double onDriver = 1e9 * numSenders * numMessages * bytesEach / resources.linkBytesPerSecond();
+    double spread =
+        onDriver * SPREAD_TRAFFIC / Math.min(numSenders, resources.numExecutors())
+            + BACKUP_LATENCY * numMessages
+            + SPREAD_OVERHEAD;
+    return onDriver - spread > COMMUNICATION_SHARE * computing(numSenders, cores);
+  }
+
   private double exchange(int numReplicas) {
-    double onBusiestLink = copiesSent(numReplicas) / (family.usesServers() ? 1 : numReplicas);
+    double onBusiestLink =
+        copiesSent(numReplicas)
+            / (!family.usesServers()
+                ? numReplicas
+                : spreadsServers(numReplicas) ? numReplicas / SPREAD_TRAFFIC : 1);
     return LATENCY
         + numWeights()
             * (4 * PER_WEIGHT + 1e9 * onBusiestLink * Float.BYTES / resources.linkBytesPerSecond());
@@ -168,6 +201,7 @@ public record ReplicaCosts(
     return (1 + EPOCHS_PER_DOUBLING * Math.log(numReplicas) / Math.log(2))
         * (computing(numReplicas, cores)
             + exchangesPerEpoch(numReplicas, cores) * exchange(numReplicas)
+            + (spreadsServers(numReplicas) ? SPREAD_OVERHEAD : 0)
             + PER_REPLICA * Math.sqrt(numReplicas));
   }
 }

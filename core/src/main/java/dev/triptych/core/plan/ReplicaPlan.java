@@ -159,7 +159,7 @@ public record ReplicaPlan(
             ""));
   }
 
-  private static String megabytes(double bytes) {
+  static String megabytes(double bytes) {
     return new BigDecimal(bytes / 1e6, new MathContext(2)).stripTrailingZeros().toPlainString();
   }
 }

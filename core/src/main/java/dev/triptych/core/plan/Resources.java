@@ -6,6 +6,7 @@ package dev.triptych.core.plan;
  * @param ownsSlots whether the tasks of a run can expect to get their slots at once
  * @param numSlots tasks that run at the same time
  * @param linkBytesPerSecond between two executors, in each direction
+ * @param maxResultBytes of one job
  */
 public record Resources(
     boolean isLocal,
@@ -15,9 +16,32 @@ public record Resources(
     int numExecutors,
     int slotsPerExecutor,
     long executorHeapBytes,
-    double linkBytesPerSecond) {
+    double linkBytesPerSecond,
+    long maxResultBytes) {
   /** 1 Gbit/s. Assuming too slow a link costs little, and too fast a link much. */
   public static final double DEFAULT_LINK = 1.25e8;
+
+  /** Describes a cluster with Spark's default limit on results. */
+  public Resources(
+      boolean isLocal,
+      boolean ownsSlots,
+      int numSlots,
+      long driverHeapBytes,
+      int numExecutors,
+      int slotsPerExecutor,
+      long executorHeapBytes,
+      double linkBytesPerSecond) {
+    this(
+        isLocal,
+        ownsSlots,
+        numSlots,
+        driverHeapBytes,
+        numExecutors,
+        slotsPerExecutor,
+        executorHeapBytes,
+        linkBytesPerSecond,
+        1L << 30);
+  }
 
   /** Describes one executor with the driver's heap. */
   public Resources(boolean isLocal, boolean ownsSlots, int numSlots, long driverHeapBytes) {

@@ -231,13 +231,19 @@ final class Scenario {
             summary(layout, transform.rows().apply(rows)),
             1,
             () -> (double) numRows);
-    return Planner.plan(
-        safeguards,
-        preparation,
-        work,
-        resources,
-        saved,
-        heldOut > 0 ? new ValidationPlan.Size(heldOut, heldOut * valuesPerRow) : validationRows);
+    Plan plan =
+        Planner.plan(
+            safeguards,
+            preparation,
+            work,
+            resources,
+            saved,
+            heldOut > 0
+                ? new ValidationPlan.Size(heldOut, heldOut * valuesPerRow)
+                : validationRows);
+    return family.usesServers()
+        ? plan.with(ServerPlan.of(plan, work, resources, null, true))
+        : plan;
   }
 
   Request request() {

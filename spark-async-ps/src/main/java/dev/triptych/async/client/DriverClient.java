@@ -10,6 +10,7 @@ import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.protocol.SnapshotSummary;
 import dev.triptych.core.model.InitialWeights;
+import dev.triptych.core.model.Interleaving;
 import dev.triptych.spark.transport.Endpoint;
 import java.io.EOFException;
 import java.io.IOException;
@@ -23,7 +24,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.BiFunction;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,9 +42,15 @@ public final class DriverClient {
 
   private final Shards shards;
   private final RangePartition partition;
+  private final @Nullable Interleaving order;
 
   /** Asks these shards. */
   public DriverClient(Shards shards, RangePartition partition) {
+    this(shards, partition, null);
+  }
+
+  private DriverClient(Shards shards, RangePartition partition, @Nullable Interleaving order) {
+    this.order = order;
     this.shards = shards;
     this.partition = partition;
   }
@@ -50,7 +59,7 @@ public final class DriverClient {
    * @param maxWait bound of every call
    */
   public DriverClient(Endpoint endpoint, RunLocation run, Duration maxWait) {
-    this(new ShardCalls(endpoint, run, maxWait), run.partition());
+    this(new ShardCalls(endpoint, run, maxWait), run.partition(), run.order());
   }
 
   /**
@@ -69,12 +78,13 @@ public final class DriverClient {
    */
   public void open(InitialWeights initial, IntFunction<ShardSettings> settings)
       throws InterruptedException {
+    InitialWeights placed = order == null ? initial : order.apply(initial);
     all(
         shard -> {
           int length = partition.length(shard);
           ShardSettings own = settings.apply(length);
           return new Request.OpenRun(
-              own.withInitialWeights(initial.slice(partition.start(shard), length)));
+              own.withInitialWeights(placed.slice(partition.start(shard), length)));
         },
         Answer.Done.class,
         "opening the run");
@@ -166,7 +176,11 @@ public final class DriverClient {
    * @throws ParameterServerException if one has not
    */
   public double[] weights(long version) throws InterruptedException {
-    return fetch(version, null, partition.numParameters());
+    int length = partition.numParameters();
+    // Pieces of the live weights would be of different versions.
+    return order == null && (length <= MAX_KEYS || version == Request.FetchWeights.NOW)
+        ? fetch(version, null, length)
+        : inPieces(version, length, (from, to) -> IntStream.range(from, to).toArray());
   }
 
   /**
@@ -176,13 +190,24 @@ public final class DriverClient {
    * @return in the order of the keys
    */
   public double[] weights(long version, int[] keys) throws InterruptedException {
-    if (keys.length <= MAX_KEYS) {
-      return fetch(version, keys, keys.length);
-    }
-    double[] weights = new double[keys.length];
-    for (int from = 0; from < keys.length; from += MAX_KEYS) {
-      int[] some = Arrays.copyOfRange(keys, from, Math.min(keys.length, from + MAX_KEYS));
-      System.arraycopy(fetch(version, some, some.length), 0, weights, from, some.length);
+    return inPieces(version, keys.length, (from, to) -> Arrays.copyOfRange(keys, from, to));
+  }
+
+  private double[] inPieces(long version, int count, BiFunction<Integer, Integer, int[]> keys)
+      throws InterruptedException {
+    double[] weights = new double[count];
+    for (int from = 0; from < count; ) {
+      int[] some = keys.apply(from, from + Math.min(count - from, MAX_KEYS));
+      double[] piece;
+      if (order == null) {
+        piece = fetch(version, some, some.length);
+      } else {
+        Interleaving.Order sorted = order.order(some);
+        piece = new double[some.length];
+        sorted.scatter(fetch(version, sorted.positions(), some.length), piece);
+      }
+      System.arraycopy(piece, 0, weights, from, piece.length);
+      from += piece.length;
     }
     return weights;
   }

@@ -1,6 +1,7 @@
 package dev.triptych.async.client;
 
 import dev.triptych.async.protocol.RangePartition;
+import dev.triptych.core.model.Interleaving;
 import dev.triptych.spark.transport.Address;
 import java.io.Serializable;
 import java.util.List;
@@ -13,12 +14,22 @@ import org.jspecify.annotations.Nullable;
  * @param numParameters d
  * @param servers {@code servers.get(s)} hosts shard s
  * @param driver whom to ask where a shard is now; null if shards never move
+ * @param order of the weights on the shards; null if position j holds parameter j
  */
 public record RunLocation(
-    long run, int numParameters, List<Address> servers, @Nullable Address driver)
+    long run,
+    int numParameters,
+    List<Address> servers,
+    @Nullable Address driver,
+    @Nullable Interleaving order)
     implements Serializable {
   public RunLocation {
     servers = List.copyOf(servers);
+  }
+
+  /** Of shards that hold ranges of the parameters. */
+  public RunLocation(long run, int numParameters, List<Address> servers, @Nullable Address driver) {
+    this(run, numParameters, servers, driver, null);
   }
 
   /** Of shards that never move. */

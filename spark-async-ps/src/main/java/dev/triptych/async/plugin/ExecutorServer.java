@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ExecutorServer implements ExecutorPlugin {
   private static final Logger LOG = LoggerFactory.getLogger(ExecutorServer.class);
-  private static final int EVENT_LOOPS = 2;
+  static final int EVENT_LOOPS = 2;
   private static final long MAX_START_NANOS = 60_000_000_000L;
   private static final long POLL_NANOS = 20_000_000L;
 
@@ -82,9 +82,12 @@ final class ExecutorServer implements ExecutorPlugin {
   @Override
   public synchronized void shutdown() {
     stopped = true;
-    if (server == null) {
-      return;
+    if (server != null) {
+      leave(server);
     }
+  }
+
+  static void leave(ParameterServer server) {
     try {
       int left = server.leave(MAX_LEAVE);
       if (left > 0) {

@@ -1,16 +1,23 @@
 package dev.triptych.async.plugin;
 
+import dev.triptych.spark.rdd.Placement;
 import dev.triptych.spark.transport.Address;
+import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.spark.worker.WatchedJob;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 import org.apache.spark.ExecutorAllocationManager;
 import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.api.plugin.DriverPlugin;
 import org.apache.spark.api.plugin.PluginContext;
 import org.apache.spark.resource.ResourceProfile;
@@ -20,17 +27,21 @@ import org.jspecify.annotations.Nullable;
 import scala.collection.immutable.Map$;
 
 /**
- * The plugin's side on the driver: the parameter servers of the executors, by executor id, while
- * the application runs. Thread-safe.
+ * The parameter servers of the executors, by executor id, while the application runs. It is the
+ * plugin's side on the driver, or else starts them on demand. Thread-safe.
  */
 public final class ServerDirectory implements DriverPlugin {
   private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static volatile @Nullable ServerDirectory current;
+  private static final Map<SparkContext, ServerDirectory> ON_DEMAND = new WeakHashMap<>();
 
   // executor ids are numbers, or "driver" in local mode: shorter first orders the numbers
   private final Map<String, Address> servers =
       new TreeMap<>(
           Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder()));
+
+  // An entry can arrive after the loss of its executor.
+  private final Set<String> lost = new HashSet<>();
 
   ServerDirectory() {}
 
@@ -39,19 +50,55 @@ public final class ServerDirectory implements DriverPlugin {
     return current;
   }
 
+  /** Returns the plugin's directory, or one whose servers {@link #startMissing} starts. */
+  public static ServerDirectory of(SparkContext spark) {
+    ServerDirectory plugin = current;
+    synchronized (ON_DEMAND) {
+      return plugin != null
+          ? plugin
+          : ON_DEMAND.computeIfAbsent(spark, key -> new ServerDirectory().listeningTo(spark));
+    }
+  }
+
+  /**
+   * Starts a server in each executor that has none; a Spark job. An executor whose slots are all
+   * taken is left out, because its task then runs elsewhere.
+   */
+  public void startMissing(SparkContext spark) {
+    Map<String, String> missing = new TreeMap<>(TaskSlots.executors(spark));
+    synchronized (this) {
+      missing.keySet().removeAll(servers.keySet());
+    }
+    if (this == current || missing.isEmpty()) {
+      return;
+    }
+    JavaSparkContext context = JavaSparkContext.fromSparkContext(spark);
+    List<String> locations = List.copyOf(missing.values());
+    JavaRDD<String> entries =
+        Placement.preferring(context.parallelize(locations, locations.size()), locations)
+            .map(location -> OnDemandServer.entry());
+    WatchedJob.run(context, "starting the parameter servers", entries::collect)
+        .forEach(this::receive);
+  }
+
   @Override
   public Map<String, String> init(SparkContext spark, PluginContext context) {
-    current = this;
+    current = listeningTo(spark);
+    return Map.of();
+  }
+
+  private ServerDirectory listeningTo(SparkContext spark) {
     spark.addSparkListener(
         new SparkListener() {
           @Override
           public void onExecutorRemoved(SparkListenerExecutorRemoved removed) {
             synchronized (ServerDirectory.this) {
               servers.remove(removed.executorId());
+              lost.add(removed.executorId());
             }
           }
         });
-    return Map.of();
+    return this;
   }
 
   @Override
@@ -73,7 +120,9 @@ public final class ServerDirectory implements DriverPlugin {
     if (parts.length != 2) {
       throw new IllegalArgumentException("expected 'id host:port', got '" + entry + "'");
     }
-    servers.put(parts[0], Address.parse(parts[1]));
+    if (!lost.contains(parts[0])) {
+      servers.put(parts[0], Address.parse(parts[1]));
+    }
     notifyAll();
     return "registered";
   }
@@ -99,6 +148,16 @@ public final class ServerDirectory implements DriverPlugin {
    */
   public List<Address> await(SparkContext spark, int wanted, int required, Duration maxWait)
       throws InterruptedException {
+    if (this != current) {
+      startMissing(spark);
+      return await(
+          () -> required,
+          maxWait,
+          () -> {
+            request(spark, required);
+            startMissing(spark);
+          });
+    }
     // Counted again while it waits, because one may be lost. The driver is among them.
     IntSupplier executors = () -> Math.max(1, spark.statusTracker().getExecutorInfos().length - 1);
     return spark.isLocal()
@@ -140,19 +199,27 @@ public final class ServerDirectory implements DriverPlugin {
    * @param everySecond done while it waits
    * @throws IllegalStateException if there are fewer after {@code maxWait}
    */
-  synchronized List<Address> await(IntSupplier enough, Duration maxWait, Runnable everySecond)
+  List<Address> await(IntSupplier enough, Duration maxWait, Runnable everySecond)
       throws InterruptedException {
     long deadline = System.nanoTime() + maxWait.toNanos();
-    while (servers.size() < enough.getAsInt()) {
+    while (true) {
       long left = deadline - System.nanoTime();
-      if (left <= 0) {
-        throw new IllegalStateException(
-            "waited %d s for %d executors with a parameter server, only %d registered: %s"
-                .formatted(maxWait.toSeconds(), enough.getAsInt(), servers.size(), servers));
+      synchronized (this) {
+        if (servers.size() >= enough.getAsInt()) {
+          return servers();
+        }
+        if (left <= 0) {
+          throw new IllegalStateException(
+              "waited %d s for %d executors with a parameter server, only %d registered: %s"
+                  .formatted(maxWait.toSeconds(), enough.getAsInt(), servers.size(), servers));
+        }
       }
-      everySecond.run();
-      TimeUnit.NANOSECONDS.timedWait(this, Math.min(left, SECOND_NANOS));
+      everySecond.run(); // Can run a job, during which the listener needs the lock.
+      synchronized (this) {
+        if (servers.size() < enough.getAsInt()) {
+          TimeUnit.NANOSECONDS.timedWait(this, Math.min(left, SECOND_NANOS));
+        }
+      }
     }
-    return List.copyOf(servers.values());
   }
 }

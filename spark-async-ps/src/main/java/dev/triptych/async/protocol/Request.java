@@ -1,5 +1,6 @@
 package dev.triptych.async.protocol;
 
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -78,7 +79,12 @@ public sealed interface Request {
 
     @Override
     public Push exact() {
-      return with(gradient.plain());
+      if (gradient.selection().format() == ValueFormat.FLOAT64) {
+        return this;
+      }
+      double[] rounded = gradient.values().clone();
+      gradient.selection().format().round(rounded, 0, rounded.length);
+      return Arrays.equals(rounded, gradient.values()) ? this : with(gradient.plain());
     }
   }
 

@@ -204,6 +204,12 @@ public record AsyncSettings(
         run, placement, consistency, traffic, delayRule, other, transport, sink, progressInterval);
   }
 
+  /** Returns the same settings with other shards. */
+  public AsyncSettings withPlacement(ShardPlacement other) {
+    return new AsyncSettings(
+        run, other, consistency, traffic, delayRule, durability, transport, sink, progressInterval);
+  }
+
   /** The same settings with another transport. */
   public AsyncSettings withTransport(Transport other) {
     return new AsyncSettings(

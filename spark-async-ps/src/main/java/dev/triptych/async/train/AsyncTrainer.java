@@ -2,7 +2,6 @@ package dev.triptych.async.train;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
@@ -12,6 +11,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.worker.TaskSlots;
 import java.util.List;
 import org.apache.spark.SparkContext;
@@ -35,8 +35,7 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
   private static final int MAX_OPEN_ATTEMPTS = 4;
 
   /**
-   * @throws InvalidInputException if settings and data do not fit together, or the executors run
-   *     without the plugin
+   * @throws InvalidInputException if settings and data do not fit together
    * @throws IllegalStateException if a task fails for good or nothing moves for longer than {@code
    *     maxWait}; says whom it waited for
    */
@@ -70,22 +69,53 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
           return new AsyncRun(data, settings, progress, format, memory).train();
         }
       }
-      for (int attempt = 1; ; attempt++) {
-        RunServers servers = new RunServers(spark, settings, objective.model().numParameters());
-        try (servers;
-            ServedParameters served =
-                new ServedParameters(objective, data, settings, format, servers)) {
-          return new AsyncRun(data, settings, progress, format, served).train();
-        } catch (ParameterServerException | IllegalStateException e) {
-          if (attempt == MAX_OPEN_ATTEMPTS || !servers.wasLostBeforeTraining()) {
-            throw e;
-          }
-          LOG.warn("opening the run again: {}", e.getMessage());
-        }
-      }
+      return onServers(objective, data, settings, progress, format);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while training", e);
+    }
+  }
+
+  /** A run that has lost a shard starts again, from its latest checkpoint if it has written one. */
+  private static Outcome onServers(
+      Objective objective,
+      TrainingData data,
+      AsyncSettings first,
+      ProgressListener progress,
+      PushFormat format)
+      throws InterruptedException {
+    SparkContext spark = data.blocks().context();
+    AsyncSettings settings = first;
+    for (int attempt = 1; ; attempt++) {
+      RunServers servers =
+          new RunServers(
+              spark,
+              settings,
+              objective.model().numParameters(),
+              ServedParameters.order(objective.model(), settings, spark));
+      try (servers;
+          ServedParameters served =
+              new ServedParameters(objective, data, settings, format, servers)) {
+        try {
+          Outcome outcome = new AsyncRun(data, settings, progress, format, served).train();
+          return attempt == 1
+              ? outcome
+              : new Outcome(
+                  outcome.run.withSetting("restarts", String.valueOf(attempt - 1)),
+                  outcome.shards,
+                  outcome.acknowledged);
+        } catch (RuntimeException e) {
+          if (attempt == MAX_OPEN_ATTEMPTS || !servers.mayReopen()) {
+            throw e;
+          }
+          LOG.warn("opening the run again: {}", e.getMessage());
+          settings = served.settingsOfRestart();
+        }
+      }
+      Validator validator = progress.validator();
+      if (validator != null) {
+        validator.restart();
+      }
     }
   }
 

@@ -6,9 +6,7 @@ import dev.triptych.core.OptionName;
 public enum Deployment implements OptionName {
   /** All shards in the driver's process. */
   DRIVER,
-  /**
-   * Shards spread over the executors, which run {@link dev.triptych.async.plugin.TriptychPlugin}.
-   */
+  /** Shards spread over the executors, whose servers start on demand or as a Spark plugin. */
   EXECUTORS,
   /** Shards spread over server processes of their own, {@code bin/triptych server}. */
   STANDALONE;

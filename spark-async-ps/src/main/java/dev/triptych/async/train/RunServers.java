@@ -12,8 +12,7 @@ import dev.triptych.async.protocol.Answer.Rejected;
 import dev.triptych.async.protocol.Message;
 import dev.triptych.async.replica.Timeouts;
 import dev.triptych.async.server.ParameterServer;
-import dev.triptych.core.InvalidInputException;
-import dev.triptych.core.Setting;
+import dev.triptych.core.model.Interleaving;
 import dev.triptych.spark.rdd.Decommissioning;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Endpoint;
@@ -42,6 +41,8 @@ public final class RunServers implements AutoCloseable {
   private final ShardPlacement placement;
   private final Durability durability;
   private final Duration maxWait;
+  // Null unless the servers are in executors.
+  private final @Nullable ServerDirectory directory;
   // Of each shard, as far as there are servers.
   private final int replicas;
   // All that there were at the beginning; more than one for each shard where there are many.
@@ -61,11 +62,22 @@ public final class RunServers implements AutoCloseable {
    */
   public RunServers(SparkContext spark, AsyncSettings settings, int numParameters)
       throws InterruptedException {
+    this(spark, settings, numParameters, null);
+  }
+
+  RunServers(
+      SparkContext spark, AsyncSettings settings, int numParameters, @Nullable Interleaving order)
+      throws InterruptedException {
     this.spark = spark;
     placement = settings.placement();
     durability = settings.durability();
     maxWait = settings.run().maxWait();
-    boolean here = placement.deployment() == Deployment.DRIVER;
+    directory =
+        placement.deployment() == Deployment.EXECUTORS
+                && (!spark.isLocal() || ServerDirectory.current() != null)
+            ? ServerDirectory.of(spark)
+            : null;
+    boolean here = directory == null && placement.deployment() != Deployment.STANDALONE;
     List<Address> others = here ? List.of() : others(spark);
     int numServers = here ? 1 : others.size();
     require(
@@ -76,7 +88,8 @@ public final class RunServers implements AutoCloseable {
         numServers);
     boolean backsUp =
         wantsBackups(spark)
-            && backupsFit(settings, numParameters, numServers, spark.executorMemory());
+            && (placement.isPlanned()
+                || backupsFit(settings, numParameters, numServers, spark.executorMemory()));
     if (wantsBackups(spark) && !backsUp) {
       LOG.warn(
           "the shards have no backups, which might not fit in the executors' memory, so losing an"
@@ -95,15 +108,20 @@ public final class RunServers implements AutoCloseable {
             IntStream.range(0, placement.shards())
                 .mapToObj(shard -> servers.get(shard % servers.size()))
                 .toList(),
-            here ? null : endpoint.address());
+            here ? null : endpoint.address(),
+            order);
     client = new DriverClient(endpoint, location, maxWait);
   }
 
-  /** Dynamic allocation may remove an executor before the backup of its shards is ready. */
+  /**
+   * Dynamic allocation may remove an executor before the backup of its shards is ready, which only
+   * a planned run survives.
+   */
   private boolean wantsBackups(SparkContext spark) {
     return durability.automaticBackups()
-        && placement.deployment() == Deployment.EXECUTORS
-        && !spark.conf().getBoolean("spark.dynamicAllocation.enabled", false);
+        && directory != null
+        && (placement.isPlanned()
+            || !spark.conf().getBoolean("spark.dynamicAllocation.enabled", false));
   }
 
   /**
@@ -122,16 +140,9 @@ public final class RunServers implements AutoCloseable {
 
   /** The servers outside this process, once as many have come as the run needs. */
   private List<Address> others(SparkContext spark) throws InterruptedException {
-    if (placement.deployment() == Deployment.STANDALONE) {
+    if (directory == null) {
       StandaloneServers.reach(placement.addresses());
       return placement.addresses();
-    }
-    ServerDirectory directory = ServerDirectory.current();
-    if (directory == null) {
-      throw InvalidInputException.of(
-          null,
-          "%s executors needs spark.plugins=dev.triptych.async.plugin.TriptychPlugin",
-          Setting.DEPLOYMENT);
     }
     int wanted = Math.max(placement.shards(), wantsBackups(spark) ? 2 : 1);
     return directory.await(spark, wanted, durability.replicas(), maxWait);
@@ -151,30 +162,33 @@ public final class RunServers implements AutoCloseable {
 
   private boolean hasLostExecutor() {
     RunCoordinator started = coordinator;
-    return placement.deployment() == Deployment.EXECUTORS
+    return directory != null
         && (started == null
             ? !present().containsAll(location.servers())
             : started.failure() != null);
   }
 
-  /** Whether an executor with a shard was lost before training, so the run can be opened anew. */
-  boolean wasLostBeforeTraining() {
-    return !isTraining && hasLostExecutor();
+  /** Returns true if an executor was lost with a shard, and the run should be opened anew. */
+  boolean mayReopen() {
+    return (!isTraining || placement.isPlanned()) && hasLostExecutor();
+  }
+
+  /** Starts servers in new executors, which then get shards and backups; can be a Spark job. */
+  void recruit() {
+    if (directory != null) {
+      directory.startMissing(spark);
+    }
   }
 
   /** The servers that a run may use now; executors come and go. */
   private List<Address> present() {
-    ServerDirectory directory = ServerDirectory.current();
-    return placement.deployment() == Deployment.EXECUTORS && directory != null
+    return directory != null
         ? directory.servers()
         : Stream.concat(placement.addresses().stream(), placement.spares().stream()).toList();
   }
 
   private List<Address> decommissioning() {
-    ServerDirectory directory = ServerDirectory.current();
-    return placement.deployment() == Deployment.EXECUTORS && directory != null
-        ? directory.serversOf(Decommissioning.executors(spark))
-        : List.of();
+    return directory != null ? directory.serversOf(Decommissioning.executors(spark)) : List.of();
   }
 
   /** Where the shards were opened; for the workers. */

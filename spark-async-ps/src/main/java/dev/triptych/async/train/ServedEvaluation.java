@@ -5,6 +5,7 @@ import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.protocol.SnapshotSummary;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.RowParts;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
@@ -12,20 +13,24 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.evaluate.TestMetric;
+import dev.triptych.spark.rdd.Broadcasts;
+import dev.triptych.spark.rdd.PerExecutor;
 import dev.triptych.spark.transport.Endpoint;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.function.FlatMapFunction;
+import org.apache.spark.broadcast.Broadcast;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Evaluates snapshots where they are: every task asks the servers for the weights of the features
- * that its own blocks store, the servers tell the penalty, and only sums come to the driver. Off
- * the training clock, as {@link dev.triptych.spark.evaluate.SnapshotEvaluator}, which broadcasts
- * whole vectors.
+ * that its own blocks store, or every executor for all, the servers tell the penalty, and only sums
+ * come to the driver. Off the training clock, as {@link
+ * dev.triptych.spark.evaluate.SnapshotEvaluator}, which broadcasts whole vectors.
  */
 final class ServedEvaluation {
   private ServedEvaluation() {}
@@ -42,24 +47,31 @@ final class ServedEvaluation {
       DriverClient driver,
       RunLocation location,
       Duration maxWait,
-      List<SnapshotSummary> snapshots)
+      List<SnapshotSummary> snapshots,
+      boolean isSparse)
       throws InterruptedException {
     long[] versions = snapshots.stream().mapToLong(SnapshotSummary::version).toArray();
     Model model = objective.model();
-    int count = versions.length;
+
     double[] losses =
         SnapshotEvaluator.inPasses(
             snapshots,
-            Math.min(
-                model.numParameters(),
-                data.numStored() / data.numWorkers() * model.parametersPerFeature()),
+            isSparse
+                ? Math.min(
+                    model.numParameters(),
+                    data.numStored() / data.numWorkers() * model.parametersPerFeature())
+                : model.numParameters(),
             some -> {
-              long[] own = some.stream().mapToLong(SnapshotSummary::version).toArray();
-              return SnapshotEvaluator.total(
-                  data.compact()
-                      .mapPartitions(
-                          new Sums(location, objective.lossOf(model), null, own, maxWait)),
-                  own.length);
+              Sums sums =
+                  new Sums(
+                      location,
+                      objective.lossOf(model),
+                      null,
+                      some.stream().mapToLong(SnapshotSummary::version).toArray(),
+                      maxWait);
+              return isSparse
+                  ? sums.total(data.compact())
+                  : sums.totalAtAllWeights(data.blocksByCore());
             });
     JavaRDD<ExampleBlock> test = data.test();
     TestMetric metric = TestMetric.of(model.labelKind());
@@ -68,7 +80,8 @@ final class ServedEvaluation {
     if (test != null) {
       numTestRows = test.map(block -> (long) block.numRows()).reduce(Long::sum);
       Sums ofTest = new Sums(location, objective.lossOf(model), metric, versions, maxWait);
-      metrics = SnapshotEvaluator.total(test.map(CompactBlock::of).mapPartitions(ofTest), count);
+      metrics =
+          isSparse ? ofTest.total(test.map(CompactBlock::of)) : ofTest.totalAtAllWeights(test);
     }
     List<TracePoint> trace = new ArrayList<>();
     for (int i = 0; i < versions.length; i++) {
@@ -101,6 +114,62 @@ final class ServedEvaluation {
       long[] versions,
       Duration maxWait)
       implements FlatMapFunction<Iterator<CompactBlock>, double[]> {
+    double[] total(JavaRDD<CompactBlock> blocks) {
+      return SnapshotEvaluator.total(blocks.mapPartitions(this), versions.length);
+    }
+
+    double[] totalAtAllWeights(JavaRDD<ExampleBlock> blocks) {
+      Broadcast<PerExecutor<double[][]>> pulled = PerExecutor.broadcast(blocks.context());
+      JavaRDD<double[]> parts =
+          blocks.map(
+              block ->
+                  Arrays.stream(pulled.value().get(this::pullAll))
+                      .mapToDouble(weights -> sum(loss.model(), block, weights))
+                      .toArray());
+      return Broadcasts.destroyAfter(pulled, () -> SnapshotEvaluator.total(parts, versions.length));
+    }
+
+    private double[][] pullAll() throws InterruptedException {
+      try (Endpoint endpoint = Endpoint.open("evaluation of an asynchronous run")) {
+        DriverClient client = new DriverClient(endpoint, location, maxWait);
+        double[][] all = new double[versions.length][];
+        for (int i = 0; i < all.length; i++) {
+          all[i] = client.weights(versions[i]);
+        }
+        return all;
+      }
+    }
+
+    /** For a worker whose features have more weights than its task should hold. */
+    private void addInParts(CompactBlock block, DriverClient client, double[] sums)
+        throws InterruptedException {
+      Model model = loss.model();
+      ExampleBlock rows = metric == null ? loss.tracedRows(block.rows()) : block.rows();
+      double scale = (double) block.rows().numRows() / Math.max(1, rows.numRows());
+      for (Iterator<CompactBlock> parts = RowParts.of(rows, model.parametersPerFeature());
+          parts.hasNext(); ) {
+        CompactBlock part = parts.next();
+        Model ofPart = model.withNumFeatures(part.features().length);
+        int[] keys =
+            SparseWeights.parameters(
+                model,
+                Arrays.stream(part.features()).map(column -> block.features()[column]).toArray());
+        for (int i = 0; i < versions.length; i++) {
+          double[] weights = client.weights(versions[i], keys);
+          sums[i] +=
+              metric == null
+                  ? scale * ofPart.lossSum(part.rows(), weights)
+                  : metric.sum(ofPart, part.rows(), weights);
+        }
+      }
+    }
+
+    private double sum(Model model, ExampleBlock rows, double[] weights) {
+      return metric == null
+          ? loss.lossOf(model).tracedLossSum(rows, weights)
+          : metric.sum(model, rows, weights);
+    }
+
     @Override
     public Iterator<double[]> call(Iterator<CompactBlock> blocks) throws InterruptedException {
       Model model = loss.model();
@@ -112,6 +181,10 @@ final class ServedEvaluation {
         while (blocks.hasNext()) {
           CompactBlock block = blocks.next();
           ExampleBlock rows = block.rows();
+          if ((long) rows.numFeatures() * model.parametersPerFeature() > RowParts.MAX_WEIGHTS) {
+            addInParts(block, client, sums);
+            continue;
+          }
           Model ofBlock = model.withNumFeatures(rows.numFeatures());
           if (block.features() != features) { // The training blocks of a worker share this array.
             features = block.features();
@@ -121,11 +194,7 @@ final class ServedEvaluation {
             }
           }
           for (int i = 0; i < versions.length; i++) {
-            double[] weights = pulled[i];
-            sums[i] +=
-                metric == null
-                    ? loss.lossOf(ofBlock).tracedLossSum(rows, weights)
-                    : metric.sum(ofBlock, rows, weights);
+            sums[i] += sum(ofBlock, rows, pulled[i]);
           }
         }
       }

@@ -10,6 +10,8 @@ import dev.triptych.async.protocol.SnapshotSummary;
 import dev.triptych.core.Setting;
 import dev.triptych.core.SettingMessage;
 import dev.triptych.core.model.InitialWeights;
+import dev.triptych.core.model.Interleaving;
+import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
@@ -48,6 +50,9 @@ import org.slf4j.LoggerFactory;
  */
 final class ServedParameters implements Parameters {
   private static final Logger LOG = LoggerFactory.getLogger(ServedParameters.class);
+
+  /** The key of a checkpoint whose shards hold an {@link Interleaving} of the weights. */
+  private static final String INTERLEAVED = "interleaved";
 
   private final Objective objective;
   private final TrainingData data;
@@ -90,6 +95,36 @@ final class ServedParameters implements Parameters {
     saved = from == null ? null : directory(Setting.RESUME, from).newest(fingerprint);
   }
 
+  /** Returns the order of the weights on the shards, which a checkpoint fixes. */
+  static @Nullable Interleaving order(Model model, AsyncSettings settings, SparkContext spark) {
+    String from = settings.durability().resumeFrom();
+    ShardPlacement placement = settings.placement();
+    boolean interleaves =
+        from != null
+            ? CheckpointDirectory.newestFingerprint(from, HadoopConf.of(spark))
+                .containsKey(INTERLEAVED)
+            : placement.deployment() == Deployment.EXECUTORS && placement.shards() > 1;
+    return interleaves ? Interleaving.of(model, placement.shards()) : null;
+  }
+
+  AsyncSettings settingsOfRestart() {
+    Durability given = settings.durability();
+    Checkpoints saving = given.checkpoints();
+    return saving == null || checkpointer == null || checkpointer.numWritten() == 0
+        ? settings
+        : settings.withDurability(
+            new Durability(given.replicas(), saving, saving.directory(), given.automaticBackups()));
+  }
+
+  private boolean isOnExecutors() {
+    return settings.placement().deployment() == Deployment.EXECUTORS;
+  }
+
+  /** A run with a target for its objective ends with its last weights instead. */
+  private boolean keepsBest() {
+    return settings.sink() != null || (isOnExecutors() && run.target() == null);
+  }
+
   private SparkContext spark() {
     return data.blocks().context();
   }
@@ -101,6 +136,9 @@ final class ServedParameters implements Parameters {
     words.put("consistency", settings.consistency().toString());
     words.put("delay-rule", settings.delayRule().toString());
     words.put("shards", String.valueOf(settings.placement().shards()));
+    if (servers.location().order() != null) {
+      words.put(INTERLEAVED, "true");
+    }
     return words;
   }
 
@@ -182,6 +220,7 @@ final class ServedParameters implements Parameters {
 
   @Override
   public List<List<WorkerTally>> runWorkers(Supervisor supervisor) throws InterruptedException {
+    servers.recruit();
     if (run.steps().local() == null) {
       return runWorkers(supervisor, null);
     }
@@ -263,9 +302,9 @@ final class ServedParameters implements Parameters {
   @Override
   public List<TracePoint> evaluateAfter(long updates) throws InterruptedException {
     List<SnapshotSummary> fresh = client.keepAndList(updates + 1, objective.model().numPenalized());
-    if (sparse) {
+    if (sparse || isOnExecutors()) {
       return ServedEvaluation.trace(
-          objective, data, client, servers.location(), run.maxWait(), fresh);
+          objective, data, client, servers.location(), run.maxWait(), fresh, sparse);
     }
     return evaluate(client, fresh, objective, data);
   }
@@ -312,7 +351,7 @@ final class ServedParameters implements Parameters {
 
   @Override
   public boolean validate(Validator validator, TracePoint point) throws InterruptedException {
-    return settings.sink() == null
+    return !keepsBest()
         ? Parameters.super.validate(validator, point)
         : validator.check(
             point.progress(),
@@ -324,7 +363,7 @@ final class ServedParameters implements Parameters {
   public long select(Validator validator, long updates) throws InterruptedException {
     long best = validator.bestUpdates();
     client.dropSnapshots(updates, best);
-    return settings.sink() == null || best < 0 ? updates : best;
+    return !keepsBest() || best < 0 ? updates : best;
   }
 
   @Override

@@ -12,9 +12,22 @@ import java.util.List;
  * @param addresses of the server processes of {@link Deployment#STANDALONE}, else none
  * @param spares server processes that need not be there yet: they get shards and backups when they
  *     come
+ * @param isPlanned whether the planner chooses the shards and their deployment. The run then starts
+ *     again if it loses a shard
  */
 public record ShardPlacement(
-    int shards, Deployment deployment, List<Address> addresses, List<Address> spares) {
+    int shards,
+    Deployment deployment,
+    List<Address> addresses,
+    List<Address> spares,
+    boolean isPlanned) {
+
+  /** Creates a placement that the user has chosen. */
+  public ShardPlacement(
+      int shards, Deployment deployment, List<Address> addresses, List<Address> spares) {
+    this(shards, deployment, addresses, spares, false);
+  }
+
   public ShardPlacement {
     addresses = List.copyOf(addresses);
     spares = List.copyOf(spares);
@@ -29,5 +42,15 @@ public record ShardPlacement(
   /** On server processes of their own, one shard on each. */
   public static ShardPlacement standalone(List<Address> addresses) {
     return new ShardPlacement(addresses.size(), Deployment.STANDALONE, addresses, List.of());
+  }
+
+  /** Returns the default, which is one shard in the driver until a plan replaces it. */
+  public static ShardPlacement planned() {
+    return planned(1, Deployment.DRIVER);
+  }
+
+  /** Returns the placement of a plan. */
+  public static ShardPlacement planned(int shards, Deployment deployment) {
+    return new ShardPlacement(shards, deployment, List.of(), List.of(), true);
   }
 }

@@ -14,6 +14,7 @@ import dev.triptych.async.worker.Traffic;
 import dev.triptych.async.worker.WorkerLoop;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.CompactBlock;
+import dev.triptych.core.model.Interleaving;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.timeline.Activity;
@@ -95,11 +96,12 @@ record WorkerTask(
     LOG.trace("worker {}, attempt {}: starting at step {}", worker.index(), attempt, firstStep);
     ReplicaRounds rounds =
         stores == null ? null : new ReplicaRounds(objective, run, worker, stores);
+    LongFunction<MiniBatch> batches =
+        rounds != null ? rounds : miniBatches(objective, run, traffic, numRows, worker, sampler);
+    Interleaving order = location.order();
     WorkerLoop loop =
         new WorkerLoop(
-            rounds != null
-                ? rounds
-                : miniBatches(objective, run, traffic, numRows, worker, sampler),
+            order == null ? batches : new InterleavedBatches(batches, order),
             firstStep,
             servers,
             balanced ? worker.numWorkers() : 0);

@@ -10,6 +10,7 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.SquaredLoss;
+import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.AdaGrad;
@@ -33,6 +34,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -252,19 +254,25 @@ class AsyncTrainerIT {
   }
 
   @Test
-  void executorsWithoutThePluginAreRefused() {
-    RunSettings run = Problems.settings(2, 1, 10, 0.1, new Sgd());
-    AsyncSettings settings = AsyncSettings.of(run, 1, Deployment.EXECUTORS, Consistency.asp());
-    assertThatThrownBy(
-            () ->
-                new AsyncTrainer()
-                    .train(
-                        LOGISTIC,
-                        Problems.data(SparkSessions.local2Context(), Problems.logistic(2, 20)),
-                        settings,
-                        ProgressListener.SILENT))
-        .isInstanceOf(InvalidInputException.class)
-        .hasMessageContaining("spark.plugins");
+  void inLocalModeTheExecutorNeedsNoPluginAndInterleavingChangesNoBit() {
+    RunSettings run = Problems.settings(2, 2, 10, 0.1, new Sgd());
+    Objective machine =
+        new Objective(
+            new FactorizationMachine(new LogisticLoss(), Problems.FEATURES, 2, 0.1), 1e-2);
+    List<TrainingRun> runs =
+        Stream.of(Deployment.DRIVER, Deployment.EXECUTORS)
+            .map(
+                deployment ->
+                    new AsyncTrainer()
+                        .train(
+                            machine,
+                            Problems.data(SparkSessions.local2Context(), Problems.logistic(2, 20)),
+                            AsyncSettings.of(run, 3, deployment, Consistency.bsp()),
+                            ProgressListener.SILENT))
+            .toList();
+
+    assertThat(runs.get(1).weights()).containsExactly(runs.get(0).weights());
+    assertThat(runs.get(1).finalObjective()).isCloseTo(runs.get(0).finalObjective(), within(1e-12));
   }
 
   private static AsyncTrainer.Outcome train(

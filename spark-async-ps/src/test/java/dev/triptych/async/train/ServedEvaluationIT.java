@@ -2,6 +2,7 @@ package dev.triptych.async.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.ParameterClient;
@@ -13,8 +14,10 @@ import dev.triptych.async.protocol.SnapshotSummary;
 import dev.triptych.async.server.ParameterServer;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.core.optimizer.StepSize;
@@ -31,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -42,13 +46,28 @@ class ServedEvaluationIT {
 
   @Test
   void evaluatingAtTheServersGivesTheObjectivesAndMetricsOfWholeVectors() throws Exception {
+    compare(new LinearModel(new LogisticLoss(), FEATURES, true), 60, true);
+  }
+
+  @Test
+  void soDoesPullingAllWeightsOnce() throws Exception {
+    compare(new LinearModel(new LogisticLoss(), FEATURES, true), 60, false);
+  }
+
+  @Test
+  @Tag("drill")
+  void soDoesPullingManyWeightsInParts() throws Exception {
+    compare(new FactorizationMachine(new LogisticLoss(), FEATURES, 850, 0.1), 600, true);
+  }
+
+  private static void compare(Model model, int rowsPerWorker, boolean isSparse) throws Exception {
     JavaSparkContext spark = SparkSessions.local2Context();
-    List<ExampleBlock> blocks = Problems.sparseLogistic(3, 60, FEATURES, 10);
+    List<ExampleBlock> blocks = Problems.sparseLogistic(3, rowsPerWorker, FEATURES, 10);
     TrainingData data =
         Problems.data(spark, blocks)
             .withTest(
                 spark.parallelize(Problems.sparseLogistic(2, 30, FEATURES, 20).subList(1, 2), 1));
-    Objective objective = new Objective(new LinearModel(new LogisticLoss(), FEATURES, true), 0.01);
+    Objective objective = new Objective(model, 0.01);
     int numParameters = objective.model().numParameters();
     try (ParameterServer server = ParameterServer.start("server of a test", 1);
         Endpoint endpoint = Endpoint.open("test", 1, (request, reply) -> reply.failure("no"))) {
@@ -60,7 +79,7 @@ class ServedEvaluationIT {
 
       List<SnapshotSummary> kept = control.keepAndList(0, objective.model().numPenalized());
       List<TracePoint> served =
-          ServedEvaluation.trace(objective, data, control, location, MAX_WAIT, kept);
+          ServedEvaluation.trace(objective, data, control, location, MAX_WAIT, kept, isSparse);
 
       List<Snapshot> whole = whole(control, kept);
       List<TracePoint> expected = SnapshotEvaluator.trace(objective, data, whole);
@@ -69,7 +88,7 @@ class ServedEvaluationIT {
         assertThat(served.get(i).updates()).isEqualTo(i);
         assertThat(served.get(i).objective())
             .as("seed %d, update %d", Problems.SEED, i)
-            .isCloseTo(expected.get(i).objective(), within(1e-12));
+            .isCloseTo(expected.get(i).objective(), withinPercentage(1e-9));
         assertThat(served.get(i).testMetric()).isEqualTo(expected.get(i).testMetric());
       }
       assertThat(served.get(0).objective()).isCloseTo(Math.log(2), within(1e-12));

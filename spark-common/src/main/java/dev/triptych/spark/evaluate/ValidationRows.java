@@ -2,6 +2,7 @@ package dev.triptych.spark.evaluate;
 
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.RowParts;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.LabelSums;
 import dev.triptych.core.metrics.Validation;
@@ -75,24 +76,30 @@ public final class ValidationRows implements AutoCloseable {
   /** Evaluates weights; a Spark job unless the rows are on the driver. */
   public Validation evaluate(Model model, double[] weights) {
     if (local != null) {
-      return sum(model, (sums, block) -> sums.add(model, block, weights));
+      return sum(model, local, (sums, block) -> sums.add(model, block, weights));
     }
     Broadcast<double[]> shared =
         JavaSparkContext.fromSparkContext(cached.context()).broadcast(weights);
     return Broadcasts.destroyAfter(
-        shared, () -> sum(model, (sums, block) -> sums.add(model, block, shared.value())));
+        shared, () -> sum(model, null, (sums, block) -> sums.add(model, block, shared.value())));
   }
 
-  /** Reads only the weights of the features that each block stores. */
+  /**
+   * Reads only the weights of the features that each block stores; on a cluster, in a Spark job.
+   */
   Validation evaluate(Model model, WeightSource weights) {
     return sum(
         model,
+        cached.context().isLocal() ? local : null,
         (sums, block) -> {
-          CompactBlock rows = CompactBlock.of(block.withLayout(block.numFeatures(), false));
-          sums.add(
-              model.withNumFeatures(rows.features().length),
-              rows.rows(),
-              weights.read(SparseWeights.parameters(model, rows.features())));
+          for (Iterator<CompactBlock> parts = RowParts.of(block, model.parametersPerFeature());
+              parts.hasNext(); ) {
+            CompactBlock rows = parts.next();
+            sums.add(
+                model.withNumFeatures(rows.features().length),
+                rows.rows(),
+                weights.read(SparseWeights.parameters(model, rows.features())));
+          }
         });
   }
 
@@ -111,10 +118,10 @@ public final class ValidationRows implements AutoCloseable {
     return blocks.aggregate(new LabelSums(kind), LabelSums::add, LabelSums::merge);
   }
 
-  private Validation sum(Model model, Term term) {
+  private Validation sum(Model model, @Nullable List<ExampleBlock> onDriver, Term term) {
     LabelKind kind = model.labelKind();
-    if (local != null) {
-      return sum(kind, term, local.iterator()).result();
+    if (onDriver != null) {
+      return sum(kind, term, onDriver.iterator()).result();
     }
     JavaRDD<ValidationSums> parts =
         cached.mapPartitions(blocks -> List.of(sum(kind, term, blocks)).iterator());

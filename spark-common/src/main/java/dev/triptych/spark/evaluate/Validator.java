@@ -93,6 +93,15 @@ public final class Validator {
     bestUpdates = EARLIER_PHASE;
   }
 
+  /** Forgets the checks of a run that starts again, and the best weights if only it had them. */
+  public synchronized void restart() {
+    begin(phase, patience);
+    if (bestWeights == null) {
+      bestLoss = Double.POSITIVE_INFINITY;
+      hasReachedTarget = false;
+    }
+  }
+
   /** Validates weights, and returns true if the run should stop. */
   public synchronized boolean check(Progress at, double[] weights) {
     if (record(at, evaluate(weights))) {

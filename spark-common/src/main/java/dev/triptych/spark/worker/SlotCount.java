@@ -2,8 +2,8 @@ package dev.triptych.spark.worker;
 
 import dev.triptych.spark.rdd.Placement;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.apache.spark.SparkContext;
 import org.apache.spark.resource.ResourceProfile;
 import org.apache.spark.scheduler.HealthTracker;
@@ -16,9 +16,9 @@ import scala.jdk.javaapi.CollectionConverters;
  * The task slots of executors that have the default resource profile and are neither
  * decommissioning nor excluded. Read from the scheduler, because the status tracker lags behind.
  *
- * @param executors their locations; none in local mode
+ * @param executors their locations by ID; none in local mode
  */
-record SlotCount(int total, int free, List<String> executors) {
+record SlotCount(int total, int free, Map<String, String> executors) {
   static SlotCount of(SparkContext spark) {
     ResourceProfile profile = spark.resourceProfileManager().defaultResourceProfile();
     TaskSchedulerImpl scheduler = (TaskSchedulerImpl) spark.taskScheduler();
@@ -26,7 +26,7 @@ record SlotCount(int total, int free, List<String> executors) {
     synchronized (scheduler) {
       Map<String, Object> running =
           new HashMap<>(CollectionConverters.asJava(scheduler.runningTasksByExecutors()));
-      List<String> executors = List.of();
+      Map<String, String> executors = new TreeMap<>();
       int total = spark.maxNumConcurrentTasks(profile);
       if (spark.schedulerBackend() instanceof CoarseGrainedSchedulerBackend backend) {
         Map<String, ExecutorData> usable = activeExecutors(backend, profile);
@@ -37,11 +37,8 @@ record SlotCount(int total, int free, List<String> executors) {
           total = (int) (total * cores(usable) / activeCores);
         }
         running.keySet().retainAll(usable.keySet());
-        executors =
-            usable.entrySet().stream()
-                .map(each -> Placement.location(each.getValue().executorHost(), each.getKey()))
-                .sorted()
-                .toList();
+        usable.forEach(
+            (id, data) -> executors.put(id, Placement.location(data.executorHost(), id)));
       }
       int busy = running.values().stream().mapToInt(tasks -> (Integer) tasks).sum();
       return new SlotCount(total, Math.max(0, total - busy), executors);

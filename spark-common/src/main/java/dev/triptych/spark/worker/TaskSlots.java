@@ -4,9 +4,11 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Resources;
+import dev.triptych.spark.rdd.PiecewiseCollect;
 import dev.triptych.spark.rdd.Placement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
@@ -131,6 +133,11 @@ public final class TaskSlots {
     return SlotCount.of(spark).total();
   }
 
+  /** Returns the preferred location of each executor that accepts our tasks, by its ID. */
+  public static Map<String, String> executors(SparkContext spark) {
+    return SlotCount.of(spark).executors();
+  }
+
   /** Describes the cluster to the planner. */
   public static Resources resources(SparkContext spark, int numSlots) {
     SlotCount slots = SlotCount.of(spark);
@@ -151,7 +158,8 @@ public final class TaskSlots {
         numExecutors,
         Math.max(1, slots.total() / numExecutors),
         spark.isLocal() ? heap : (long) spark.executorMemory() << 20,
-        gigabits / 8e-9);
+        gigabits / 8e-9,
+        PiecewiseCollect.maxResultBytes(spark));
   }
 
   /**
@@ -160,7 +168,8 @@ public final class TaskSlots {
    * @param replicas null to leave the placement to Spark
    */
   public static <T> JavaRDD<T> placed(JavaRDD<T> rdd, @Nullable Replicas replicas) {
-    List<String> executors = replicas == null ? List.of() : SlotCount.of(rdd.context()).executors();
+    List<String> executors =
+        replicas == null ? List.of() : executors(rdd.context()).values().stream().sorted().toList();
     if (replicas == null || executors.isEmpty()) {
       return rdd;
     }

@@ -1,7 +1,9 @@
 package dev.triptych.ml.training;
 
 import dev.triptych.async.train.AsyncSettings;
+import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Durability;
+import dev.triptych.async.train.ShardPlacement;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
@@ -9,6 +11,9 @@ import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Resources;
+import dev.triptych.core.plan.ServerPlan;
+import dev.triptych.core.plan.Workload;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.TrainingRun;
@@ -91,6 +96,26 @@ record ModeRunner(
     return new ModeRunner(method, checkpoints, null, null);
   }
 
+  /** Adds the parameter servers to a plan, unless the user has placed them. */
+  Plan placed(
+      Plan plan,
+      Workload work,
+      Resources resources,
+      RunSettings run,
+      @Nullable Integer savedShards) {
+    if (!(method instanceof TrainingMethod.Async async)
+        || plan.request().frontEnd() == Request.FrontEnd.SIMULATE) {
+      return plan;
+    }
+    AsyncSettings settings =
+        async.settings().apply(withPlaceholderSteps(run, plan.request().steps()));
+    return settings.placement().isPlanned()
+        ? plan.with(
+            ServerPlan.of(
+                plan, work, resources, savedShards, settings.durability().automaticBackups()))
+        : plan;
+  }
+
   /** Runs the warm start, if any, and the main run. */
   TrainingRun train(Plan plan, TrainingData data, RunSettings run, ProgressListener progress) {
     Objective objective = plan.tracedObjective();
@@ -114,6 +139,14 @@ record ModeRunner(
     } else if (method instanceof TrainingMethod.Async async) {
       AsyncSettings settings = async.settings().apply(run);
       Durability given = settings.durability();
+      ServerPlan servers = plan.servers();
+      if (servers != null) {
+        settings =
+            settings.withPlacement(
+                ShardPlacement.planned(
+                    servers.numShards(),
+                    plan.hasServersOnExecutors() ? Deployment.EXECUTORS : Deployment.DRIVER));
+      }
       settings =
           settings
               .withTraffic(
@@ -121,7 +154,11 @@ record ModeRunner(
                       .traffic()
                       .withSparseMessages(Objects.requireNonNull(plan.sparseMessages()).value()))
               .withDurability(
-                  new Durability(given.replicas(), saving, resumeFrom, given.automaticBackups()));
+                  new Durability(
+                      given.replicas(),
+                      saving,
+                      resumeFrom,
+                      servers == null ? given.automaticBackups() : servers.hasBackups().value()));
       return async.trainer().train(objective, data, settings, progress);
     }
     TrainingMethod.Gossip gossip = (TrainingMethod.Gossip) method;

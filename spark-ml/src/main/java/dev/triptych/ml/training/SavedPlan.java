@@ -112,6 +112,11 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
             word.contains("splits-rows=true"));
   }
 
+  /** Returns null unless the checkpoint is one of parameter servers. */
+  @Nullable Integer numShards() {
+    return manifest.containsKey("shards") ? Integer.valueOf(manifest.get("shards")) : null;
+  }
+
   /** Replicas and workers cannot continue each other's state. */
   void checkReplicas(Layout layout) {
     boolean wereReplicas = manifest.containsKey(LocalSteps.CORES);

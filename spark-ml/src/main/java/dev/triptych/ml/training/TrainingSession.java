@@ -16,6 +16,7 @@ import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Planner;
 import dev.triptych.core.plan.Preparation;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.Safeguards;
 import dev.triptych.core.plan.Workload;
 import dev.triptych.core.training.Budget;
@@ -200,18 +201,19 @@ public final class TrainingSession implements AutoCloseable {
             ? load(tracedTest, variables.preparation, "test")
             : null;
     Prepared problem = prepare(request, variables.rows, variables.preparation);
+    Resources resources = TaskSlots.resources(spark, TaskSlots.now(spark));
     Plan plan =
         Planner.plan(
             safeguards,
             variables.preparation,
             problem.work,
-            TaskSlots.resources(spark, TaskSlots.now(spark)),
+            resources,
             saved.steps(),
             validation == null ? null : validation.size());
     // Long-running synchronous tasks leave no slot to evaluate rows elsewhere.
     boolean isTraced = test != null && test.size().fitsDriver() && test.size().numRows() > 0;
     return new PlannedRun(
-        plan,
+        mode.placed(plan, problem.work, resources, settings, saved.numShards()),
         problem.data,
         validation,
         isTraced ? test : null,

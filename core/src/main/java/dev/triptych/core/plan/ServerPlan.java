@@ -1,0 +1,123 @@
+package dev.triptych.core.plan;
+
+import static dev.triptych.core.InvalidInputException.require;
+import static dev.triptych.core.plan.Choice.text;
+
+import dev.triptych.core.training.Decision;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where the parameter servers of a run live, unless the user has chosen.
+ *
+ * @param hasBackups whether each shard has a copy on another executor
+ * @param serverBytes on the driver, or on each executor
+ */
+public record ServerPlan(
+    Choice<Boolean> areOnExecutors, int numShards, Choice<Boolean> hasBackups, double serverBytes) {
+
+  /** The share of its process's heap that a server may take. */
+  private static final double HEAP_SHARE = 0.5;
+
+  /** The best snapshot and the latest two. */
+  private static final int SNAPSHOTS = 3;
+
+  /** A server holds a shard and a backup, and after a loss both again, as state in transit. */
+  private static final int SHARDS_WITH_BACKUPS = 4;
+
+  /** The key and both values of a weight in a sparse push and pull. */
+  private static final int SPARSE_BYTES = 17;
+
+  /**
+   * Plans the servers of an async plan.
+   *
+   * @param savedShards null unless the run resumes a checkpoint
+   * @param mayBackUp false if the user has asked for no backups
+   * @throws dev.triptych.core.InvalidInputException if the model fits neither place
+   */
+  public static ServerPlan of(
+      Plan plan,
+      Workload work,
+      Resources resources,
+      @Nullable Integer savedShards,
+      boolean mayBackUp) {
+    int numExecutors = resources.numExecutors();
+    int state = 1 + plan.trainerSteps().optimizer().numStateVectors();
+    // Servers allocate only the pages that are used, and just estimators drop unused features.
+    boolean usesAll =
+        plan.request().frontEnd() == Request.FrontEnd.ESTIMATOR
+            || !plan.family().has(ModelFamily.Trait.LINEAR);
+    double vector = Double.BYTES * (double) work.numWeights();
+    double bytes = (state + SNAPSHOTS) * vector;
+    double onDriver = HEAP_SHARE * (double) resources.driverHeapBytes();
+    double onExecutor = HEAP_SHARE * (double) resources.executorHeapBytes();
+    Choice<Boolean> place =
+        resources.isLocal()
+            ? new Choice<>(false, "")
+            : bytes > onDriver && numExecutors * onExecutor > onDriver
+                ? new Choice<>(true, "the driver's heap is too small")
+                : isLinkTheLimit(plan, work, resources)
+                    ? new Choice<>(true, "the driver's link would be the limit")
+                    : new Choice<>(false, "its link and heap suffice");
+    int numShards =
+        savedShards != null
+            ? savedShards
+            : place.value() ? Math.min(numExecutors, work.data().numFeatures()) : 1;
+    double share = place.value() ? Math.ceil((double) numShards / numExecutors) / numShards : 1;
+    require(
+        !usesAll || (state + 1) * vector * share <= (place.value() ? onExecutor : onDriver),
+        "the parameter servers cannot hold %,d weights and their optimizer state in half of the heap; raise %s to %dm%s",
+        work.numWeights(),
+        place.value() ? "spark.executor.memory" : "spark.driver.memory",
+        (long) Math.ceil(bytes * share / HEAP_SHARE / (1 << 20)),
+        resources.isLocal() ? "" : ", or add executors");
+    Choice<Boolean> backups =
+        !place.value() || numExecutors == 1 || !mayBackUp
+            ? new Choice<>(false, "")
+            : SHARDS_WITH_BACKUPS * bytes * share <= onExecutor
+                ? new Choice<>(true, "")
+                : new Choice<>(false, "backups would not fit");
+    return new ServerPlan(place, numShards, backups, (backups.value() ? 2 : 1) * bytes * share);
+  }
+
+  private static boolean isLinkTheLimit(Plan plan, Workload work, Resources resources) {
+    ReplicaPlan replicas = plan.replicas();
+    if (replicas != null) {
+      return replicas.replicas().costs().spreadsServers(replicas.count());
+    }
+    DataSummary data = work.data();
+    int batchSize = plan.trainerSteps().batchSize();
+    double rows =
+        batchSize == 0
+            ? (double) data.numRows() / data.numWorkers()
+            : (double) batchSize * plan.request().method().pushEvery();
+    int width = work.objective().model().parametersPerFeature();
+    double bytes =
+        Objects.requireNonNull(plan.sparseMessages()).value()
+            ? SPARSE_BYTES * width * Messages.touchedFeatures(work.sample(), rows)
+            : 2.0 * Double.BYTES * work.numWeights();
+    Layout.Input input =
+        new Layout.Input(
+            new long[] {data.numRows()}, data.numFeatures(), data.numStored(), width, false);
+    return ReplicaCosts.of(plan.request().method().family(), input, resources)
+        .spreadsServers(
+            data.numWorkers(), 1, (double) data.numRows() / data.numWorkers() / rows, bytes);
+  }
+
+  Decision line() {
+    boolean onExecutors = areOnExecutors.value();
+    return new Decision(
+        "Servers",
+        text(
+            "%d %s %s, about %s MB%s",
+            numShards,
+            numShards == 1 ? "shard" : "shards",
+            !onExecutors
+                ? "in the driver"
+                : hasBackups.value() ? "with backups in the executors" : "in the executors",
+            ReplicaPlan.megabytes(serverBytes),
+            onExecutors ? " per executor" : ""),
+        areOnExecutors.reason()
+            + (hasBackups.reason().isEmpty() ? "" : "; " + hasBackups.reason()));
+  }
+}

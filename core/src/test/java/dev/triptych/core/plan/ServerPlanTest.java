@@ -1,0 +1,50 @@
+package dev.triptych.core.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.model.FactorizationMachine;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+class ServerPlanTest {
+
+  private static ServerPlan servers(long numRows, int numFeatures, Resources resources) {
+    return Objects.requireNonNull(
+        new Scenario(Method.Family.SERVER, numRows, numFeatures, 39, Scenario.Values.ONE_HOT)
+            .on(resources)
+            .with(s -> s.model = new FactorizationMachine(new LogisticLoss(), numFeatures, 8, 0.01))
+            .plan()
+            .servers());
+  }
+
+  private static Resources cluster(long driverMb, long executorMb, double link) {
+    return new Resources(false, false, 32, driverMb << 20, 8, 4, executorMb << 20, link);
+  }
+
+  @Test
+  void theServersLeaveTheDriverWhenItsLinkOrItsHeapIsTheLimit() {
+    assertThat(servers(100_000_000, 1 << 20, cluster(8192, 8192, 1e11)).line().toString())
+        .contains("1 shard in the driver");
+    assertThat(servers(50_000, 1 << 10, cluster(8192, 8192, 1e8)).line().toString())
+        .contains("1 shard in the driver");
+    assertThat(servers(100_000_000, 1 << 20, cluster(8192, 8192, 1e8)).line().toString())
+        .contains("8 shards with backups in the executors", "link");
+    assertThat(servers(100_000_000, 1 << 20, cluster(640, 8192, 1e11)).line().toString())
+        .contains("8 shards with backups in the executors", "heap");
+    assertThat(servers(100_000_000, 1 << 22, cluster(640, 1024, 1e11)).line().toString())
+        .contains("8 shards in the executors", "backups would not fit");
+  }
+
+  @Test
+  void aModelThatFitsNowhereIsRefusedWithASizeThatSuffices() {
+    assertThatThrownBy(() -> servers(1_000_000, 1 << 24, cluster(640, 512, 1e9)))
+        .isInstanceOf(InvalidInputException.class)
+        .hasMessageContaining("raise spark.executor.memory to 1729m");
+
+    assertThat(servers(1_000_000, 1 << 24, cluster(640, 1729, 1e9)).serverBytes())
+        .isLessThan((1729 << 20) / 2.0);
+  }
+}
