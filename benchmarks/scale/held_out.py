@@ -36,6 +36,7 @@ class Fit(NamedTuple):
     metric: float
     trace: list[Any]
     megabytes: float = 0
+    driver_megabytes: float = 0
 
 
 def parse(arguments: list[str]) -> argparse.Namespace:
@@ -79,12 +80,13 @@ def _estimator(problem: problems.Problem, solver: str, params: dict[str, Any], s
     return estimator.setSeed(seed) if estimator.hasParam("seed") else estimator
 
 
-def _megabytes_sent(switch: str | None) -> float:
-    """Reads the kernel's counters of the test hosts."""
+def _megabytes_sent(switch: str | None) -> tuple[float, float]:
+    """Reads the kernel's counters of all test hosts, and of the driver's link."""
     if switch is None:
-        return 0
+        return 0, 0
     sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "system-tests" / "cluster"))
-    return float(importlib.import_module("network_switch").bytes_sent(switch) / 1e6)
+    counters = importlib.import_module("network_switch")
+    return counters.bytes_sent(switch) / 1e6, counters.bytes_of_first_port(switch) / 1e6
 
 
 def _run(
@@ -101,9 +103,9 @@ def _run(
         predict = problem.peers[solver]()
         return Fit(time.monotonic() - start, problem.metric(predict()), [])
     model = _estimator(problem, solver, params, seed).fit(spark.read.parquet(folder))
-    seconds, megabytes = time.monotonic() - start, _megabytes_sent(switch) - before
+    seconds, after = time.monotonic() - start, _megabytes_sent(switch)
     trace = [] if solver == "mllib" else triptych.trace(model).collect()
-    return Fit(seconds, problem.metric(problem.predict(model)), trace, megabytes)
+    return Fit(seconds, problem.metric(problem.predict(model)), trace, after[0] - before[0], after[1] - before[1])
 
 
 def _seconds_to(target: float, trace: list[Any]) -> float:
@@ -117,6 +119,7 @@ def _describe(fits: list[Fit], metric_name: str, target: float | None) -> str:
     text = f"{median(fit.seconds for fit in warm):.1f} s{first}, {metric_name} {median(fit.metric for fit in warm):.4f}"
     if warm[0].megabytes:
         text += f", {median(fit.megabytes for fit in warm):.0f} MB sent"
+        text += f" ({median(fit.driver_megabytes for fit in warm):.0f} on the driver's link)"
     ends = [fit.trace[-1] for fit in warm if fit.trace]
     if ends:
         text += f", {median(end.epochs for end in ends):.0f} epochs"

@@ -28,12 +28,12 @@ def _hosts() -> Any:
     return hosts
 
 
-def _run(hosts: Any, cluster: Any, slots: int, heap: str, arguments: list[str], jar: Path) -> int:
+def _run(hosts: Any, cluster: Any, slots: int, heap: str, arguments: list[str], jar: Path, driver: str = "2g") -> int:
     master = f"--master=spark://{hosts.address(0)}:{hosts.MASTER_PORT}"
     script = [str(HERE / "run.py"), "held-out", *arguments, master, f"--heap={heap}"]
     # The second is Spark's default, which the test hosts change.
     waits = ["--conf=spark.scheduler.maxRegisteredResourcesWaitingTime=5m", "--conf=spark.locality.wait=3s"]
-    command = [*cluster.submit(slots), "--jars", str(jar), *script, *waits]
+    command = [*cluster.submit(slots), "--driver-memory", driver, "--jars", str(jar), *script, *waits]
     return subprocess.run(command, check=False, timeout=solvers.TIMEOUT_SECONDS).returncode
 
 
@@ -46,6 +46,7 @@ def main(arguments: list[str], jar: Path) -> int:
     parser.add_argument("--slots", type=int, default=4, help="of each host")
     parser.add_argument("--gbps", type=float, default=1, help="of each link, in each direction")
     parser.add_argument("--pin", action="store_true", help="gives each host one core")
+    parser.add_argument("--driver-memory", default="2g")
     options, rest = parser.parse_known_args(arguments)
     held_out.parse(rest)
     hosts = _hosts()
@@ -56,7 +57,7 @@ def main(arguments: list[str], jar: Path) -> int:
         for host in cluster.workers if options.pin else []:
             cluster.pin(host, cores[(host - 1) % len(cores)])
         rest += [f"--switch={cluster.switch.name}", f"--conf=spark.triptych.linkGbps={options.gbps}"]
-        return _run(hosts, cluster, options.hosts * options.slots, "3g", rest, jar)
+        return _run(hosts, cluster, options.hosts * options.slots, "3g", rest, jar, options.driver_memory)
 
 
 def with_slow_host(arguments: list[str], jar: Path) -> int:

@@ -194,6 +194,47 @@ def plays(folder: Path, seed: int) -> Problem:
     )
 
 
+def _many_users(folder: Path, seed: int, users: int, is_implicit: bool) -> Problem:
+    """12.5 ratings per user of 100,000 skewed items. Half of a user's items are popular in one of 16 groups."""
+    random, items, count = np.random.default_rng(seed), 100_000, users * 25 // 2
+    user = np.concatenate([random.permutation(count) % users, np.arange(100_000)]).astype(np.int32)
+    shift = (random.random(len(user)) < 0.5) * (user % 16 * 6007)
+    item = ((items * random.random(len(user)) ** 3 + shift) % items).astype(np.int32)
+    rating = random.normal(3.5, 0.6, len(user)) + random.normal(0, 0.4, users)[user] + random.normal(0, 0.4, items)[item]
+    for _ in range(2):
+        rating += random.normal(0, 0.7, users)[user] * random.normal(0, 0.7, items)[item]
+    table = pd.DataFrame({"user": user, "item": item, "rating": 1.0 if is_implicit else rating})
+    _write_ratings(table.iloc[:count], folder)
+    test = table.iloc[count:].copy()
+
+    def predict(model: Any) -> Any:
+        """Scores each test user's own item and that of the previous one."""
+        own = _factors(model.userFactors.where(f"id < {len(test)}"), test.user)
+        factors = _factors(model.itemFactors, test.item)
+        return (own * factors).sum(1), (own * np.roll(factors, 1, 0)).sum(1)
+
+    def metric(scores: Any) -> float:
+        return float(np.mean(scores[0] > scores[1])) if is_implicit else baselines.rmse(scores[0], test.rating.to_numpy())
+
+    params = {"rank": 32, "regParam": 0.1, "implicitPrefs": is_implicit, "alpha": 10.0}
+    return Problem("recommendation.ALS", params, "AUC" if is_implicit else "RMSE", metric, predict, {})
+
+
+def many_ratings(folder: Path, seed: int) -> Problem:
+    """50 million ratings of 4 million users and 100,000 items, at rank 32."""
+    return _many_users(folder, seed, 4_000_000, False)
+
+
+def tenth_ratings(folder: Path, seed: int) -> Problem:
+    """The same with a tenth of the users."""
+    return _many_users(folder, seed, 400_000, False)
+
+
+def many_plays(folder: Path, seed: int) -> Problem:
+    """The pairs of many-ratings as implicit feedback; the AUC is against another user's item."""
+    return _many_users(folder, seed, 4_000_000, True)
+
+
 def movielens(folder: Path, seed: int) -> Problem:
     """MovieLens latest-small; a random fifth is the test set, without the items that only it has."""
     table = pd.read_csv(_fetch("ml_latest_small")[0]).iloc[:, :3].set_axis(["user", "item", "rating"], axis=1)
@@ -297,5 +338,6 @@ def wide(folder: Path, seed: int) -> Problem:
 
 
 _CLICKS = pairs, many_pairs, rare_pairs, many_rare_pairs, few_pairs
-_PROBLEMS = *_CLICKS, ratings, plays, movielens, text, digits, many_digits, claims, wide
+_RATINGS = ratings, plays, many_ratings, tenth_ratings, many_plays, movielens
+_PROBLEMS = *_CLICKS, *_RATINGS, text, digits, many_digits, claims, wide
 ALL = {make.__name__.replace("_", "-"): make for make in _PROBLEMS}

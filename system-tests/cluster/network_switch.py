@@ -38,3 +38,9 @@ def bytes_sent(switch: str) -> int:
     """Returns what all hosts have sent, with headers."""
     links = json.loads(_run("ip", "-n", switch, "-s", "-j", "link"))
     return sum(link["stats64"]["rx"]["bytes"] for link in links if link["ifname"].startswith("port"))
+
+
+def bytes_of_first_port(switch: str) -> int:
+    """Returns what the first host has sent and received, with headers."""
+    counters = json.loads(_run("ip", "-n", switch, "-s", "-j", "link", "show", "port0"))[0]["stats64"]
+    return int(counters["rx"]["bytes"] + counters["tx"]["bytes"])

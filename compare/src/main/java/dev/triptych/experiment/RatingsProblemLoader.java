@@ -55,7 +55,7 @@ record RatingsProblemLoader(ProblemLoader load, Choice<Integer> workers) {
     RatingSource.Tables tables = source.asTables(experiment.run().seed(), share);
     RatingTable table = tables.training();
     Choice<RatingsPlan.Solver> sync =
-        RatingProblem.syncSolver(table, problem.model().factors(), spark());
+        RatingProblem.syncSolver(table, problem.model().factors(), false, spark());
     if (sync.value() != RatingsPlan.Solver.ALTERNATING && experiment.modes().contains(Mode.SYNC)) {
       tables.close();
       return byRating(source, share, new Choice<>(RatingsPlan.Solver.BY_RATING, sync.reason()));

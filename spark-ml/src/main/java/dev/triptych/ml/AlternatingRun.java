@@ -10,6 +10,7 @@ import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.plan.AlternatingPlan;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Planner;
+import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Decision;
@@ -88,7 +89,9 @@ final class AlternatingRun implements Training {
     RatingTable table = ratings.table;
     return ListUtils.union(
         plan.decisions(table.numRatings(), table.numUsers(), table.numItems(), ratings.workers),
-        ratings.initial == null ? List.of() : List.of(Planner.TRAINED_START));
+        ratings.initial == null
+            ? RatingsPlan.userLines(ratings.keepsUsers)
+            : List.of(Planner.TRAINED_START));
   }
 
   @Override
@@ -171,7 +174,10 @@ final class AlternatingRun implements Training {
     ALS als = ratings.als;
     RatingMatrix matrix = ratings.matrix;
     InitialFactors ofUsers =
-        InitialFactors.ofUsers(matrix.users(), als.getNumUserBlocks(), settings.seed());
+        InitialFactors.ofUsers(
+            ratings.keepsUsers.value() ? new int[0] : matrix.users(),
+            als.getNumUserBlocks(),
+            settings.seed());
     InitialFactors ofItems =
         InitialFactors.ofItems(matrix.items(), als.getNumItemBlocks(), settings.seed());
     AlternatingPlan.Candidate first = plan.candidates().value().get(0);

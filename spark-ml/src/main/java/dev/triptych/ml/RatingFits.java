@@ -113,7 +113,7 @@ public final class RatingFits implements AutoCloseable {
 
   private Solver<ALSModel> alternating(Supplier<ALSModel> mllib) {
     Choice<RatingsPlan.Solver> choice =
-        RatingProblem.syncSolver(training(), als.getRank(), spark());
+        RatingProblem.syncSolver(training(), als.getRank(), initialModel != null, spark());
     if (choice.value() == RatingsPlan.Solver.MLLIB) {
       return byMllib(
           choice.reason(),

@@ -12,6 +12,7 @@ import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Resources;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.ml.training.Training;
 import dev.triptych.spark.checkpoint.Checkpoints;
@@ -25,6 +26,7 @@ import dev.triptych.sync.AlternatingTrainer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.recommendation.ALS;
@@ -42,6 +44,7 @@ public final class RatingProblem implements AutoCloseable {
   final Choice<Integer> workers;
   final RatingMatrix matrix;
   final @Nullable InitialRatings initial;
+  final Choice<Boolean> keepsUsers;
   private final JavaRDD<ExampleBlock> byUser;
   private final @Nullable RatingTable validation;
   private final @Nullable JavaRDD<ExampleBlock> given;
@@ -65,6 +68,10 @@ public final class RatingProblem implements AutoCloseable {
       Request request,
       @Nullable InitialRatings initial) {
     SparkContext spark = table.context();
+    Resources resources = TaskSlots.resources(spark, spark.defaultParallelism());
+    keepsUsers =
+        RatingsPlan.keepsUsers(
+            table.numUsers(), table.numItems(), als.getRank(), initial != null, resources);
     Replicas replicas =
         Replicas.ofRatings(
             request,
@@ -75,7 +82,7 @@ public final class RatingProblem implements AutoCloseable {
                 1),
             table.numUsers(),
             table.numRatings(),
-            TaskSlots.resources(spark, spark.defaultParallelism()));
+            resources);
     this.validation = validation;
     this.als = als;
     this.table = table;
@@ -93,12 +100,13 @@ public final class RatingProblem implements AutoCloseable {
 
   /** Chooses the solver of sync mode for ratings of this size. */
   public static Choice<RatingsPlan.Solver> syncSolver(
-      RatingTable table, int rank, SparkContext spark) {
-    long heap = Runtime.getRuntime().maxMemory();
+      RatingTable table, int rank, boolean hasInitialModel, SparkContext spark) {
     return RatingsPlan.ofSync(
-        (long) table.numUsers() + table.numItems(),
+        table.numUsers(),
+        table.numItems(),
         rank,
-        spark.isLocal() ? heap : Math.min(heap, (long) spark.executorMemory() << 20));
+        hasInitialModel,
+        TaskSlots.resources(spark, spark.defaultParallelism()));
   }
 
   RatingLoss mllibLoss() {
@@ -136,7 +144,9 @@ public final class RatingProblem implements AutoCloseable {
                 : matrix.byWorker(
                     byUser.zip(given).map(both -> RatingRows.withContext(both._1(), both._2()))),
         generalization,
-        List.of(RatingsPlan.line(RatingsPlan.byUser(als.getImplicitPrefs()))),
+        ListUtils.union(
+            List.of(RatingsPlan.line(RatingsPlan.byUser(als.getImplicitPrefs()))),
+            RatingsPlan.userLines(keepsUsers)),
         known != null,
         this);
   }
@@ -152,13 +162,14 @@ public final class RatingProblem implements AutoCloseable {
 
   /** Returns the ratings for alternating least squares, of which this many are held out. */
   AlternatingTrainer.Rows split(long numHeldOut) {
-    JavaRDD<ExampleBlock> all = byItem == null ? matrix.byItem() : byItem;
+    JavaRDD<ExampleBlock> all = byItem == null && !keepsUsers.value() ? matrix.byItem() : byItem;
     byItem = all;
     if (numHeldOut == 0) {
       return new AlternatingTrainer.Rows(
           matrix.byWorker(byUser),
-          matrix.byWorker(all),
-          given == null ? null : matrix.byWorker(given));
+          all == null ? null : matrix.byWorker(all),
+          given == null ? null : matrix.byWorker(given),
+          table.numRatings());
     }
     return splits.computeIfAbsent(
         (double) numHeldOut / (double) table.numRatings(),
@@ -167,9 +178,12 @@ public final class RatingProblem implements AutoCloseable {
           return new AlternatingTrainer.Rows(
               matrix.byWorker(
                   matrix.cached(byUser.map(split::training), "training ratings by user")),
-              matrix.byWorker(
-                  matrix.cached(all.map(split::trainingByItem), "training ratings by item")),
-              matrix.byWorker(matrix.cached(byUser.map(split::heldOut), "validation ratings")));
+              all == null
+                  ? null
+                  : matrix.byWorker(
+                      matrix.cached(all.map(split::trainingByItem), "training ratings by item")),
+              matrix.byWorker(matrix.cached(byUser.map(split::heldOut), "validation ratings")),
+              table.numRatings());
         });
   }
 
@@ -183,11 +197,20 @@ public final class RatingProblem implements AutoCloseable {
   }
 
   ALSModel model(ItemFactors trained, float @Nullable [] users, float[] items, SparkSession spark) {
+    AlsModels.Side ofItems = new AlsModels.Side(matrix.items(), items);
+    if (keepsUsers.value()) {
+      return AlsModels.of(
+          als.uid(),
+          trained.loss(),
+          matrix.withUserIds(
+              solver(trained).solveOnExecutors(byUser, items), trained.parametersPerFeature()),
+          ofItems,
+          spark);
+    }
     AlsModels.Side ofUsers =
         new AlsModels.Side(
             matrix.users(),
             users != null ? users : solver(trained).solve(matrix.byWorker(byUser), items));
-    AlsModels.Side ofItems = new AlsModels.Side(matrix.items(), items);
     KnownFactors known = known(trained.loss(), trained.rank());
     return AlsModels.of(
         als.uid(),
@@ -215,8 +238,9 @@ public final class RatingProblem implements AutoCloseable {
     double gain =
         solver(trained)
             .sum(
+                byUser,
                 known,
-                solver(trained).solve(matrix.byWorker(byUser), items),
+                null,
                 items,
                 (predicted, rating) ->
                     Math.pow(mean - rating, 2)

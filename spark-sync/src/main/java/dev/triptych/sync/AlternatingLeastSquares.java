@@ -18,12 +18,15 @@ import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.DoubleBinaryOperator;
 import java.util.stream.IntStream;
+import org.apache.spark.api.java.JavaPairRDD;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
 import org.jspecify.annotations.Nullable;
+import scala.Tuple2;
 
 /**
  * The steps of alternating least squares (Zhou et al. 2008; Hu, Koren, Volinsky 2008), on {@link
@@ -52,16 +55,15 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
   }
 
   List<Part> solve(JavaRDD<ExampleBlock> rows, float[] others, Stragglers stragglers, long step) {
-    JavaSparkContext spark = JavaSparkContext.fromSparkContext(rows.context());
-    Broadcast<Factors> shared = spark.broadcast(new Factors(others));
+    Broadcast<Factors> shared = Factors.broadcast(rows, others);
     JavaRDD<Part> solved =
         rows.mapPartitionsWithIndex(
             (worker, blocks) -> {
               Part part = new Part();
-              double[] given = shared.value().doubles();
+              RatingSolver solver = shared.value().solver(this);
               part.ready = HostClock.nanos();
               long begin = System.nanoTime();
-              RatingSolver solver = new RatingSolver(loss, rank, given);
+
               blocks.forEachRemaining(block -> part.weights.add(solver.solveAll(block)));
               new Pacer(stragglers, worker, 0.5).finish(step, begin);
               part.sums = solver.sums();
@@ -70,7 +72,21 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
             },
             false);
     return Broadcasts.destroyAfter(
-        shared, () -> WatchedJob.run(spark, "least squares", solved::collect));
+        shared,
+        () ->
+            WatchedJob.run(
+                JavaSparkContext.fromSparkContext(rows.context()),
+                "least squares",
+                solved::collect));
+  }
+
+  /** Returns the best weights of each block's users, with the number of its first. Runs no job. */
+  public JavaPairRDD<Integer, float[]> solveOnExecutors(
+      JavaRDD<ExampleBlock> byUser, float[] items) {
+    // The context cleaner frees it with the result.
+    Broadcast<Factors> shared = Factors.broadcast(byUser, items);
+    return byUser.mapToPair(
+        block -> new Tuple2<>((int) block.label(0), shared.value().solver(this).solveAll(block)));
   }
 
   static float[] weights(List<Part> parts) {
@@ -100,10 +116,14 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
     return start;
   }
 
-  /** Returns the error on other ratings by user; a Spark job. */
-  Validation validate(JavaRDD<ExampleBlock> byUser, float[] users, float[] items) {
+  /** Returns the error on other ratings; see {@link #sum}. */
+  Validation validate(
+      JavaRDD<ExampleBlock> training,
+      JavaRDD<ExampleBlock> others,
+      float @Nullable [] users,
+      float[] items) {
     double[] sums =
-        sum(byUser, users, items, (predicted, rating) -> Math.pow(predicted - rating, 2));
+        sum(training, others, users, items, (predicted, rating) -> Math.pow(predicted - rating, 2));
     require(
         sums[1] > 0,
         "%s: expected ratings of users and items that the training rows have, got none; hold out more ratings",
@@ -114,29 +134,47 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
   /** A function of a prediction and its rating. */
   public interface Term extends DoubleBinaryOperator, Serializable {}
 
-  /** Returns the sum of a term over ratings by user, and their number; a Spark job. */
-  public double[] sum(JavaRDD<ExampleBlock> byUser, float[] users, float[] items, Term term) {
-    Broadcast<float[][]> shared =
-        JavaSparkContext.fromSparkContext(byUser.context()).broadcast(new float[][] {users, items});
-    JavaRDD<double[]> parts =
-        byUser.map(
-            block ->
-                new double[] {
-                  sum(block, shared.value()[0], shared.value()[1], term), (double) block.numStored()
+  /**
+   * Returns the sum of a term over other ratings by user, and their number; a Spark job.
+   *
+   * @param users null to solve for them from the same blocks of the training ratings
+   */
+  public double[] sum(
+      JavaRDD<ExampleBlock> training,
+      JavaRDD<ExampleBlock> others,
+      float @Nullable [] users,
+      float[] items,
+      Term term) {
+    Broadcast<Factors[]> shared =
+        JavaSparkContext.fromSparkContext(others.context())
+            .broadcast(
+                new Factors[] {
+                  new Factors(items), new Factors(users == null ? new float[0] : users)
                 });
+    JavaRDD<double[]> parts =
+        users != null
+            ? others.map(block -> sum(null, block, shared.value(), term))
+            : training.zip(others).map(both -> sum(both._1(), both._2(), shared.value(), term));
     return Broadcasts.destroyAfter(shared, () -> SnapshotEvaluator.total(parts, 2));
   }
 
-  private double sum(ExampleBlock block, float[] users, float[] items, Term term) {
+  private double[] sum(
+      @Nullable ExampleBlock training, ExampleBlock block, Factors[] sides, Term term) {
     double sum = 0;
+    RatingSolver solver = training == null || block.numStored() == 0 ? null : sides[0].solver(this);
     for (int row = 0; row < block.numRows(); row++) {
+      boolean solves = solver != null && block.rowLength(row) > 0;
+      float[] users =
+          solves
+              ? floats(Objects.requireNonNull(solver).solve(Objects.requireNonNull(training), row))
+              : sides[1].values;
+      int user = solves ? 0 : (int) block.label(row);
       for (int k = 0; k < block.rowLength(row); k++) {
-        double predicted =
-            loss.predict(users, (int) block.label(row), items, block.columnAt(row, k), rank);
+        double predicted = loss.predict(users, user, sides[0].values, block.columnAt(row, k), rank);
         sum += term.applyAsDouble(predicted, block.valueAt(row, k));
       }
     }
-    return sum;
+    return new double[] {sum, (double) block.numStored()};
   }
 
   public static double[] doubles(float[] values) {
@@ -153,22 +191,26 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
     return floats;
   }
 
-  /** Travels as floats, which each executor widens once. */
-  private static final class Factors implements Serializable {
+  /** Travels as floats, from which each executor computes doubles and the Gram matrix once. */
+  static final class Factors implements Serializable {
     private static final long serialVersionUID = 1L;
 
     private final float[] values;
-    private transient double @Nullable [] doubles;
+    private transient @Nullable RatingSolver first;
 
     Factors(float[] values) {
       this.values = values;
     }
 
-    synchronized double[] doubles() {
-      if (doubles == null) {
-        doubles = AlternatingLeastSquares.doubles(values);
+    static Broadcast<Factors> broadcast(JavaRDD<?> to, float[] values) {
+      return JavaSparkContext.fromSparkContext(to.context()).broadcast(new Factors(values));
+    }
+
+    synchronized RatingSolver solver(AlternatingLeastSquares als) {
+      if (first == null) {
+        first = new RatingSolver(als.loss, als.rank, doubles(values));
       }
-      return doubles;
+      return first.fork();
     }
   }
 }

@@ -17,11 +17,14 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Versions;
+import dev.triptych.spark.data.EvenRanges;
 import dev.triptych.spark.worker.HostClock;
+import dev.triptych.spark.worker.TaskSlots;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -42,17 +45,26 @@ public final class AlternatingTrainer {
   /**
    * Ratings with one partition per worker.
    *
+   * @param byItem null if the user factors stay on the executors
    * @param validation null, or other ratings by user
    */
   public record Rows(
       JavaRDD<ExampleBlock> byUser,
-      JavaRDD<ExampleBlock> byItem,
-      @Nullable JavaRDD<ExampleBlock> validation) {}
+      @Nullable JavaRDD<ExampleBlock> byItem,
+      @Nullable JavaRDD<ExampleBlock> validation,
+      long numRatings) {}
 
   /** The model that won. The run's weights are the item factors. */
   @SuppressWarnings("ArrayRecordComponent")
   public record Result(
       TrainingRun run, AlternatingPlan.Candidate model, float @Nullable [] users) {}
+
+  /**
+   * What an iteration starts from: the users, or the items that a {@link SummedIteration} has
+   * solved from them.
+   */
+  @SuppressWarnings("ArrayRecordComponent")
+  private record Users(float @Nullable [] weights, SummedIteration.@Nullable Result summed) {}
 
   private final AlternatingPlan plan;
   private final InitialFactors ofUsers;
@@ -63,6 +75,7 @@ public final class AlternatingTrainer {
   private final boolean isResumed;
   private final StepTimeline timeline;
   private final double[] busySeconds;
+  private int numExecutors;
   private long numSteps;
   private long bytes;
   private double[] sums = {};
@@ -98,6 +111,8 @@ public final class AlternatingTrainer {
    */
   public Result train(
       Rows rows, @Nullable Rows all, @Nullable QualityTarget target, ProgressListener progress) {
+    numExecutors =
+        Math.max(1, Math.min(run.numWorkers(), TaskSlots.executors(rows.byUser.context()).size()));
     StopReason reason = trainCandidate(rows, target, progress);
     while (reason == StopReason.COMPLETED
         && state.candidate + 1 < plan.candidates().value().size()) {
@@ -111,9 +126,11 @@ public final class AlternatingTrainer {
       AlternatingLeastSquares solver = solver(state.bestCandidate);
       bestUsers =
           iterate(
-              solver,
-              all,
-              step(solver, all.byUser, solver.withUnratedDrawn(state.bestItems, ofItems)));
+                  solver,
+                  all,
+                  users(solver, all, solver.withUnratedDrawn(state.bestItems, ofItems), false),
+                  true)
+              .weights;
       state.bestItems = state.items;
       state.trace.add(state.trace.remove(state.trace.size() - 1).withValidation(best.validation()));
       phases.put(state.last().updates(), Phase.BEST_WEIGHTS);
@@ -141,13 +158,15 @@ public final class AlternatingTrainer {
   private StopReason trainCandidate(
       Rows rows, @Nullable QualityTarget target, ProgressListener progress) {
     AlternatingLeastSquares solver = solver(state.candidate);
-    float[] users = firstUsers(solver, rows);
+    Users users = firstUsers(solver, rows);
     int limit = (int) Math.min(plan.maxIterations(), Math.ceil(run.epochs()));
     while (state.iterations < limit && !EarlyStopping.isOver(state.checks(), PATIENCE, 0)) {
-      users = iterate(solver, rows, users);
+      users = iterate(solver, rows, users, state.iterations + 1 == limit);
       state.iterations++;
       Validation result =
-          rows.validation == null ? null : solver.validate(rows.validation, users, state.items);
+          rows.validation == null
+              ? null
+              : solver.validate(rows.byUser, rows.validation, users.weights, state.items);
       state.trace.add(state.trace.remove(state.trace.size() - 1).withValidation(result));
       Validation best = state.trace.get(state.bestPoint).validation();
       boolean isAtTarget =
@@ -157,7 +176,7 @@ public final class AlternatingTrainer {
         state.bestCandidate = state.candidate;
         state.bestPoint = state.trace.size() - 1;
         state.bestItems = state.items;
-        bestUsers = users;
+        bestUsers = users.weights;
       }
       progress.evaluated(state.last());
       progress.progressed(
@@ -169,29 +188,38 @@ public final class AlternatingTrainer {
     }
     if (state.trace.isEmpty()) { // No iteration was asked for.
       state.bestItems = solver.draw(ofItems);
-      bestUsers = users;
-      step(solver, rows.byUser, state.bestItems);
+      bestUsers = users.weights;
+      users(solver, rows, state.bestItems, true);
       state.trace.add(start());
     }
     return StopReason.COMPLETED;
   }
 
-  private float[] firstUsers(AlternatingLeastSquares solver, Rows rows) {
-    if (state.iterations > 0) {
-      return solver.solve(rows.byUser, state.items);
+  private Users firstUsers(AlternatingLeastSquares solver, Rows rows) {
+    if (rows.byItem == null) {
+      return users(solver, rows, state.iterations > 0 ? state.items : solver.draw(ofItems), false);
+    } else if (state.iterations > 0) {
+      return new Users(solver.solve(rows.byUser, state.items), null);
     }
     // Items are solved first, and would lose their known factors to new users with random ones.
     UnaryOperator<float[]> known = ofUsers.known();
-    return known == null
-        ? solver.draw(ofUsers)
-        : known.apply(step(solver, rows.byUser, solver.draw(ofItems)));
+    return new Users(
+        known == null
+            ? solver.draw(ofUsers)
+            : known.apply(step(solver, rows.byUser, solver.draw(ofItems))),
+        null);
   }
 
   /** Solves for the items and then for the users, which it returns, and adds a trace point. */
-  private float[] iterate(AlternatingLeastSquares solver, Rows rows, float[] users) {
-    state.items = step(solver, rows.byItem, users);
-    double penalty = sums[RatingSolver.PENALTY];
-    float[] next = step(solver, rows.byUser, state.items);
+  private Users iterate(AlternatingLeastSquares solver, Rows rows, Users users, boolean isLast) {
+    SummedIteration.Result summed = users.summed;
+    state.items =
+        summed != null
+            ? summed.items()
+            : step(
+                solver, Objects.requireNonNull(rows.byItem), Objects.requireNonNull(users.weights));
+    double penalty = summed != null ? summed.penalty() : sums[RatingSolver.PENALTY];
+    Users next = users(solver, rows, state.items, isLast);
     if (state.trace.isEmpty()) {
       state.trace.add(start());
     }
@@ -202,6 +230,26 @@ public final class AlternatingTrainer {
             (sums[RatingSolver.LOSS] + penalty) / sums[RatingSolver.COUNT],
             null));
     return next;
+  }
+
+  private Users users(AlternatingLeastSquares solver, Rows rows, float[] items, boolean isLast) {
+    if (rows.byItem != null) {
+      return new Users(step(solver, rows.byUser, items), null);
+    }
+    long began = HostClock.nanos();
+    timeline.resume(began);
+    EvenRanges ranges =
+        SummedIteration.ranges(
+            ofItems.ids().length,
+            rows.numRatings,
+            solver.loss().width(solver.rank()),
+            run.numWorkers());
+    SummedIteration.Result summed =
+        new SummedIteration(solver, ranges, !isLast, run.stragglers(), numSteps++)
+            .run(rows.byUser, items);
+    count(summed.workers(), began, items, summed.items());
+    bytes += summed.bytes();
+    return new Users(null, summed);
   }
 
   /** Returns the objective of zero factors, which the latest step has summed too. */
@@ -217,6 +265,12 @@ public final class AlternatingTrainer {
     List<AlternatingLeastSquares.Part> parts =
         solver.solve(rows, others, run.stragglers(), numSteps++);
     float[] solved = AlternatingLeastSquares.weights(parts);
+    count(parts, began, others, solved);
+    return solved;
+  }
+
+  private void count(
+      List<AlternatingLeastSquares.Part> parts, long began, float[] others, float[] solved) {
     long ended = HostClock.nanos();
     WorkerTimes times = new WorkerTimes(run.numWorkers());
     sums = new double[parts.get(0).sums.length];
@@ -232,15 +286,14 @@ public final class AlternatingTrainer {
     }
     timeline.addJob(times, began, ended);
     timeline.pause(ended);
-    bytes += Float.BYTES * ((long) others.length * parts.size() + solved.length);
-    return solved;
+    bytes += Float.BYTES * ((long) others.length * numExecutors + solved.length);
   }
 
   private TrainingRun report(StopReason reason, SparkContext spark) {
     Map<String, String> words = run.inWords();
     words.keySet().removeAll(List.of("step-size", "schedule", "optimizer", "batch"));
     words.put("epochs", String.valueOf(Math.min(plan.maxIterations(), run.epochs())));
-    words.put("bytes", "payload of broadcasts and results");
+    words.put("bytes", "payload of broadcasts, shuffles and results");
     if (isResumed) {
       words.put("resumed", "yes");
     }

@@ -1,5 +1,6 @@
 package dev.triptych.core.kernel;
 
+import java.nio.DoubleBuffer;
 import java.util.Arrays;
 
 /** Accumulates and solves A x = b for a small positive semidefinite A. Not thread-safe. */
@@ -84,6 +85,29 @@ public final class NormalEquations {
     for (int i = from; i < to; i++) {
       matrix[i * stride + i] += value;
     }
+  }
+
+  /** Returns how many values {@link #writeTo} writes. */
+  public int packedLength() {
+    return size * (size + 3) / 2;
+  }
+
+  /** Writes the upper triangle of A, and b. */
+  public void writeTo(DoubleBuffer out) {
+    for (int i = 0; i < size; i++) {
+      out.put(matrix, i * stride + i, size - i);
+    }
+    out.put(right);
+  }
+
+  /** Adds equations that {@link #writeTo} has written. */
+  public void add(DoubleBuffer in) {
+    for (int i = 0; i < size; i++) {
+      in.get(tile, 0, size - i);
+      Kernels.axpy(1, tile, 0, matrix, i * stride + i, size - i);
+    }
+    in.get(tile, 0, size);
+    Kernels.axpy(1, tile, 0, right, 0, size);
   }
 
   /** Returns an entry of A. */

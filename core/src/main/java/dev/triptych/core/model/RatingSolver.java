@@ -2,6 +2,7 @@ package dev.triptych.core.model;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.RatingRows;
+import dev.triptych.core.kernel.DualEquations;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.kernel.MatrixRows;
 import dev.triptych.core.kernel.NormalEquations;
@@ -28,7 +29,7 @@ public final class RatingSolver {
   private final int width;
   private final double[] others;
   private final boolean isConstant;
-  private final NormalEquations equations;
+  final NormalEquations equations;
 
   /** For implicit feedback Σ q qᵀ over all others, and otherwise zero. */
   final NormalEquations gram;
@@ -38,7 +39,9 @@ public final class RatingSolver {
 
   double[] ratings = {};
   int numPenalized;
+  private final DualEquations dual;
   private final double[] solution;
+  private double decrease;
 
   /**
    * Creates a solver. For implicit feedback, that takes a pass over the other side.
@@ -47,26 +50,75 @@ public final class RatingSolver {
    *     for the model that predicts the mean, so every solution is then zero too
    */
   public RatingSolver(RatingLoss loss, int rank, double[] others) {
+    this(
+        loss,
+        rank,
+        others,
+        new NormalEquations(loss.width(rank)),
+        Arrays.stream(others).allMatch(weight -> weight == 0));
+    gram.addAll(others, loss.isImplicit() ? others.length / width : 0);
+  }
+
+  RatingSolver(
+      RatingLoss loss, int rank, double[] others, NormalEquations gram, boolean isConstant) {
     this.loss = loss;
     this.rank = rank;
     this.width = loss.width(rank);
     this.others = others;
-    isConstant = Arrays.stream(others).allMatch(weight -> weight == 0);
+    this.gram = gram;
+    this.isConstant = isConstant;
     equations = new NormalEquations(width);
-    gram = new NormalEquations(width);
+    dual = new DualEquations(width);
     solution = new double[width];
-    gram.addAll(others, loss.isImplicit() ? others.length / width : 0);
+  }
+
+  /** Returns a solver for another thread, which shares the other side and its Gram matrix. */
+  public RatingSolver fork() {
+    return new RatingSolver(loss, rank, others, gram, isConstant);
   }
 
   /** Returns the weights of a row, in an array that the next call overwrites. */
   public double[] solve(ExampleBlock block, int row) {
-    entries.resize(block.rowLength(row));
-    int[] offsets = entries.offsets;
-    if (ratings.length < offsets.length) {
-      ratings = new double[offsets.length];
-    }
-    block.copyRow(row, offsets, ratings);
+    reserve(block.rowLength(row));
+    block.copyRow(row, entries.offsets, ratings);
     numPenalized = 0;
+    weighEntries();
+    double count = numPenalized + loss.priorRatings();
+    double onFactors = count * loss.factorPenalty();
+    double onBias = count * loss.decay().ofLinear();
+    if (dual.suits(entries.count())
+        && !loss.isImplicit()
+        && !isConstant
+        && onFactors > 0
+        && (onBias > 0 || !loss.hasBiases())) {
+      decrease = dual.solve(others, entries, rank, onFactors, onBias, solution);
+      return solution;
+    }
+    equations.reset(gram);
+    equations.add(others, entries, rank);
+    return finish();
+  }
+
+  /** Makes room for the columns and the ratings of so many entries. */
+  void reserve(int count) {
+    entries.resize(count);
+    if (ratings.length < entries.offsets.length) {
+      ratings = new double[entries.offsets.length];
+    }
+  }
+
+  void begin() {
+    equations.reset(gram);
+    numPenalized = 0;
+  }
+
+  void addEntries() {
+    weighEntries();
+    equations.add(others, entries, rank);
+  }
+
+  private void weighEntries() {
+    int[] offsets = entries.offsets;
     for (int e = 0; e < entries.count(); e++) {
       offsets[e] *= width;
       entries.first[e] = loss.isImplicit() ? Math.sqrt(loss.curvature(ratings[e])) : 1;
@@ -74,13 +126,15 @@ public final class RatingSolver {
           loss.target(ratings[e]) - (loss.hasBiases() ? others[offsets[e] + rank] : 0);
       numPenalized += loss.isPenalized(ratings[e]) ? 1 : 0;
     }
-    equations.reset(gram);
-    equations.add(others, entries, rank);
+  }
+
+  double[] finish() {
     double count = numPenalized + loss.priorRatings();
     equations.addToDiagonal(0, rank, count * loss.factorPenalty());
     equations.addToDiagonal(rank, width, count * loss.decay().ofLinear());
     if (!isConstant) {
       equations.solve(solution);
+      decrease = equations.decrease();
     }
     return solution;
   }
@@ -111,16 +165,23 @@ public final class RatingSolver {
         squares += (ratings[e] - loss.mean()) * (ratings[e] - loss.mean());
       }
     }
-    double bias = loss.hasBiases() ? solution[rank] : 0;
+
     double half = loss.unit() * loss.unit() / 2;
     sums[COUNT] += entries.count();
     sums[LOSS_AT_ZERO] += loss.isImplicit() ? half * constant : squares / 2;
-    sums[LOSS] += half * (constant - (isConstant ? 0 : equations.decrease()));
-    sums[PENALTY] +=
-        half
-            * numPenalized
-            * (loss.factorPenalty() * Kernels.dot(solution, 0, solution, 0, rank)
-                + loss.decay().ofLinear() * bias * bias);
+    sums[LOSS] += half * (constant - decrease);
+    sums[PENALTY] += penalty();
+  }
+
+  /** Returns the penalty of the latest solution, without its prior. */
+  double penalty() {
+    double bias = loss.hasBiases() ? solution[rank] : 0;
+    return loss.unit()
+        * loss.unit()
+        / 2
+        * numPenalized
+        * (loss.factorPenalty() * Kernels.dot(solution, 0, solution, 0, rank)
+            + loss.decay().ofLinear() * bias * bias);
   }
 
   /**

@@ -10,6 +10,9 @@ public final class RatingsPlan {
   /** A weight is held as a float, as a double, and serialized. */
   private static final double BYTES_PER_WEIGHT = 24;
 
+  /** An item's weight on an executor: a float, a double, and serialized. */
+  private static final double EXECUTOR_BYTES = 16;
+
   /** A way to train. */
   public enum Solver {
     MLLIB,
@@ -31,7 +34,7 @@ public final class RatingsPlan {
   }
 
   /**
-   * Chooses it again, once their size is known.
+   * Chooses it for a fit in which the factors of both sides are broadcast.
    *
    * @param heapBytes the smaller of the driver's and an executor's heap
    */
@@ -41,6 +44,45 @@ public final class RatingsPlan {
     return BYTES_PER_WEIGHT * numWeights > (double) heapBytes / 2 || numWeights > 1 << 27
         ? Choice.of(Solver.MLLIB, "%,.0f factors are too many to broadcast", numWeights)
         : ofSync(false);
+  }
+
+  /** Chooses the solver of sync mode once the size is known. The driver holds an initial model. */
+  public static Choice<Solver> ofSync(
+      int numUsers, int numItems, int rank, boolean hasInitialModel, Resources resources) {
+    if (!keepsUsers(numUsers, numItems, rank, hasInitialModel, resources).value()) {
+      return ofSync((long) numUsers + numItems, rank, smallestHeap(resources));
+    }
+    double numWeights = (double) numItems * rank;
+    double onDriver = BYTES_PER_WEIGHT + (resources.isLocal() ? EXECUTOR_BYTES : 0);
+    return onDriver * numWeights > 0.75 * (double) resources.driverHeapBytes()
+            || EXECUTOR_BYTES * numWeights > (double) resources.executorHeapBytes() / 2
+            || numWeights > 1 << 30
+        ? Choice.of(Solver.MLLIB, "%,.0f item factors are too many to broadcast", numWeights)
+        : ofSync(false);
+  }
+
+  /** Decides in every mode whether the user factors stay on the executors. */
+  public static Choice<Boolean> keepsUsers(
+      int numUsers, int numItems, int rank, boolean hasInitialModel, Resources resources) {
+    boolean fit =
+        ofSync((long) numUsers + numItems, rank, smallestHeap(resources)).value() != Solver.MLLIB
+            && (double) Float.BYTES * Math.max(numUsers, numItems) * rank
+                < (double) resources.maxResultBytes() / 2;
+    return fit || hasInitialModel
+        ? new Choice<>(false, "")
+        : Choice.of(
+            true, "%,d factors are too many to collect", ((long) numUsers + numItems) * rank);
+  }
+
+  /** Returns a line of the plan if the user factors stay on the executors. */
+  public static List<Decision> userLines(Choice<Boolean> keepsUsers) {
+    return keepsUsers.value()
+        ? List.of(keepsUsers.line("Users", "solved and kept on the executors"))
+        : List.of();
+  }
+
+  private static long smallestHeap(Resources resources) {
+    return Math.min(resources.driverHeapBytes(), resources.executorHeapBytes());
   }
 
   /**

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.HashPartitioner;
+import org.apache.spark.api.java.JavaPairRDD;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
@@ -52,18 +53,37 @@ public final class RatingMatrix implements AutoCloseable {
         JavaSparkContext.fromSparkContext(table.triples.context())
             .broadcast(
                 new IdIndex[] {
-                  new IdIndex(table.summary.users.toArray(), seed),
-                  new IdIndex(table.summary.items.toArray(), seed + 1)
+                  new IdIndex(table.summary.users, seed), new IdIndex(table.summary.items, seed + 1)
                 });
   }
 
   /** Returns the IDs of the users by their numbers. */
   public int[] users() {
-    return indexes.value()[0].ids;
+    return indexes.value()[0].ids();
   }
 
   public int[] items() {
-    return indexes.value()[1].ids;
+    return indexes.value()[1].ids();
+  }
+
+  /**
+   * Replaces the number of each block's first user by the IDs of all its users; a Spark job. Its
+   * cache outlives this matrix, until the result is garbage collected.
+   */
+  public JavaPairRDD<int[], float[]> withUserIds(JavaPairRDD<Integer, float[]> blocks, int width) {
+    Broadcast<IdIndex[]> numbers = indexes;
+    JavaPairRDD<int[], float[]> named =
+        blocks.mapToPair(
+            block ->
+                new Tuple2<>(
+                    Arrays.copyOfRange(
+                        numbers.value()[0].ids(),
+                        block._1(),
+                        block._1() + block._2().length / width),
+                    block._2()));
+    named.setName("user factors").persist(StorageLevel.MEMORY_AND_DISK());
+    Caching.fill(named.rdd(), named::count);
+    return named;
   }
 
   public JavaRDD<ExampleBlock> byUser() {
@@ -88,8 +108,8 @@ public final class RatingMatrix implements AutoCloseable {
 
   private JavaRDD<ExampleBlock> shuffle(RatingTable source, int side, String name) {
     Broadcast<IdIndex[]> numbers = indexes;
-    EvenRanges blocks = blocks(numbers.value()[side].ids.length);
-    int numColumns = numbers.value()[1 - side].ids.length;
+    EvenRanges blocks = blocks(side == 0 ? table.numUsers() : table.numItems());
+    int numColumns = side == 0 ? table.numItems() : table.numUsers();
     boolean knowsAll = source == table;
     // The hash of an Integer is its value, so partition b receives block b.
     JavaRDD<ExampleBlock> rows =

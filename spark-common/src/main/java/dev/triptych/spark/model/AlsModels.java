@@ -2,11 +2,13 @@ package dev.triptych.spark.model;
 
 import dev.triptych.core.model.RatingLoss;
 import java.util.Arrays;
+import java.util.stream.IntStream;
+import org.apache.commons.collections4.IteratorUtils;
+import org.apache.spark.api.java.JavaPairRDD;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
 import org.apache.spark.ml.recommendation.ALSModel;
-import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.RowFactory;
 import org.apache.spark.sql.SparkSession;
@@ -26,40 +28,62 @@ public final class AlsModels {
   /** MLlib's model has no biases, so these become two more factors: (p, μ + b_u, 1)·(q, 1, b_i). */
   public static ALSModel of(
       String uid, RatingLoss loss, Side users, Side items, SparkSession spark) {
-    int width = users.weights.length / users.ids.length;
+    return of(uid, loss, factors(spark, loss, users, true), items, spark);
+  }
+
+  /** The same for cached blocks of users, each with its IDs and weights. */
+  public static ALSModel of(
+      String uid,
+      RatingLoss loss,
+      JavaPairRDD<int[], float[]> users,
+      Side items,
+      SparkSession spark) {
+
+    JavaRDD<Row> rows =
+        users.flatMap(
+            block ->
+                IteratorUtils.transformedIterator(
+                    IntStream.range(0, block._1().length).iterator(),
+                    k -> row(block._1(), block._2(), k, loss, true)));
+    return of(uid, loss, rows, items, spark);
+  }
+
+  private static ALSModel of(
+      String uid, RatingLoss loss, JavaRDD<Row> users, Side items, SparkSession spark) {
+    int width = items.weights.length / items.ids.length;
+    StructType schema =
+        new StructType()
+            .add("id", DataTypes.IntegerType, false)
+            .add("features", DataTypes.createArrayType(DataTypes.FloatType, false), true);
     return new ALSModel(
         uid,
         loss.hasBiases() ? width + 1 : width,
-        factors(spark, loss, users, true),
-        factors(spark, loss, items, false));
+        spark.createDataFrame(users, schema),
+        spark.createDataFrame(factors(spark, loss, items, false), schema));
   }
 
-  private static Dataset<Row> factors(
+  private static JavaRDD<Row> factors(
       SparkSession spark, RatingLoss loss, Side side, boolean areUsers) {
     JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
     // The context cleaner frees them with the model.
     Broadcast<int[]> ids = context.broadcast(side.ids);
     Broadcast<float[]> weights = context.broadcast(side.weights);
-    int width = side.weights.length / side.ids.length;
+
     int numPartitions =
         Math.max(context.defaultParallelism(), side.weights.length / WEIGHTS_PER_PARTITION);
-    JavaRDD<Row> rows =
-        spark
-            .sparkContext()
-            .range(0, side.ids.length, 1, numPartitions)
-            .toJavaRDD()
-            .map(
-                number -> {
-                  int k = ((Long) number).intValue();
-                  float[] own = Arrays.copyOfRange(weights.value(), k * width, (k + 1) * width);
-                  return RowFactory.create(
-                      ids.value()[k], loss.hasBiases() ? withBias(own, loss, areUsers) : own);
-                });
-    return spark.createDataFrame(
-        rows,
-        new StructType()
-            .add("id", DataTypes.IntegerType, false)
-            .add("features", DataTypes.createArrayType(DataTypes.FloatType, false), true));
+    return spark
+        .sparkContext()
+        .range(0, side.ids.length, 1, numPartitions)
+        .toJavaRDD()
+        .map(
+            number ->
+                row(ids.value(), weights.value(), ((Long) number).intValue(), loss, areUsers));
+  }
+
+  private static Row row(int[] ids, float[] weights, int k, RatingLoss loss, boolean isUser) {
+    int width = weights.length / ids.length;
+    float[] own = Arrays.copyOfRange(weights, k * width, (k + 1) * width);
+    return RowFactory.create(ids[k], loss.hasBiases() ? withBias(own, loss, isUser) : own);
   }
 
   private static float[] withBias(float[] weights, RatingLoss loss, boolean isUser) {

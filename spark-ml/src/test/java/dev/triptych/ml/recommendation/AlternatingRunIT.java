@@ -9,13 +9,16 @@ import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.commons.io.FileUtils;
+import org.apache.spark.SparkConf;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +47,84 @@ class AlternatingRunIT {
 
   private static double dot(double[] a, double[] b) {
     return IntStream.range(0, a.length).mapToDouble(f -> a[f] * b[f]).sum();
+  }
+
+  /** Makes the user factors of {@link #manyUsers} too large to collect. */
+  private static <T> T withSmallResults(Supplier<T> fit) {
+    SparkConf conf = SparkSessions.local2().sparkContext().conf();
+    conf.set("spark.driver.maxResultSize", "300k");
+    try {
+      return fit.get();
+    } finally {
+      conf.remove("spark.driver.maxResultSize");
+    }
+  }
+
+  private static Dataset<Row> manyUsers() {
+    return SparkSessions.local2()
+        .range(0, 100_000, 1, 2)
+        .selectExpr(
+            "id",
+            "int(id % 10000) * 7 - 30000 AS user",
+            "int(pow(300, pmod(hash(id), 1000) / 1000)) AS item")
+        .selectExpr(
+            "user", "item", "float(3 + sin(user) + cos(user) * sin(item) + sin(id) / 4) AS rating");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Tag("drill")
+  void usersThatStayOnTheExecutorsContinueACheckpointWithTheSameSteps(boolean isImplicit)
+      throws IOException {
+    ALS als = new ALS().setRank(4).setMaxIter(2).setSeed(1).setImplicitPrefs(isImplicit);
+    ALSModel collected =
+        als.copy(ParamMap.empty())
+            .setCheckpointDir(folder.toString())
+            .setCheckpointSeconds(1e-9)
+            .fit(manyUsers());
+    FileUtils.deleteDirectory(
+        folder.resolve("sync/checkpoint-000000000" + (isImplicit ? 2 : 4)).toFile());
+
+    ALSModel kept = withSmallResults(() -> als.setResumeFrom(folder.toString()).fit(manyUsers()));
+
+    assertThat(RunSummary.of(kept).plan()).contains("kept on the executors");
+    assertThat(objectives(kept)).containsExactly(objectives(collected), within(1e-6));
+    Map<Integer, double[]> expected = factors(collected.userFactors());
+    kept.userFactors()
+        .sparkSession()
+        .sparkContext()
+        .getPersistentRDDs()
+        .values()
+        .foreach(rdd -> rdd.unpersist(true));
+    assertThat(factors(kept.userFactors()))
+        .as("computed again from the ratings")
+        .hasSameSizeAs(expected)
+        .allSatisfy((id, user) -> assertThat(user).containsExactly(expected.get(id), within(1e-4)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("drill")
+  void aFitFinishesAlthoughItsUserFactorsExceedTheLimitOnResults(String mode) {
+    ALS als =
+        new ALS()
+            .setRank(8)
+            .setRegParam(0.01)
+            .setMaxIter(6)
+            .setSeed(1)
+            .setValidationFraction(0)
+            .setMode(mode);
+
+    ALSModel model = withSmallResults(() -> als.fit(manyUsers()));
+
+    assertThat(model.userFactors().count()).isEqualTo(10_000);
+    assertThat(
+            model
+                .transform(manyUsers())
+                .selectExpr("sqrt(avg(pow(prediction - rating, 2)))")
+                .first()
+                .getDouble(0))
+        .isLessThan(0.25);
   }
 
   @ParameterizedTest
