@@ -78,7 +78,8 @@ final class SimulationOptions {
     require(
         options.async.servers == null
             && options.async.deployment == null
-            && options.async.durability().equals(Durability.none()),
+            && List.of(Durability.none(), Durability.of(null, null))
+                .contains(options.async.durability()),
         "--servers, --deployment, --replicas, --checkpoint-dir, --resume: a simulation has no real"
             + " servers and is not saved");
     require(

@@ -57,7 +57,7 @@ class ServedEvaluationIT {
   @Test
   @Tag("drill")
   void soDoesPullingManyWeightsInParts() throws Exception {
-    compare(new FactorizationMachine(new LogisticLoss(), FEATURES, 850, 0.1), 600, true);
+    compare(new FactorizationMachine(new LogisticLoss(), FEATURES, 900, 0.1), 1500, true);
   }
 
   private static void compare(Model model, int rowsPerWorker, boolean isSparse) throws Exception {
