@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.apache.commons.lang3.StringUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.api.java.function.Function;
@@ -56,11 +57,27 @@ public final class MllibEvaluation {
             JavaRDD<Tuple2<Object, Object>> scored =
                 test.flatMap(block -> scores(model, block, shared.value()).iterator());
             BinaryClassificationMetrics curve = new BinaryClassificationMetrics(scored.rdd(), BINS);
-            metrics.put("areaUnderROC", curve.areaUnderROC());
+            metrics.put("areaUnderROC", areaUnderRoc(curve));
             curve.unpersist();
           }
           return metrics;
         });
+  }
+
+  /** Its sort is a shuffle, and Spark names an unreachable host only deep in its message. */
+  private static double areaUnderRoc(BinaryClassificationMetrics curve) {
+    try {
+      return curve.areaUnderROC();
+    } catch (Exception e) { // Scala throws checked exceptions without declaring them.
+      String cause = StringUtils.substringAfterLast(String.valueOf(e.getMessage()), "Caused by: ");
+      if (cause.isEmpty() || !String.valueOf(e.getMessage()).contains("FetchFailedException")) {
+        throw e;
+      }
+      throw new IllegalStateException(
+          "the executors could not exchange the scores of the test rows: "
+              + cause.lines().findFirst().orElse(""),
+          e);
+    }
   }
 
   /**
