@@ -126,6 +126,7 @@ public final class ComparedEstimator {
     options.put(
         "--max-wait",
         set.containsKey("maxWait") ? (long) Math.ceil(1000 * given.getMaxWait()) + "ms" : null);
+    options.remove("--deployment", "auto");
     options.values().removeIf(Objects::isNull);
     options.keySet().removeAll(userOptions);
     return options.entrySet().stream().map(each -> each.getKey() + "=" + each.getValue()).toList();

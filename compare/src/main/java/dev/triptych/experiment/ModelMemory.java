@@ -29,7 +29,8 @@ final class ModelMemory {
         "%d features (the largest index): expected at most %d in a saved model; check the indices, or add --no-weights",
         model.numFeatures(),
         MAX_SAVED_FEATURES);
-    if (experiment.modes().contains(Mode.ASYNC)) {
+    // The comparison of an estimator lists this as the failure of one mode.
+    if (experiment.modes().contains(Mode.ASYNC) && experiment.estimator() == null) {
       AsyncSettings.check(experiment.async().placement().shards(), model.numParameters());
     }
   }

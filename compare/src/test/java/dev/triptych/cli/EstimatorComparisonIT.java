@@ -162,15 +162,17 @@ class EstimatorComparisonIT {
   @Test
   @Tag("drill")
   void modesThatCannotTrainAreListedAndTheRestIsRanked() {
-    // The batch size selects a solver that sync mode lacks, and no executor runs a server.
+    // The batch size selects a solver that sync mode lacks, and the weights are too few for the
+    // servers.
     Comparison done =
-        of(new ALS().setRank(2).setBatchSize(32).setDeployment("executors"))
+        of(new ALS().setRank(2).setBatchSize(32).setDeployment("auto").setNumServers(10_000))
             .epochs(1)
             .run(SparkSessions.local2());
 
     assertThat(done.failures()).containsOnlyKeys("sync", "async");
     assertThat(done.toString())
-        .contains("sync could not train: explicit steps", "async could not train: ", "plugin");
+        .contains(
+            "sync could not train: explicit steps", "async could not train: ", "10000 shards");
     assertThat(done.bestParams()).containsEntry("mode", "gossip");
     assertThat(done.file().command()).as("no command can repeat it").isNull();
   }
