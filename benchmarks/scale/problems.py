@@ -200,7 +200,8 @@ def _many_users(folder: Path, seed: int, users: int, is_implicit: bool) -> Probl
     user = np.concatenate([random.permutation(count) % users, np.arange(100_000)]).astype(np.int32)
     shift = (random.random(len(user)) < 0.5) * (user % 16 * 6007)
     item = ((items * random.random(len(user)) ** 3 + shift) % items).astype(np.int32)
-    rating = random.normal(3.5, 0.6, len(user)) + random.normal(0, 0.4, users)[user] + random.normal(0, 0.4, items)[item]
+    rating = random.normal(3.5, 0.6, len(user)) + random.normal(0, 0.4, users)[user]
+    rating += random.normal(0, 0.4, items)[item]
     for _ in range(2):
         rating += random.normal(0, 0.7, users)[user] * random.normal(0, 0.7, items)[item]
     table = pd.DataFrame({"user": user, "item": item, "rating": 1.0 if is_implicit else rating})
@@ -214,7 +215,8 @@ def _many_users(folder: Path, seed: int, users: int, is_implicit: bool) -> Probl
         return (own * factors).sum(1), (own * np.roll(factors, 1, 0)).sum(1)
 
     def metric(scores: Any) -> float:
-        return float(np.mean(scores[0] > scores[1])) if is_implicit else baselines.rmse(scores[0], test.rating.to_numpy())
+        own, other = scores
+        return float(np.mean(own > other)) if is_implicit else baselines.rmse(own, test.rating.to_numpy())
 
     params = {"rank": 32, "regParam": 0.1, "implicitPrefs": is_implicit, "alpha": 10.0}
     return Problem("recommendation.ALS", params, "AUC" if is_implicit else "RMSE", metric, predict, {})

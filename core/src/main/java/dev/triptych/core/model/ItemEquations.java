@@ -92,7 +92,8 @@ public final class ItemEquations {
                 ? 0
                 : 2 * Integer.BYTES + Math.min(equationBytes, ratingBytes(item));
       }
-      ByteBuffer out = littleEndian(new byte[Math.toIntExact(length)]);
+      byte[] message = new byte[Math.toIntExact(length)];
+      ByteBuffer out = littleEndian(message);
       if (isImplicit) {
         ownGram.writeTo(equationsAt(out));
       }
@@ -103,7 +104,7 @@ public final class ItemEquations {
           writeRatings(item, out);
         }
       }
-      return out.array();
+      return message;
     }
 
     private long ratingBytes(int item) {
