@@ -52,6 +52,11 @@ public class FlexibleSteps {
     return 1;
   }
 
+  /** Returns the exchanges that keep the replicas together in an epoch, whatever they cost. */
+  protected double minExchanges(Method.Family mode, int numReplicas) {
+    return ReplicaCosts.MIN_EXCHANGES;
+  }
+
   /** Returns the steps that a replica needs in an epoch. */
   protected double localStepsPerEpoch() {
     return STEPS_PER_EPOCH;

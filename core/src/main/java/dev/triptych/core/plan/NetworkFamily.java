@@ -54,6 +54,13 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
       return 1.0 / Math.min(4, numReplicas);
     }
 
+    /** Hidden units drift apart, and a server applies a change up to one round late. */
+    @Override
+    protected double minExchanges(Method.Family mode, int numReplicas) {
+      return super.minExchanges(mode, numReplicas)
+          * (mode.usesServers() ? 2 - 1.0 / numReplicas : 1);
+    }
+
     @Override
     protected Choice<Double> stepSize(Workload work) {
       // Of the largest input to a layer, with its bias. Hidden activations are about 1/2.

@@ -37,7 +37,7 @@ public record ReplicaCosts(
   private static final double COMMUNICATION_SHARE = 0.15;
 
   /** In each epoch. With fewer, the replicas drift apart and need more epochs. */
-  private static final double MIN_EXCHANGES = 8;
+  static final double MIN_EXCHANGES = 8;
 
   private static final double MAX_EXCHANGES = 64;
 

@@ -59,15 +59,12 @@ public record ReplicaPlan(
       double share = rules(safeguards, work).localBatchShare(count);
       double ample = share * replicas.costs().ampleBatch(cores, work.objective().hasPenalty());
       double steps = Math.max(1, Math.min(Math.max(least, rows / ample), rows / MIN_BATCH));
-      double exchanges =
-          Math.floor(
-              Math.min(
-                  steps,
-                  replicas
-                          .costs()
-                          .inMode(safeguards.request().stepMethod().family())
-                          .exchangesPerEpoch(count, cores)
-                      / Math.min(1, epochs)));
+      Method.Family mode = safeguards.request().stepMethod().family();
+      double perEpoch =
+          Math.max(
+              replicas.costs().inMode(mode).exchangesPerEpoch(count, cores),
+              rules(safeguards, work).minExchanges(mode, count));
+      double exchanges = Math.floor(Math.min(steps, perEpoch / Math.min(1, epochs)));
       int each = (int) Math.round(steps / exchanges);
       batch =
           new Choice<>(

@@ -7,6 +7,7 @@ import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.training.Decision;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
@@ -78,6 +79,25 @@ class ReplicasTest {
             .toArray();
 
     assertThat(batches[0] / batches[1]).isCloseTo(2, within(0.1));
+  }
+
+  @Test
+  void asynchronousReplicasOfANetworkExchangeMoreOften() {
+    Map<Method.Family, String> expected =
+        Map.of(Method.Family.SGD, "(8 per epoch", Method.Family.SERVER, "(14 per epoch");
+    expected.forEach(
+        (family, exchanges) ->
+            assertThat(
+                    Decision.text(
+                        new Scenario(family, 60_000, 784, 150, Scenario.Values.GAUSSIAN)
+                            .on(Scenario.TEST_HOSTS)
+                            .with(s -> s.model = new MultilayerPerceptron(new int[] {784, 128, 10}))
+                            .with(
+                                s ->
+                                    s.replicas =
+                                        new ReplicaRequest(new Choice<>(4, Choice.SET), null))
+                            .decisions()))
+                .contains(exchanges));
   }
 
   @Test
