@@ -82,17 +82,19 @@ public final class YarnFits {
           case "all-reduce" -> ours.setNumWorkers(4).setAggregation(fit);
           case "model-parallel" -> ours.setNumWorkers(4).setSyncParallelism("model");
           case "async", "gossip" -> ours.setNumWorkers(4).setMode(fit).setEpochs(5);
+          case "async-replicas", "gossip-replicas" ->
+              ours.setNumReplicas(2).setMode(fit.split("-")[0]).setEpochs(10);
           default -> throw new IllegalArgumentException(fit);
         };
     return estimator.setRegParam(LAMBDA).setStandardization(false);
   }
 
   private static boolean isStochastic(String fit) {
-    return fit.equals("async") || fit.equals("gossip");
+    return fit.startsWith("async") || fit.startsWith("gossip");
   }
 
   private static double objectiveTolerance(String fit) {
-    return fit.equals("async") ? 2e-3 : 1e-5; // Gossip repeats a segment that lost a node.
+    return fit.startsWith("async") ? 2e-3 : 1e-5; // Gossip repeats a segment that lost a node.
   }
 
   private int resumedFits(String fit) throws InterruptedException {

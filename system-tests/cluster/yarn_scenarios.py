@@ -14,7 +14,8 @@ scenarios:
   cross-validation-fair  the same with FAIR scheduling
 
 The last six take a list of fits, as in kills:async,gossip. The fits are default (sync, one worker),
-tree, all-reduce, model-parallel, async, gossip (four workers each) and mllib.
+tree, all-reduce, model-parallel, async, gossip (four workers each), async-replicas, gossip-replicas
+(one per executor, on a link so slow that the plan puts the servers there too) and mllib.
 
 Needs Linux, JDK 17, Maven, and for S3 either weed or micromamba. Downloads go to target/clusters, as
 do the logs. Spark is SPARK_HOME, or else installed as by bin/check-spark-versions.
@@ -40,7 +41,7 @@ from typing import Any
 from yarn_cluster import HERE, MAIN_CLASS, ROOT, SECRET_KEY, WORK, Cluster, Failed, Unavailable, java_tool
 
 MODES = ["sync", "async", "gossip"]
-FITS = ["default", "tree", "all-reduce", "model-parallel", "async", "gossip"]
+FITS = ["default", "tree", "all-reduce", "model-parallel", "async", "gossip", "async-replicas", "gossip-replicas"]
 STORES = {"s3": "s3a://test", "hdfs": "hdfs:///test"}
 FIT_SCENARIOS = {
     "kills": FITS,
@@ -217,6 +218,7 @@ class Scenarios:
             "spark.executor.maxNumFailures": 5 + 6 * self._repeat * len(fits),
             "spark.yarn.scheduler.heartbeat.interval-ms": 500,
             "spark.sql.shuffle.partitions": 4,
+            "spark.triptych.linkGbps": 1e-6 if "async-replicas" in fits else 1,
         }
         if name in ("checkpoints", "learner"):
             settings |= self._cluster.s3

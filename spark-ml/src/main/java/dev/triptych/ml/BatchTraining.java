@@ -9,9 +9,13 @@ import dev.triptych.core.incremental.KeptRows;
 import dev.triptych.core.incremental.Replay;
 import dev.triptych.core.incremental.Totals;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Prior;
+import dev.triptych.core.plan.IncrementalPlan;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.history.Version;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.rdd.ExecutorValue;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -57,11 +61,24 @@ record BatchTraining(
             params.getSeed());
     ModeTraining training =
         new ModeTraining(forRows(seen.numRows() + problem.replayedRows().numRows()));
-    Model model = problem.objective().model();
+    IncrementalPlan.checkBatch(problem.objective().model().numParameters());
+    Prior prior = problem.objective().prior();
+    if (prior == null) {
+      return train(training, batch, problem, problem.objective());
+    }
+    try (ExecutorValue<Prior> shared =
+        new ExecutorValue<>(batch.blocks().context(), prior, prior.center().length)) {
+      return train(training, batch, problem, problem.objective().withPriorFrom(shared::get));
+    }
+  }
+
+  private static Result train(
+      ModeTraining training, LearnerBatch batch, BatchProblem problem, Objective objective) {
+    Model model = objective.model();
     return training
         .solver(
             new TrainingProblem(
-                problem.objective(),
+                objective,
                 request ->
                     batch
                         .assign(request, model, problem.replayedRows())
@@ -106,12 +123,15 @@ record BatchTraining(
   }
 
   private static double[] total(BatchSums sums, TrainingData data) {
-    return data.summarize(
-        sums::of,
-        (sum, part) -> {
-          Arrays.setAll(sum, k -> sum[k] + part[k]);
-          return sum;
-        },
-        (long) Double.BYTES * sums.length());
+    try (ExecutorValue<BatchSums> shared =
+        new ExecutorValue<>(data.blocks().context(), sums, sums.length())) {
+      return data.summarize(
+          blocks -> shared.get().of(blocks),
+          (sum, part) -> {
+            Arrays.setAll(sum, k -> sum[k] + part[k]);
+            return sum;
+          },
+          (long) Double.BYTES * sums.length());
+    }
   }
 }

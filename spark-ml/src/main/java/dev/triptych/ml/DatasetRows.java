@@ -17,8 +17,11 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Softmax;
 import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Resources;
+import dev.triptych.core.plan.Sharding;
 import dev.triptych.ml.DatasetStatistics.BlockSummary;
 import dev.triptych.spark.data.BlockTransform;
 import dev.triptych.spark.data.LoadOptions;
@@ -29,6 +32,7 @@ import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.spark.read.InternalRows;
+import dev.triptych.spark.worker.TaskSlots;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -53,6 +57,7 @@ import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.jspecify.annotations.Nullable;
+import org.roaringbitmap.RoaringBitmap;
 import scala.Option;
 import scala.Predef;
 
@@ -73,6 +78,8 @@ public final class DatasetRows implements AutoCloseable {
   private int @Nullable [] columns;
   private @Nullable DatasetStatistics statistics;
   private boolean mayBeEmpty;
+  private boolean isLinear;
+  private @Nullable Sharding sharding;
 
   private DatasetRows(
       ModeParams<?> params,
@@ -98,6 +105,17 @@ public final class DatasetRows implements AutoCloseable {
     DatasetRows rows = ofAll(estimator, ValidationColumn.training(estimator, dataset), numClasses);
     Dataset<?> validation = ValidationColumn.validation(estimator, dataset);
     rows.validation = validation == null ? null : ofAll(estimator, validation, numClasses);
+    return rows;
+  }
+
+  /**
+   * The same for {@link Fit#linear}. Where the driver is too small, the {@link #statistics} then
+   * cover no feature.
+   */
+  public static <E extends PredictorParams & ModeParams<?>> DatasetRows ofLinear(
+      E estimator, Dataset<?> dataset, @Nullable Integer numClasses) {
+    DatasetRows rows = of(estimator, dataset, numClasses);
+    rows.isLinear = true;
     return rows;
   }
 
@@ -137,6 +155,7 @@ public final class DatasetRows implements AutoCloseable {
         packed = Objects.requireNonNull(owner.packed).borrowed();
         executed = owner.table;
         columns = owner.columns;
+        sharding = owner.sharding;
         statistics = owner.statistics();
       }
     }
@@ -200,6 +219,7 @@ public final class DatasetRows implements AutoCloseable {
   /** Returns a copy that has read the rows and owns their cache. */
   DatasetRows loadedCopy() {
     DatasetRows copy = new DatasetRows(params, table, largestClass, checked);
+    copy.isLinear = isLinear;
     try {
       copy.statistics = copy.look();
       return copy;
@@ -215,6 +235,7 @@ public final class DatasetRows implements AutoCloseable {
         && largestClass == other.largestClass
         && aggregationDepth() == other.aggregationDepth()
         && dropsAbsentFeatures() == other.dropsAbsentFeatures()
+        && (sharding == null || other.mayShard())
         && table.sameSemantics(other.table);
   }
 
@@ -277,7 +298,13 @@ public final class DatasetRows implements AutoCloseable {
         CostModel.isWide(numFeatures)
             && dropsAbsentFeatures()
             && numStored < labels.numRows() * (double) numFeatures;
-    if (dropsAbsent && parts.stream().allMatch(part -> part.hasOnlyOnes)) {
+    boolean hasOnlyOnes = parts.stream().allMatch(part -> part.hasOnlyOnes);
+    if (CostModel.isWide(numFeatures)) {
+      planSharding(rows, numFeatures, numStored, classWeights.length, hasOnlyOnes);
+    }
+    if (sharding != null) {
+      features = labels.renumbered(j -> -1, 0);
+    } else if (dropsAbsent && hasOnlyOnes) {
       FeatureHistogram occurring = rows.histogram(numFeatures);
       columns = occurring.features();
       features = FeatureStatistics.ofOnes(labels.numRows(), occurring.counts());
@@ -289,6 +316,39 @@ public final class DatasetRows implements AutoCloseable {
       features = rows.statistics(numFeatures);
     }
     return new DatasetStatistics(numFeatures, features, labels, classWeights);
+  }
+
+  /** Counts the features that occur, unless the driver has room for as many as there could be. */
+  private void planSharding(
+      PackedRows rows, int numFeatures, long numStored, int numClasses, boolean hasOnlyOnes) {
+    Resources resources = TaskSlots.resources(spark(), spark().defaultParallelism());
+    int width = numClasses > 2 ? numClasses : 1;
+    Sharding atMost = new Sharding(numFeatures, Math.min(numFeatures, numStored), width, resources);
+    if (mayShard() ? !atMost.isNeeded() : atMost.obstacleToStatistics(hasOnlyOnes) == null) {
+      return;
+    }
+    RoaringBitmap stored = rows.storedFeatures(numFeatures);
+    Sharding exact = new Sharding(numFeatures, stored.getCardinality(), width, resources);
+    if (mayShard() && exact.isNeeded()) {
+      sharding = exact;
+      columns = exact.dropsAbsent() ? stored.toArray() : null;
+    } else {
+      String obstacle = exact.obstacleToStatistics(hasOnlyOnes);
+      require(obstacle == null, "%s: %s", params.uid(), String.valueOf(obstacle));
+    }
+  }
+
+  private boolean mayShard() {
+    ModeTraining training = new ModeTraining(params);
+    return isLinear
+        && training.checkpoints() == null
+        && training.resumeFrom() == null
+        && Sharding.suits(training.request(Generalization.NONE));
+  }
+
+  /** Returns null unless the statistics of the features are left to the workers. */
+  @Nullable Sharding sharding() {
+    return sharding;
   }
 
   /**
@@ -338,7 +398,8 @@ public final class DatasetRows implements AutoCloseable {
         LoadOptions.of(layout.workers().value(), params.getSeed(), model.labelKind()),
         preparation(model.labelKind(), seen),
         columns != null,
-        new DataProfile(seen.labels(), seen.features()));
+        new DataProfile(seen.labels(), seen.features()),
+        columns == null ? seen.numFeatures() : columns.length);
   }
 
   /**

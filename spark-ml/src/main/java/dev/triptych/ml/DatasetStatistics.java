@@ -19,7 +19,8 @@ import scala.Predef;
  * What a data set shows before training, of the rows whose weight is not 0.
  *
  * @param numFeatures d
- * @param features of the columns in which the rows are kept, see {@link DatasetRows#columns}
+ * @param features of the columns in which the rows are kept, see {@link DatasetRows#columns}; of
+ *     none if they are {@linkplain DatasetRows#ofLinear sharded}
  * @param labels of the labels, as the values of one feature
  * @param classWeights Σ of the weights of each class k = 0, 1, …, up to the largest one that
  *     occurs; empty where labels are numbers
@@ -86,7 +87,8 @@ public record DatasetStatistics(
 
   /** Whether there is nothing to learn but intercepts, which MLlib's own estimators do. */
   public boolean hasOnlyConstantFeatures() {
-    return Arrays.stream(factors(false)).allMatch(factor -> factor == 0);
+    return features.numFeatures() > 0
+        && Arrays.stream(factors(false)).allMatch(factor -> factor == 0);
   }
 
   /**

@@ -24,6 +24,7 @@ import dev.triptych.core.plan.IncrementalPlan;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Sharding;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.RunSettings;
@@ -49,6 +50,7 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.worker.Timeouts;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.ModelParallelTrainer;
+import dev.triptych.sync.ShardedTrainer;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
 import java.time.Duration;
@@ -62,9 +64,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Translates an estimator's params into a request and a trainer, and executes the plan. */
-record ModeTraining(ModeParams<?> params) {
+/**
+ * Translates an estimator's params into a request and a trainer, and executes the plan.
+ *
+ * @param sharded replaces the synchronous trainer, if the planner has chosen {@link Sharding}
+ */
+record ModeTraining(ModeParams<?> params, @Nullable ShardedTrainer sharded) {
   private static final Logger LOG = LoggerFactory.getLogger(ModeTraining.class);
+
+  ModeTraining(ModeParams<?> params) {
+    this(params, null);
+  }
 
   /**
    * Returns the solver of a problem. Its run throws {@code IllegalStateException} if it diverges.
@@ -82,7 +92,10 @@ record ModeTraining(ModeParams<?> params) {
   <T> T withPlan(TrainingProblem problem, Function<PlannedRun, T> action) {
     Objective objective = problem.objective();
     Request asked = request(problem.generalization());
-    Request request = objective.prior() == null ? asked : IncrementalPlan.ofBatch(asked);
+    Request request =
+        sharded != null
+            ? Sharding.of(asked)
+            : objective.prior() == null ? asked : IncrementalPlan.ofBatch(asked);
     SummarizedData input = problem.rows().apply(request);
     TrainingData data = input.data();
     try (TrainingSession session = problem.session(input, params.getSeed())) {
@@ -195,7 +208,7 @@ record ModeTraining(ModeParams<?> params) {
             ? OptionName.parse(Aggregation.class, params.getAggregation())
             : Aggregation.TREE;
     return new TrainingMethod.Sync(
-        new SyncTrainer(),
+        sharded != null ? sharded : new SyncTrainer(),
         algorithm(),
         params.getLocalPasses(),
         run ->

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Keeps the trace of a model-parallel run. All workers see the same numbers and stop together. */
 record ColumnObserver(
     TrainingPlan plan,
-    ColumnWorker worker,
+    SliceWorker worker,
     ColumnPeers peers,
     List<TaskResult.Point> trace,
     BiPredicate<Progress, double[]> validation)

@@ -26,6 +26,7 @@ final class StayingJob implements AutoCloseable {
   private final TrainingPlan plan;
   private final WorkerGroup workers;
   private final GangLaunch launch;
+  private final Desk desk;
   private final Rendezvous tasks;
   private final TaskReports reports;
 
@@ -45,17 +46,19 @@ final class StayingJob implements AutoCloseable {
       WorkerGroup workers,
       GangLaunch launch,
       long firstStep,
+      WeightUpload upload,
       @Nullable TaskValidation validation) {
     RunSettings run = plan.settings().run();
-    Desk desk = Desk.open(jobId);
+    this.desk = Desk.open(jobId);
     this.spark = spark;
     this.plan = plan;
     this.workers = workers;
     this.launch = launch;
     this.tasks = new Rendezvous(desk, workers.numTasks(), run.maxWait());
     this.reports = new TaskReports(desk);
+    upload.serve(desk);
     if (validation != null) {
-      validation.serve(desk);
+      validation.serve(desk, upload);
     }
     if (plan.settings().backupWorkers() > 0) {
       int numUsed = run.numWorkers() - plan.settings().backupWorkers();
@@ -79,6 +82,7 @@ final class StayingJob implements AutoCloseable {
    */
   List<TaskResult> run(StayingTask task, LongConsumer poll) {
     String runId = address().runId();
+    task.program().serve(desk);
     List<TaskResult> results;
     try {
       results =

@@ -6,8 +6,10 @@ import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.allreduce.RingAllReduce;
 import dev.triptych.spark.rdd.HeapReservation;
+import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
+import dev.triptych.spark.transport.Question;
 import dev.triptych.spark.transport.TransportException;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.Rendezvous;
@@ -59,6 +61,9 @@ record StayingTask(
   interface Program extends Serializable {
     void train(StayingTask task, List<Worker> workers, RingAllReduce ring, TaskResult result)
         throws Exception;
+
+    /** Answers the program's own questions; called on the driver before each job. */
+    default void serve(Desk desk) {}
 
     /** Tells waiting from communication, in what the workers have recorded. */
     default Timeline timeline(List<SpanRecorder> recorders) {
@@ -134,10 +139,22 @@ record StayingTask(
       result.reason = outcome.reason();
       result.updates = outcome.updates();
       result.seconds = timeline.seconds();
-      result.weights = here.isFirst() && plan.settings().weightsWanted() ? outcome.weights() : null;
+      if (here.isFirst() && plan.settings().weightsWanted()) {
+        WeightUpload.send(this, ring, outcome.weights(), 0, outcome.weights().length, 0);
+        result.hasSentWeights = true;
+      }
       if (point == null) {
         result.recorders.putAll(timeline.recorders());
       }
+    }
+  }
+
+  /** Asks the driver, and waits for its answer. */
+  <A extends Record> A ask(RingAllReduce ring, String what, Question<A> question) {
+    try {
+      return TaskWait.forValue(driver.ask(ring.endpoint(), what, question, plan.maxWait()));
+    } catch (InterruptedException e) {
+      throw new WorkerException(e);
     }
   }
 

@@ -57,6 +57,7 @@ final class StayingTasks {
   private final boolean savesPoints;
   private final SyncCheckpoints checkpoints;
   private final Gang gang;
+  private final WeightUpload upload;
   private final @Nullable TaskValidation validation;
   private byte @Nullable [] point;
   private Progress start = new Progress(0, 0, 0, 0);
@@ -82,6 +83,7 @@ final class StayingTasks {
     this.run = plan.settings().run();
     this.spark = JavaSparkContext.fromSparkContext(data.blocks().context());
     this.savesPoints = work.isRecoverable() && hasRoomForPoints();
+    this.upload = new WeightUpload(plan.numParameters());
     Validator validator = progress.validator();
     this.validation = validator == null ? null : new TaskValidation(validator, run.numWorkers());
     this.checkpoints = new SyncCheckpoints(plan, data, validator);
@@ -154,7 +156,7 @@ final class StayingTasks {
     numJobs++;
     Broadcast<byte[]> from = point == null ? null : spark.broadcast(point);
     try (StayingJob job =
-        new StayingJob(jobId, spark, plan, workers, launch, start.updates(), validation)) {
+        new StayingJob(jobId, spark, plan, workers, launch, start.updates(), upload, validation)) {
       TaskReports reports = job.reports();
       try {
         return job.run(
@@ -228,14 +230,15 @@ final class StayingTasks {
     // Workers' activities cover the last job only.
     boolean isWhole = point == null && numRestarts == 0;
 
-    List<TracePoint> trace = trace(first);
+    double[] weights = first.hasSentWeights ? upload.weights() : null;
+    List<TracePoint> trace = trace(first, weights);
     TracePoint last = trace.get(trace.size() - 1);
     progress.progressed(Math.min(run.epochs(), last.epochs()), run.epochs());
     return new TrainingRun(
         SyncReport.description(plan.settings(), data, results.size(), recoveryInWords()),
         first.reason,
         first.reason == StopReason.DIVERGED ? (Long) first.updates : null,
-        first.weights,
+        weights,
         trace,
         new TrainingRun.Totals(
             first.seconds,
@@ -268,12 +271,12 @@ final class StayingTasks {
   /**
    * With the test metric of the final weights only: the test examples are not where weights are.
    */
-  private List<TracePoint> trace(TaskResult result) {
+  private List<TracePoint> trace(TaskResult result, double @Nullable [] weights) {
     Objective objective = plan.batches().objective();
     double[] metrics =
-        result.weights == null
+        weights == null
             ? new double[0]
-            : SnapshotEvaluator.testMetrics(objective.model(), data, List.of(result.weights));
+            : SnapshotEvaluator.testMetrics(objective.model(), data, List.of(weights));
     List<TracePoint> trace = new ArrayList<>(result.tracePoints());
     if (metrics.length > 0) {
       SyncReport.setFinalMetric(trace, metrics[0]);

@@ -91,11 +91,10 @@ final class TaskObserver implements Algorithm.Observer {
     double[] stops = {0};
     if (here.isFirst()) {
       Progress at = here.result().trace.get(here.result().trace.size() - 1).progress();
+      double[] all = weights.get();
+      WeightUpload.send(here.task(), here.ring(), all, 0, all.length, 0);
       stops[0] =
-          TaskValidation.ask(
-                  here.task(), here.ring(), new TaskValidation.Weights(at, weights.get()))
-              ? 1
-              : 0;
+          TaskValidation.ask(here.task(), here.ring(), new TaskValidation.Weights(at)) ? 1 : 0;
     }
     here.ring().sum(stops);
     return stops[0] > 0;

@@ -29,7 +29,7 @@ final class TaskResult implements Serializable {
   long updates;
   double seconds;
   long bytes;
-  double @Nullable [] weights;
+  boolean hasSentWeights;
   @Nullable String failure;
   FailureKind failureKind = FailureKind.ERROR;
   // By worker; empty where nothing was recorded. Kryo cannot read an immutable map.
@@ -49,6 +49,7 @@ final class TaskResult implements Serializable {
     updates = first.updates;
     seconds = first.seconds;
     bytes = first.bytes;
+    hasSentWeights = first.hasSentWeights;
     for (TaskResult each : workers) {
       slices.addAll(each.slices);
       recorders.putAll(each.recorders);

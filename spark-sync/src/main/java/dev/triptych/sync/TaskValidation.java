@@ -6,7 +6,6 @@ import dev.triptych.spark.allreduce.RingAllReduce;
 import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.Question;
-import dev.triptych.spark.worker.TaskWait;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -25,9 +24,8 @@ final class TaskValidation {
   private CompletableFuture<Verdict> verdict = new CompletableFuture<>();
   private @Nullable SparseWeights best;
 
-  /** All weights, from the first task. */
-  @SuppressWarnings("ArrayRecordComponent")
-  record Weights(Progress at, double[] values) implements Question<Verdict> {}
+  /** Follows the first task's {@link WeightUpload}. */
+  record Weights(Progress at) implements Question<Verdict> {}
 
   /** The non-zero weights of one model-parallel worker; the answer waits for all workers. */
   @SuppressWarnings("ArrayRecordComponent")
@@ -42,24 +40,20 @@ final class TaskValidation {
 
   /** Asks from a task, and returns true if the run should stop. */
   static boolean ask(StayingTask task, RingAllReduce ring, Question<Verdict> weights) {
-    try {
-      return TaskWait.forValue(
-              task.driver().ask(ring.endpoint(), "a validation", weights, task.plan().maxWait()))
-          .stops();
-    } catch (InterruptedException e) {
-      throw new StayingTask.WorkerException(e);
-    }
+    return task.ask(ring, "a validation", weights).stops();
   }
 
   /** Answers the tasks of a new job. */
-  synchronized void serve(Desk desk) {
+  synchronized void serve(Desk desk, WeightUpload upload) {
     slices.clear();
     verdict = new CompletableFuture<>();
     desk.answer(
         Weights.class,
         weights ->
             CompletableFuture.supplyAsync(
-                () -> new Verdict(validator.check(weights.at, weights.values))));
+                () ->
+                    new Verdict(
+                        validator.check(weights.at, Objects.requireNonNull(upload.weights())))));
     desk.answer(Slice.class, this::add);
   }
 

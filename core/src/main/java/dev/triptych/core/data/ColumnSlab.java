@@ -28,10 +28,6 @@ final class ColumnSlab implements Serializable {
   private final char[] rareRows;
   private final StoredValues rareValues;
 
-  interface EntryVisitor {
-    void visit(int row, int column, double value);
-  }
-
   /** Transposes the rows from..to with a counting sort. */
   static ColumnSlab of(RowStorage source, int from, int to) {
     int[] columns = Objects.requireNonNull(source.columns);

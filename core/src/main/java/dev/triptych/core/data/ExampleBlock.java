@@ -381,6 +381,19 @@ public final class ExampleBlock implements Serializable {
     rows().copyRow(row, columns, values, at);
   }
 
+  /** Visits all stored values, in the order in which the block holds them. */
+  public void forEachEntry(EntryVisitor visitor) {
+    if (byColumn != null) {
+      byColumn.forEach(visitor);
+      return;
+    }
+    for (int r = 0; r < numRows(); r++) {
+      for (int k = 0, length = rowLength(r); k < length; k++) {
+        visitor.visit(r, columnAt(r, k), valueAt(r, k));
+      }
+    }
+  }
+
   /** ‖x‖² of a row. */
   public double squaredNorm(int row) {
     double sum = 0;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * block and merged (Chan, Golub and LeVeque, Updating formulae, 1979), so that large means do not
  * cancel. Not thread-safe while rows are added.
  */
-public final class FeatureStatistics implements Serializable {
+public final class FeatureStatistics implements FeatureMoments, Serializable {
   private long numRows;
   private double weightSum;
   private double squaredWeightSum;
@@ -38,6 +38,7 @@ public final class FeatureStatistics implements Serializable {
     Arrays.fill(maxima, Double.NEGATIVE_INFINITY);
   }
 
+  @Override
   public int numFeatures() {
     return counts.length;
   }
@@ -313,6 +314,7 @@ public final class FeatureStatistics implements Serializable {
   }
 
   /** Σ c x / Σ c over all rows, zeros included. */
+  @Override
   public double mean(int feature) {
     return numRows == 0 ? 0 : means[feature] * weights[feature] / weightSum;
   }
@@ -331,6 +333,7 @@ public final class FeatureStatistics implements Serializable {
    * Square root of Σ c (x − mean)² / (Σ c − Σ c² / Σ c), the unbiased variance for reliability
    * weights c, as in MLlib; n − 1 where all weights are 1. 0 for a single row.
    */
+  @Override
   public double standardDeviation(int feature) {
     if (numRows < 2) {
       return 0;

@@ -73,7 +73,7 @@ final class SparseColumns implements Serializable {
         numRows, numFeatures, offsets, columns, StoredValues.of(hasOnlyOnes ? null : values));
   }
 
-  private void forEach(ColumnSlab.EntryVisitor visitor) {
+  void forEach(EntryVisitor visitor) {
     for (int s = 0; s < slabs.length; s++) {
       slabs[s].forEach(s * ROWS_PER_SLAB, visitor);
     }

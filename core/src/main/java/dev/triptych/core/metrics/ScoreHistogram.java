@@ -2,6 +2,7 @@ package dev.triptych.core.metrics;
 
 import java.io.Serializable;
 import java.util.Arrays;
+import java.util.function.Consumer;
 
 /**
  * The weights of both classes by score, which give the AUC without sorting. Bins are the leading
@@ -43,5 +44,10 @@ final class ScoreHistogram implements Serializable {
       lower += negatives[bin];
     }
     return area / (lower * Arrays.stream(positives).sum());
+  }
+
+  void allReduce(Consumer<double[]> sumInPlace) {
+    sumInPlace.accept(negatives);
+    sumInPlace.accept(positives);
   }
 }

@@ -8,6 +8,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.ModelFamily;
 import java.io.Serializable;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,19 @@ public final class ValidationSums implements Serializable {
     metricSum += other.metricSum;
     if (histogram != null) {
       histogram.merge(Objects.requireNonNull(other.histogram));
+    }
+    return this;
+  }
+
+  /** Adds the sums of other workers, which must all call this together. */
+  public ValidationSums allReduce(Consumer<double[]> sumInPlace) {
+    double[] sums = {weight, loss, metricSum};
+    sumInPlace.accept(sums);
+    weight = sums[0];
+    loss = sums[1];
+    metricSum = sums[2];
+    if (histogram != null) {
+      histogram.allReduce(sumInPlace);
     }
     return this;
   }

@@ -1,5 +1,6 @@
 package dev.triptych.core.minimizer;
 
+import dev.triptych.core.data.FeatureMoments;
 import dev.triptych.core.data.FeatureStatistics;
 import java.util.function.IntToDoubleFunction;
 
@@ -37,6 +38,18 @@ public final class Preconditioned implements Coordinates {
   /** With a penalty on the intercepts, which then take up only a share of the means. */
   public Preconditioned(
       FeatureStatistics statistics,
+      int numScores,
+      double curvature,
+      IntToDoubleFunction lambda,
+      boolean hasIntercepts,
+      double interceptPenalty) {
+    this(
+        (FeatureMoments) statistics, numScores, curvature, lambda, hasIntercepts, interceptPenalty);
+  }
+
+  /** The same from means and deviations alone. */
+  public Preconditioned(
+      FeatureMoments statistics,
       int numScores,
       double curvature,
       IntToDoubleFunction lambda,

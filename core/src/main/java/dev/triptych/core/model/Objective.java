@@ -4,8 +4,11 @@ import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.SparseBatch;
+import java.io.IOException;
+import java.io.ObjectInputStream;
 import java.io.Serializable;
 import java.util.Arrays;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +29,12 @@ public final class Objective implements Serializable {
 
   private final int traceStride;
   private final boolean isSinglePrecision;
-  private final @Nullable Prior prior;
+  private final @Nullable PriorSource source;
+  // From the source, when this is created or deserialized.
+  private transient @Nullable Prior prior;
+
+  /** Stands for a prior when an objective is serialized. */
+  public interface PriorSource extends Supplier<Prior>, Serializable {}
 
   /**
    * With r(w) = (λ/2) Σ w_j².
@@ -58,8 +66,9 @@ public final class Objective implements Serializable {
       double @Nullable [] start,
       int traceStride,
       boolean isSinglePrecision,
-      @Nullable Prior prior) {
-    this.prior = prior;
+      @Nullable PriorSource source) {
+    this.source = source;
+    this.prior = source == null ? null : source.get();
     this.traceStride = traceStride;
     this.isSinglePrecision = isSinglePrecision;
     this.model = model;
@@ -80,17 +89,17 @@ public final class Objective implements Serializable {
       throw new IllegalArgumentException(
           "expected " + model.numParameters() + " weights to start from, got " + weights.length);
     }
-    return new Objective(model, regularizer, scale, slotScale, weights, 1, false, prior);
+    return new Objective(model, regularizer, scale, slotScale, weights, 1, false, source);
   }
 
   /** Returns the same penalty and start with another model of the same layout. */
   public Objective withModel(Model other) {
-    return new Objective(other, regularizer, scale, slotScale, start, 1, false, prior);
+    return new Objective(other, regularizer, scale, slotScale, start, 1, false, source);
   }
 
   /** Returns the same model and start with another penalty. */
   public Objective withRegularizer(Regularizer other) {
-    return new Objective(model, other, scale, slotScale, start, 1, false, prior);
+    return new Objective(model, other, scale, slotScale, start, 1, false, source);
   }
 
   /**
@@ -100,7 +109,23 @@ public final class Objective implements Serializable {
    * @param factors by feature: the regularizer refers to the weights times these
    */
   public Objective withPrior(Prior added, double[] factors) {
-    return new Objective(model, regularizer, factors, null, added.center(), 1, false, added);
+    return new Objective(
+        model, regularizer, factors, null, added.center(), 1, false, inline(added));
+  }
+
+  private static PriorSource inline(Prior prior) {
+    return () -> prior;
+  }
+
+  /** Returns the same objective, whose serialized form has the source instead of the prior. */
+  public Objective withPriorFrom(PriorSource other) {
+    return new Objective(
+        model, regularizer, scale, slotScale, start, traceStride, isSinglePrecision, other);
+  }
+
+  private void readObject(ObjectInputStream in) throws IOException, ClassNotFoundException {
+    in.defaultReadObject();
+    prior = source == null ? null : source.get();
   }
 
   public @Nullable Prior prior() {
@@ -119,7 +144,9 @@ public final class Objective implements Serializable {
         null,
         1,
         isSinglePrecision,
-        prior == null ? null : prior.restrictedTo(SparseWeights.parameters(model, features)));
+        prior == null
+            ? null
+            : inline(prior.restrictedTo(SparseWeights.parameters(model, features))));
   }
 
   /**
@@ -238,12 +265,13 @@ public final class Objective implements Serializable {
    */
   public Objective withTraceStride(int stride) {
     return new Objective(
-        model, regularizer, scale, slotScale, start, stride, isSinglePrecision, prior);
+        model, regularizer, scale, slotScale, start, stride, isSinglePrecision, source);
   }
 
   /** Returns the same objective, whose mini-batch gradients may be computed in float32. */
   public Objective withSinglePrecision(boolean isSingle) {
-    return new Objective(model, regularizer, scale, slotScale, start, traceStride, isSingle, prior);
+    return new Objective(
+        model, regularizer, scale, slotScale, start, traceStride, isSingle, source);
   }
 
   /** {@link Model#addGradient} in this objective's precision. */

@@ -19,6 +19,13 @@ public final class SparseWeights implements Serializable {
     this.values = values;
   }
 
+  /** Returns the non-zero entries of a vector. */
+  public static SparseWeights of(double[] weights) {
+    int[] indices = IntStream.range(0, weights.length).filter(j -> weights[j] != 0).toArray();
+    return new SparseWeights(
+        indices, Arrays.stream(indices).mapToDouble(j -> weights[j]).toArray());
+  }
+
   /** Merges parts that have no index in common. */
   public static SparseWeights merge(List<SparseWeights> parts) {
     int[] indices = parts.stream().flatMapToInt(p -> Arrays.stream(p.indices)).sorted().toArray();

@@ -112,7 +112,7 @@ public record Finish(
             && hasCanonicalIntercept(work.objective().model()),
         // It rotates the factors, away from those that an initial model has for other IDs.
         isRatings && validation != null && !hasTrainedStart,
-        isCheap && !isRatings,
+        isCheap && !isRatings && !request.method().isSharded(),
         !request.method().isLbfgs() && !isRatings && Preparation.isOutOfReach(work));
   }
 

@@ -47,6 +47,11 @@ public class FlexibleSteps {
     return Math.min(2, Math.sqrt(numReplicas));
   }
 
+  /** Returns the factor on the replicas' changes, which a server otherwise averages. */
+  protected double serverGain(int numReplicas) {
+    return 1;
+  }
+
   /** Returns the factor on a local mini-batch that is sized to outweigh the overhead of a step. */
   protected double localBatchShare(int numReplicas) {
     return 1;

@@ -1,5 +1,7 @@
 package dev.triptych.core.plan;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.Model;
@@ -187,5 +189,15 @@ public final class IncrementalPlan {
                 "estimated, because an unpenalized batch would overfit"));
     lines.addAll(ModelFamily.of(objective.model()).priorLines(factorPrecision));
     return lines;
+  }
+
+  /** Refuses a batch whose prior, of three vectors, exceeds the 2 GB of a serialized value. */
+  public static void checkBatch(int numWeights) {
+    int most = Integer.MAX_VALUE / (3 * Double.BYTES + 1);
+    require(
+        numWeights <= most,
+        "batch: expected features with at most %,d weights, got %,d; split it into smaller batches",
+        most,
+        numWeights);
   }
 }

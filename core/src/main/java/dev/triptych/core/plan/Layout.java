@@ -89,7 +89,9 @@ public record Layout(
       return new Choice<>(minimum, "too few rows for one per task slot");
     }
     double work = (double) input.numStored() * input.weightsPerFeature();
-    if (minimum == 0 && request.method().isLbfgs() && CostModel.isShortPass(work, resources)) {
+    if (minimum == 0
+        && request.method().family() == Method.Family.LBFGS
+        && CostModel.isShortPass(work, resources)) {
       return new Choice<>(
           resources.isLocal() ? Math.min(input.rowsPerPartition().length, slots) : 1,
           "a pass takes less time than a Spark job");

@@ -26,6 +26,8 @@ public final class Messages {
    */
   private static final double MAX_SHRINKAGE = 0.1;
 
+  private static final int MAX_MESSAGE_BYTES = 1 << 30;
+
   private Messages() {}
 
   /** Decides whether async workers pull and push only the weights that a mini-batch touches. */
@@ -98,6 +100,28 @@ public final class Messages {
         + (once == 0 ? 0 : -unseen * Math.expm1(-(numRows / size - 1) * once / unseen));
   }
 
+  /** Refuses a model that gossip nodes could not send to each other or to the driver. */
+  static void checkGossip(
+      Request request, boolean hasReplicas, int numWeights, Resources resources) {
+    Method.Family family = request.method().family();
+    // The command line can round the messages of any node.
+    int bytesEach =
+        hasReplicas || request.frontEnd() != Request.FrontEnd.ESTIMATOR
+            ? Float.BYTES
+            : Double.BYTES * (family == Method.Family.GRADIENT_TRACKING ? 2 : 1);
+    require(
+        resources.isLocal() || (long) numWeights * bytesEach <= MAX_MESSAGE_BYTES,
+        "mode gossip: a message holds at most %,d weights, got %,d; choose async",
+        MAX_MESSAGE_BYTES / bytesEach,
+        numWeights);
+    long resultBytes = (long) Double.BYTES * numWeights;
+    require(
+        resultBytes <= resources.maxResultBytes(),
+        "mode gossip: the mean of %,d weights reaches the driver as one result; raise spark.driver.maxResultSize to %dm",
+        numWeights,
+        1 + (2 * resultBytes >> 20));
+  }
+
   /** Decides how a synchronous phase sums its gradients. */
   static Choice<String> aggregation(
       Safeguards safeguards,
@@ -106,7 +130,9 @@ public final class Messages {
       Workload work,
       Resources resources) {
     Request request = safeguards.request();
-    if (validation == null || validation.isOnDriver()) {
+    if (request.method().isSharded()) {
+      return new Choice<>("all-reduce", "the workers exchange their ranges of the weights");
+    } else if (validation == null || validation.isOnDriver()) {
       boolean hasShortSteps =
           safeguards.smoothsSteps() || request.frontEnd() == Request.FrontEnd.SAME_OPTIMIZER;
       return aggregation(request, hasShortSteps, isLbfgs, work, resources);

@@ -12,6 +12,8 @@ public record Method(Family family, String name, boolean isModelParallel, int pu
   public enum Family {
     /** L-BFGS, and OWL-QN with an L1 penalty. */
     LBFGS,
+    /** The same where each worker keeps a range of the features; see {@link Sharding}. */
+    SHARDED_LBFGS,
     LINE_SEARCH,
     GRADIENT_DESCENT,
     SGD,
@@ -47,7 +49,7 @@ public record Method(Family family, String name, boolean isModelParallel, int pu
     }
 
     boolean searchesLines() {
-      return this == LBFGS || this == LINE_SEARCH;
+      return this == LBFGS || this == SHARDED_LBFGS || this == LINE_SEARCH;
     }
 
     boolean drawsMiniBatches() {
@@ -60,6 +62,10 @@ public record Method(Family family, String name, boolean isModelParallel, int pu
   }
 
   public boolean isLbfgs() {
-    return family == Family.LBFGS;
+    return family == Family.LBFGS || isSharded();
+  }
+
+  public boolean isSharded() {
+    return family == Family.SHARDED_LBFGS;
   }
 }

@@ -54,6 +54,15 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
       return 1.0 / Math.min(4, numReplicas);
     }
 
+    /**
+     * The mean of noisy changes falls short, but with a round's delay, a factor above π/2 can
+     * diverge.
+     */
+    @Override
+    protected double serverGain(int numReplicas) {
+      return Math.min(1.4, Math.sqrt(numReplicas));
+    }
+
     /** Hidden units drift apart, and a server applies a change up to one round late. */
     @Override
     protected double minExchanges(Method.Family mode, int numReplicas) {

@@ -81,6 +81,9 @@ record PlanText(Plan plan) {
                       + (plan.replicas() == null || plan.replicas().gain() == 1
                           ? ""
                           : ", times " + number(plan.replicas().gain()) + " in local steps")
+                      + (plan.replicas() == null || plan.replicas().serverGain() == 1
+                          ? ""
+                          : " and " + number(plan.replicas().serverGain()) + " on the server")
                       + ", "
                       + steps.schedule().value().optionName()));
     }
@@ -120,9 +123,11 @@ record PlanText(Plan plan) {
                   validation.numRows(),
                   heldOut.value() > 0 ? "held-out" : "given",
                   plan.safeguards().isStratified() ? ", stratified" : "",
-                  validation.isOnDriver() && !plan.hasServersOnExecutors()
-                      ? "on the driver"
-                      : "in Spark jobs")));
+                  plan.request().method().isSharded()
+                      ? "by the workers"
+                      : validation.isOnDriver() && !plan.hasServersOnExecutors()
+                          ? "on the driver"
+                          : "in Spark jobs")));
       if (validation.objectiveStride() > 1) {
         lines.add(
             new Decision(

@@ -1,5 +1,6 @@
 package dev.triptych.core.plan;
 
+
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Decision;
@@ -101,16 +102,25 @@ public final class Planner {
     LbfgsPlan lbfgs = null;
     if (method.isLbfgs()) {
       lbfgs =
-          method.isModelParallel()
+          method.isModelParallel() || method.isSharded()
               ? new LbfgsPlan(
-                  new Choice<>(0, "local passes need whole rows"),
+                  new Choice<>(
+                      0,
+                      method.isSharded()
+                          ? "local passes need all weights"
+                          : "local passes need whole rows"),
                   null,
-                  LbfgsPlan.hasDiagonalPreconditioner(objective.model(), localPasses))
+                  // Nothing else corrects the scale of sharded features.
+                  method.isSharded()
+                      || LbfgsPlan.hasDiagonalPreconditioner(objective.model(), localPasses))
               : LbfgsPlan.of(
                   objective, work.data(), localPasses, steps.batchSize(), epochs.value());
     }
     boolean isAsync =
         method.family().usesServers() || method.family() == Method.Family.SHARED_MEMORY;
+    if (!isAsync && !method.family().isSync() && request.frontEnd() != Request.FrontEnd.SIMULATE) {
+      Messages.checkGossip(request, replicas != null, work.numWeights(), resources);
+    }
     return new Plan(
         safeguards,
         validation,

@@ -64,6 +64,9 @@ public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
 
   static Choice<FeatureTransform> transform(
       Request request, Objective objective, double @Nullable [] factors, DataSummary data) {
+    if (request.method().isSharded()) {
+      return new Choice<>(FeatureTransform.none(objective), "each worker scales its own weights");
+    }
     Model model = objective.model();
     DataProfile profile = Objects.requireNonNull(data.profile());
     // Unchanged sparse values compress, and the preconditioner makes up for their scale.

@@ -16,6 +16,7 @@ import java.util.stream.IntStream;
  * What replicas do between two exchanges.
  *
  * @param gain multiplies the local step size
+ * @param serverGain multiplies the mean change that a server applies
  * @param sentShare of the weights in one message
  */
 public record ReplicaPlan(
@@ -23,6 +24,7 @@ public record ReplicaPlan(
     Choice<Integer> batchSize,
     Choice<Integer> numSteps,
     double gain,
+    double serverGain,
     boolean isSparse,
     double sentShare) {
   /** Synchronous replicas average their optimizers' state in one exchange of this many. */
@@ -90,6 +92,7 @@ public record ReplicaPlan(
         batch,
         numSteps,
         gain,
+        family.usesServers() ? rules(safeguards, work).serverGain(count) : 1,
         isSparse,
         sendsAll ? 1 : touchedShare(work, rowsPerMessage));
   }
@@ -121,7 +124,7 @@ public record ReplicaPlan(
   /** Returns the steps of the trainer. A server applies the replicas' changes one by one. */
   Steps outer(Steps inner) {
     return new LocalSteps(inner, numSteps.value(), replicas.cores().value(), gain, isSparse)
-        .outer(replicas.costs().family().usesServers() ? 1.0 / count() : 1);
+        .outer(replicas.costs().family().usesServers() ? serverGain / count() : 1);
   }
 
   /** Returns the payload that all processes together send in an epoch of training. */

@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,6 +57,16 @@ class ApprovedPlansTest {
               all.put(
                   "census-" + mode, Scenario.census(family).with(s -> s.standardization = true));
               all.put("clicks-" + mode, Scenario.clicks(family));
+              all.put("large-logistic-" + mode, Scenario.wideClicks(family));
+              all.put("large-fm-" + mode, Scenario.wideMachine(family));
+
+              all.put(
+                  "small-fm-on-cluster-" + mode,
+                  new Scenario(family, 50_000, 20, 20, Scenario.Values.GAUSSIAN)
+                      .on(Scenario.LARGE_CLUSTER)
+                      .with(
+                          s ->
+                              s.model = new FactorizationMachine(new LogisticLoss(), 20, 8, 0.01)));
               all.put(
                   "replicas-fm-" + mode,
                   Scenario.clicks(family)
@@ -88,6 +99,8 @@ class ApprovedPlansTest {
             });
     all.put(
         "replicas-census-gossip", Scenario.census(GRADIENT_TRACKING).on(Scenario.LARGE_CLUSTER));
+    all.put("large-ratings-sync", Scenario.manyRatings(LBFGS));
+    all.put("large-ratings-async", Scenario.manyRatings(SERVER));
     all.put("replicas-local-async", Scenario.clicks(SERVER).on(Scenario.MANY_CORES));
     all.put(
         "replicas-ratings-gossip",
@@ -210,6 +223,21 @@ class ApprovedPlansTest {
       Files.writeString(file, plan);
     }
     assertThat(plan).isEqualToNormalizingNewlines(Files.readString(file));
+  }
+
+  @Test
+  void theLargePlansFitTheirExecutors() throws IOException {
+    for (String name : names().stream().filter(each -> each.contains("large")).toList()) {
+      double megabytes =
+          Pattern.compile("about (\\d+) MB per executor")
+              .matcher(Files.readString(FOLDER.resolve(name + ".txt")))
+              .results()
+              .mapToDouble(found -> Double.parseDouble(found.group(1)))
+              .sum();
+      assertThat(1e6 * megabytes)
+          .as(name)
+          .isLessThan((double) Scenario.LARGE_CLUSTER.executorHeapBytes() / 2);
+    }
   }
 
   @Test

@@ -1,5 +1,7 @@
 package dev.triptych.core.plan;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.triptych.core.conditioning.DataProfile;
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.data.BlockBuilder;
@@ -25,6 +27,7 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A problem with its request, planned without Spark. A few generated rows stand for all of them.
@@ -123,6 +126,29 @@ final class Scenario {
             });
   }
 
+  /** A click log at the size of a large cluster. */
+  static Scenario wideClicks(Family family) {
+    return new Scenario(family, 1_000_000_000, 1 << 24, 39, Values.ONE_HOT)
+        .on(LARGE_CLUSTER)
+        .with(s -> s.numPartitions = 2000);
+  }
+
+  static Scenario wideMachine(Family family) {
+    return new Scenario(family, 100_000_000, 1 << 22, 39, Values.ONE_HOT)
+        .on(LARGE_CLUSTER)
+        .with(s -> s.model = new FactorizationMachine(new LogisticLoss(), 1 << 22, 8, 0.01));
+  }
+
+  static Scenario manyRatings(Family family) {
+    return new Scenario(family, 20_000_000, 2_000_000, 100, Values.ONE_HOT)
+        .on(LARGE_CLUSTER)
+        .with(
+            s -> {
+              s.model = new ItemFactors(RatingLoss.withBiases(3.5, 1, 0.1), 2_000_000, 64, 100);
+              s.penalty = new Regularizer(0, 0);
+            });
+  }
+
   Scenario with(Consumer<Scenario> change) {
     change.accept(this);
     return this;
@@ -147,14 +173,25 @@ final class Scenario {
       AlternatingPlan.Candidate mllib =
           new AlternatingPlan.Candidate(
               RatingLoss.ofMllib(loss.isImplicit(), loss.alpha(), 0.1), items.rank());
-      return AlternatingPlan.of(request(), mllib, loss, numRows * valuesPerRow, numFeatures, 10)
-          .decisions(
-              numRows * valuesPerRow,
-              (int) numRows,
-              numFeatures,
-              RatingsPlan.workers(null, resources.numSlots(), (int) numRows));
+      assertThat(
+              RatingsPlan.ofSync((int) numRows, numFeatures, items.rank(), false, resources)
+                  .value())
+          .isEqualTo(RatingsPlan.Solver.ALTERNATING);
+      return withUsers(
+          items,
+          AlternatingPlan.of(request(), mllib, loss, numRows * valuesPerRow, numFeatures, 10)
+              .decisions(
+                  numRows * valuesPerRow,
+                  (int) numRows,
+                  numFeatures,
+                  RatingsPlan.workers(null, resources.numSlots(), (int) numRows)));
     }
     Plan plan = plan();
+    if (model instanceof ItemFactors items) {
+      return withUsers(items, plan.decisions());
+    } else if (plan.request().method().isSharded()) {
+      return Stream.concat(Stream.of(sharding().line()), plan.decisions().stream()).toList();
+    }
     return !isBatch
         ? plan.decisions()
         : IncrementalPlan.decisions(
@@ -167,6 +204,19 @@ final class Scenario {
             4,
             Double.POSITIVE_INFINITY,
             null);
+  }
+
+  private List<Decision> withUsers(ItemFactors items, List<Decision> lines) {
+    return Stream.concat(
+            lines.stream(),
+            RatingsPlan.userLines(
+                RatingsPlan.keepsUsers((int) numRows, numFeatures, items.rank(), false, resources))
+                .stream())
+        .toList();
+  }
+
+  private Sharding sharding() {
+    return new Sharding(numFeatures, numFeatures, model.parametersPerFeature(), resources);
   }
 
   Plan plan() {
@@ -199,7 +249,7 @@ final class Scenario {
     if (model instanceof ItemFactors items && replicas != null) {
       Replicas planned =
           Replicas.ofRatings(request(), items, (int) numRows, numRows * valuesPerRow, resources);
-      layout = new Layout(planned.workers(), layout.inPlace(), planned);
+      layout = planned == null ? layout : new Layout(planned.workers(), layout.inPlace(), planned);
     }
     ExampleBlock rows = rows(GENERATED_ROWS, 1);
     DataProfile profile = profile(rows);
@@ -247,7 +297,13 @@ final class Scenario {
   }
 
   Request request() {
-    return isBatch ? IncrementalPlan.ofBatch(requestOfFit()) : requestOfFit();
+    Request request = requestOfFit();
+    boolean isSharded =
+        frontEnd == FrontEnd.ESTIMATOR
+            && model instanceof LinearModel
+            && Sharding.suits(request)
+            && sharding().isNeeded();
+    return isBatch ? IncrementalPlan.ofBatch(request) : isSharded ? Sharding.of(request) : request;
   }
 
   private Request requestOfFit() {
@@ -285,8 +341,7 @@ final class Scenario {
   }
 
   private DataProfile profile(ExampleBlock rows) {
-    DataProfile profile =
-        new DataProfile(numFeatures > CostModel.MAX_COLLECTED_WEIGHTS ? 0 : numFeatures);
+    DataProfile profile = new DataProfile(numFeatures > 1_000_000 ? 0 : numFeatures);
     profile.add(rows);
     return profile;
   }

@@ -6,6 +6,7 @@ import dev.triptych.core.data.FeatureIndex;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.data.OccurringFeatures;
 import java.util.Iterator;
+import org.roaringbitmap.RoaringBitmap;
 
 /** Per-feature summaries of a data set. Each is one Spark job with one result on the driver. */
 final class FeatureSums {
@@ -46,6 +47,21 @@ final class FeatureSums {
         blocks -> FeatureHistogram.of(blocks, numFeatures),
         FeatureHistogram::merge,
         (Integer.BYTES + Long.BYTES) * Math.min(numFeatures, numStored));
+  }
+
+  static RoaringBitmap stored(WorkerBlocks data, int numFeatures) {
+    return data.summarize(
+        blocks -> {
+          RoaringBitmap features = new RoaringBitmap();
+          blocks.forEachRemaining(
+              block -> block.forEachEntry((row, column, value) -> features.add(column)));
+          return features;
+        },
+        (features, more) -> {
+          features.or(more);
+          return features;
+        },
+        numFeatures / Byte.SIZE);
   }
 
   /** Each worker counts its features, and then reads its rows again for their statistics. */

@@ -25,6 +25,7 @@ import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.rdd.DeterministicLevel;
 import org.apache.spark.storage.StorageLevel;
+import org.roaringbitmap.RoaringBitmap;
 
 /**
  * The input, read once and cached as small blocks in its own partitions. Every loader goes from
@@ -127,6 +128,11 @@ public final class PackedRows implements AutoCloseable {
     return FeatureSums.histogram(grouped(parallelism()), numFeatures, index.numEntries());
   }
 
+  /** Finds the features that some row stores; a Spark job. */
+  public RoaringBitmap storedFeatures(int numFeatures) {
+    return ReadFailure.unwrapped(() -> FeatureSums.stored(grouped(parallelism()), numFeatures));
+  }
+
   /** Computes the statistics of all features; a Spark job. */
   public FeatureStatistics statistics(int numFeatures) {
     return FeatureSums.statistics(grouped(parallelism()), numFeatures);
@@ -220,8 +226,24 @@ public final class PackedRows implements AutoCloseable {
       BlockTransform transform,
       boolean isCostly,
       DataProfile profile) {
+    return assigned(
+        layout,
+        options,
+        transform,
+        isCostly,
+        profile,
+        Objects.requireNonNull(profile.features()).numFeatures());
+  }
+
+  /** The same with a profile whose statistics may cover none of the features. */
+  public SummarizedData assigned(
+      Layout layout,
+      LoadOptions options,
+      BlockTransform transform,
+      boolean isCostly,
+      DataProfile profile,
+      int numFeatures) {
     FeatureStatistics features = Objects.requireNonNull(profile.features());
-    int numFeatures = features.numFeatures();
     Assignment assignment =
         assign(layout, options, transform, numFeatures, isDense(numFeatures, 0), isCostly);
     WorkerBlocks blocks = assignment.blocks;

@@ -1,5 +1,6 @@
 package dev.triptych.spark.evaluate;
 
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
@@ -14,6 +15,7 @@ import dev.triptych.spark.checkpoint.ValidationCheckpoints;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,6 +116,17 @@ public final class Validator {
   public synchronized boolean check(Progress at, WeightSource weights) {
     boolean unused = record(at, rows.evaluate(model, weights));
     return isOver();
+  }
+
+  /** The same for a trainer that has evaluated its weights on the {@link #blocks} itself. */
+  public synchronized boolean check(Progress at, Validation result) {
+    boolean unused = record(at, result);
+    return isOver();
+  }
+
+  /** Returns the validation rows. */
+  public JavaRDD<ExampleBlock> blocks() {
+    return rows.blocks();
   }
 
   /** Returns true for the best result so far. A restarted run repeats updates. */

@@ -5,6 +5,7 @@ import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.WorkerRows;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,9 +18,22 @@ import org.jspecify.annotations.Nullable;
  * @param rows its examples
  * @param compact the features behind the columns of {@code rows} and their frequencies, or null if
  *     column j is feature j
+ * @param heldOut its share of the validation rows, if the workers evaluate those
  */
 public record Worker(
-    int index, int numWorkers, int attempt, WorkerRows rows, @Nullable CompactBlock compact) {
+    int index,
+    int numWorkers,
+    int attempt,
+    WorkerRows rows,
+    @Nullable CompactBlock compact,
+    Iterable<ExampleBlock> heldOut) {
+
+  /** Creates a worker without validation rows. */
+  public Worker(
+      int index, int numWorkers, int attempt, WorkerRows rows, @Nullable CompactBlock compact) {
+    this(index, numWorkers, attempt, rows, compact, List.of());
+  }
+
   /** Creates a worker whose examples are in memory. */
   public Worker(
       int index, int numWorkers, int attempt, ExampleBlock block, @Nullable CompactBlock compact) {

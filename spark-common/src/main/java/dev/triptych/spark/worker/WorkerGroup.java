@@ -27,6 +27,7 @@ import org.apache.spark.SimpleFutureAction;
 import org.apache.spark.SparkContext;
 import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaRDD;
+import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContext;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.runtime.AbstractFunction1;
@@ -102,6 +103,45 @@ public final class WorkerGroup {
                       .iterator();
                 }),
         maxTasks);
+  }
+
+  /**
+   * Gives each worker a share of the validation rows, if any. The tasks of an executor are
+   * consecutive, so that a ring of them crosses its link only once.
+   */
+  public static WorkerGroup byExecutor(
+      TrainingData data, @Nullable JavaRDD<ExampleBlock> heldOut, int maxTasks) {
+    JavaRDD<Worker> workers = workersOf(data);
+    List<String> locations = Placement.locations(workers);
+    int[][] order =
+        IntStream.range(0, locations.size())
+            .boxed()
+            .sorted(Comparator.comparing(locations::get))
+            .map(worker -> new int[] {worker})
+            .toArray(int[][]::new);
+    return new WorkerGroup(
+        GroupedRdd.concat(heldOut == null ? workers : withShares(workers, heldOut), order),
+        maxTasks);
+  }
+
+  private static JavaRDD<Worker> withShares(JavaRDD<Worker> workers, JavaRDD<ExampleBlock> blocks) {
+    int count = workers.getNumPartitions();
+    int[][] groups = new int[count][];
+    Arrays.setAll(
+        groups,
+        w -> IntStream.range(0, blocks.getNumPartitions()).filter(p -> p % count == w).toArray());
+    GroupedRdd.Reader<ExampleBlock, Iterable<ExampleBlock>> reader =
+        (group, members) ->
+            List.<Iterable<ExampleBlock>>of(() -> GroupedRdd.inSequence(group, members)).iterator();
+    return workers.zipPartitions(
+        new GroupedRdd<>(blocks, groups, reader, List.of()).toJavaRDD(),
+        (own, share) -> {
+          Worker worker = own.next();
+          return List.of(
+                  new Worker(
+                      worker.index(), count, worker.attempt(), worker.rows(), null, share.next()))
+              .iterator();
+        });
   }
 
   /** Groups the workers over the features that each worker's block stores; for sparse blocks. */

@@ -74,7 +74,7 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
 
   @Override
   public Fitting<LinearSVCModel> open(Dataset<?> dataset) {
-    DatasetRows rows = DatasetRows.of(this, dataset, 2);
+    DatasetRows rows = DatasetRows.ofLinear(this, dataset, 2);
     return new Fitting<>(dataset, rows, () -> solver(dataset, rows));
   }
 

@@ -85,7 +85,7 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
 
   @Override
   public Fitting<LogisticRegressionModel> open(Dataset<?> dataset) {
-    DatasetRows rows = DatasetRows.of(this, dataset, null);
+    DatasetRows rows = DatasetRows.ofLinear(this, dataset, null);
     return new Fitting<>(dataset, rows, () -> solver(dataset, rows));
   }
 

@@ -133,12 +133,12 @@ public class GeneralizedLinearRegression
         isGaussian
             ? Math.sqrt(1 - 1.0 / statistics.numRows()) / statistics.labelDeviation()
             : statistics.labelMean();
-    return Fit.of(
+    return Fit.linear(
             this,
             rows,
             new Objective(model, scale * getRegParam()),
             WarmStart.at(distribution.predict(statistics.labelMean()), model, this),
-            statistics.factors(isGaussian))
+            isGaussian)
         .map(fit -> withSummary(dataset, rows, fit));
   }
 
@@ -160,17 +160,18 @@ public class GeneralizedLinearRegression
   private DatasetRows rows(Dataset<?> dataset) {
     Loss loss = loss(FamilyAndLink$.MODULE$.apply(this));
     if (!hasOffsetCol() || loss == null) {
-      return DatasetRows.of(this, dataset, null);
+      return DatasetRows.ofLinear(this, dataset, null);
     }
     Column label = functions.col(getLabelCol());
     Column offset = DatasetUtils$.MODULE$.checkNonNanValues(getOffsetCol(), "Offsets");
     if (loss instanceof SquaredLoss) {
-      return DatasetRows.of(this, dataset.withColumn(getLabelCol(), label.minus(offset)), null);
+      return DatasetRows.ofLinear(
+          this, dataset.withColumn(getLabelCol(), label.minus(offset)), null);
     }
     String exposure = "triptych exposure";
     Column weight = hasWeightCol() ? functions.col(getWeightCol()) : functions.lit(1);
     Column inverse = functions.exp(functions.negate(offset));
-    return DatasetRows.of(
+    return DatasetRows.ofLinear(
         copy(ParamMap.empty()).setWeightCol(exposure),
         dataset
             .withColumn(exposure, timesUnlessNegative(weight, exposure(offset)))

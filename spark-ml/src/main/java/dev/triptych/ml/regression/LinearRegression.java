@@ -81,7 +81,7 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
 
   @Override
   public Fitting<LinearRegressionModel> open(Dataset<?> dataset) {
-    DatasetRows rows = DatasetRows.of(this, dataset, null);
+    DatasetRows rows = DatasetRows.ofLinear(this, dataset, null);
     return new Fitting<>(dataset, rows, () -> solver(dataset, rows));
   }
 

@@ -34,6 +34,11 @@ public record ModelFootprint(int onDriver, int perTask, int perWorker) {
   public static ModelFootprint of(Plan plan, boolean collectsWeights) {
     if (plan.request().method().isModelParallel()) {
       return new ModelFootprint(0, 0, 0);
+    } else if (plan.request().method().isSharded()) {
+      return new ModelFootprint(
+          STEP_VECTORS,
+          0,
+          STEP_VECTORS + CostModel.LBFGS_VECTORS / plan.data().layout().workers().value());
     } else if (plan.replicas() != null) {
       // A gradient for each core, and the weights, the state and the messages, over all shares.
       Replicas replicas = plan.replicas().replicas();

@@ -2,6 +2,7 @@ package dev.triptych.sync.algorithm;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
+import dev.triptych.core.data.FeatureMoments;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.minimizer.Coordinates;
 import dev.triptych.core.minimizer.Preconditioned;
@@ -120,6 +121,10 @@ public record TrainingPlan(
   }
 
   public static Coordinates preconditioner(Objective objective, FeatureStatistics features) {
+    return preconditioner(objective, (FeatureMoments) features);
+  }
+
+  public static Coordinates preconditioner(Objective objective, FeatureMoments features) {
     Model model = objective.model();
     return new Preconditioned(
         features,

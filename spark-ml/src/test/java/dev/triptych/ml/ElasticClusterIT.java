@@ -1,0 +1,142 @@
+package dev.triptych.ml;
+
+import static dev.triptych.ml.Agreement.assertAgree;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.triptych.ml.classification.LogisticRegression;
+import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.testing.Decommissions;
+import dev.triptych.testing.ExecutorProcesses;
+import dev.triptych.testing.SparkSessions;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.function.ForeachFunction;
+import org.apache.spark.ml.classification.FMClassificationModel;
+import org.apache.spark.ml.classification.LogisticRegressionModel;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerJobStart;
+import org.apache.spark.scheduler.SparkListenerTaskStart;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Default fits whose state is on executors that leave, without the plugin. */
+@Tag("drill")
+@Tag("extended")
+@Timeout(600)
+class ElasticClusterIT {
+  private static final Map<String, String> DYNAMIC =
+      Map.of(
+          "spark.dynamicAllocation.enabled", "true",
+          "spark.dynamicAllocation.initialExecutors", "2",
+          "spark.dynamicAllocation.executorIdleTimeout", "1s",
+          "spark.dynamicAllocation.shuffleTracking.timeout", "1s");
+
+  private static SparkSession cluster(List<Map<String, String>> settings) {
+    Map<String, String> conf = new HashMap<>(Map.of("spark.deploy.maxExecutorRetries", "-1"));
+    settings.forEach(conf::putAll);
+    return SparkSessions.localCluster(conf);
+  }
+
+  /** Runs a fault once, when the job with this description starts for the n-th time. */
+  private static AtomicInteger atJob(
+      SparkSession spark, String description, int n, Runnable fault) {
+    AtomicInteger count = new AtomicInteger();
+    spark
+        .sparkContext()
+        .addSparkListener(
+            new SparkListener() {
+              @Override
+              public void onJobStart(SparkListenerJobStart job) {
+                if (job.properties().getProperty("spark.job.description", "").contains(description)
+                    && count.incrementAndGet() == n) {
+                  fault.run();
+                }
+              }
+            });
+    return count;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void plannedServersSurviveADecommissionedExecutor(boolean isDynamic) throws IOException {
+    try (SparkSession spark =
+        cluster(
+            List.of(
+                Decommissions.CONF,
+                Map.of("spark.triptych.linkGbps", "0.001"),
+                isDynamic ? DYNAMIC : Map.of()))) {
+      SparkContext context = spark.sparkContext();
+      Dataset<Row> rows = PairwiseClicks.rows(spark, 20_000, 1);
+      spark.range(0, 2, 1, 2).foreach((ForeachFunction<Long>) row -> {});
+      AtomicInteger validations =
+          atJob(
+              spark,
+              "validation",
+              3,
+              () -> Decommissions.begin(context, context.getExecutorIds().head()));
+
+      FMClassificationModel model =
+          PairwiseClicks.machine("async").setNumReplicas(2).setMaxIter(8).fit(rows);
+
+      assertThat(validations).hasValueGreaterThan(3);
+      assertThat(RunSummary.of(model).plan()).contains("in the executors");
+      assertThat(PairwiseClicks.testLoss(model, spark)).isLessThan(0.55);
+    }
+  }
+
+  @Test
+  void shardedLbfgsStartsAgainAfterAKilledExecutor() throws IOException {
+    try (SparkSession spark = cluster(List.of(Map.of("spark.driver.maxResultSize", "1m")))) {
+      await().atMost(Duration.ofSeconds(90)).until(() -> TaskSlots.now(spark.sparkContext()) == 2);
+      Dataset<Row> rows = ShardedFitIT.rows(spark, 3, 100);
+      LogisticRegression estimator =
+          new LogisticRegression()
+              .setValidationIndicatorCol("held")
+              .setRegParam(0.1)
+              .setTol(0)
+              .setMaxIter(30);
+      LogisticRegressionModel expected = estimator.fit(rows);
+      spark
+          .sparkContext()
+          .addSparkListener(
+              new SparkListener() {
+                private boolean isArmed;
+                private boolean hasKilled;
+
+                @Override
+                public void onJobStart(SparkListenerJobStart job) {
+                  isArmed =
+                      job.properties()
+                          .getProperty("spark.job.description", "")
+                          .contains("all-reduce");
+                }
+
+                @Override
+                public void onTaskStart(SparkListenerTaskStart task) {
+                  if (isArmed && !hasKilled) {
+                    hasKilled = true;
+                    int unused = ExecutorProcesses.killFirst();
+                  }
+                }
+              });
+
+      LogisticRegressionModel model = estimator.fit(rows);
+
+      assertThat(RunSummary.of(model).plan()).contains("Sharding:");
+      assertThat(RunSummary.of(model).run().settings()).containsKey("restarts");
+      assertAgree(model.coefficientMatrix(), expected.coefficientMatrix());
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package dev.triptych.sync;
+
+import static dev.triptych.core.Arguments.check;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.Trainer;
+import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.evaluate.Validator;
+import dev.triptych.spark.rdd.Shared;
+import dev.triptych.spark.worker.WorkerGroup;
+import dev.triptych.sync.algorithm.TrainingPlan;
+import org.apache.spark.api.java.JavaRDD;
+
+/**
+ * L-BFGS for a linear or softmax model whose statistics and optimizer stay on the workers; see
+ * {@link dev.triptych.sync.algorithm.ShardedGradient}. As in MLlib, constant features keep the
+ * weight 0. After a lost executor it starts again.
+ *
+ * @param standardizes whether the penalty refers to the weights times their features' deviations
+ * @param start replaces the objective's, which would be one more dense vector on the driver
+ */
+public record ShardedTrainer(boolean standardizes, SparseWeights start)
+    implements Trainer<SyncSettings> {
+  @Override
+  public TrainingRun train(
+      Objective objective, TrainingData data, SyncSettings settings, ProgressListener progress) {
+    check(
+        settings.algorithm() == SyncSettings.Algorithm.LBFGS
+            && settings.checkpoints() == null
+            && !objective.isOfScaledFeatures(),
+        "expected L-BFGS without checkpoints on an objective without a scale of its own");
+    Validator validator = progress.validator();
+    JavaRDD<ExampleBlock> heldOut = validator == null ? null : validator.blocks();
+
+    Shared<SparseWeights> shared =
+        new Shared<>(data.blocks().context(), start, start.indices().length);
+    try {
+      StayingTasks tasks =
+          new StayingTasks(
+              TrainingPlan.unprepared(objective, data, settings),
+              data,
+              new StayingTasks.Work(
+                  slots -> WorkerGroup.byExecutor(data, heldOut, slots),
+                  new ShardedTask(standardizes, shared, validator),
+                  false),
+              0,
+              progress);
+      return tasks
+          .result(tasks.run())
+          .withSetting("bytes", "payload between tasks: 4 x (tasks - 1) x weights a step");
+    } finally {
+      if (!data.blocks().context().isStopped()) {
+        shared.destroy();
+      }
+    }
+  }
+}
