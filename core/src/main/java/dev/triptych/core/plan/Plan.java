@@ -103,8 +103,23 @@ public record Plan(
   public Objective tracedObjective() {
     return transform()
         .objective()
-        .withTraceStride(validation == null ? 1 : validation.objectiveStride())
+        .withTraceStride(objectiveStride())
         .withSinglePrecision(isSinglePrecision());
+  }
+
+  /**
+   * Returns from one row in how many the trace estimates the objective. A comparison ranks by it.
+   */
+  int objectiveStride() {
+    if (validation != null) {
+      return validation.objectiveStride();
+    }
+    return family().has(ModelFamily.Trait.RATINGS)
+            && !request().frontEnd().isTimed()
+            && CostModel.isLongPass(
+                data.numStored() * transform().objective().model().parametersPerFeature())
+        ? ValidationPlan.stride(request(), data.numRows())
+        : 1;
   }
 
   /** Returns true if the first layer of a network computes mini-batch gradients in float32. */

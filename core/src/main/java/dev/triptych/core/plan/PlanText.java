@@ -128,15 +128,16 @@ record PlanText(Plan plan) {
                       : validation.isOnDriver() && !plan.hasServersOnExecutors()
                           ? "on the driver"
                           : "in Spark jobs")));
-      if (validation.objectiveStride() > 1) {
-        lines.add(
-            new Decision(
-                "Trace",
-                text("objective estimated from 1 row in %d", validation.objectiveStride()),
-                "a full pass would slow every check"));
-      }
+
     } else if (plan.safeguards().considersValidation()) {
       lines.add(heldOut.line("Validation", "none"));
+    }
+    if (plan.objectiveStride() > 1) {
+      lines.add(
+          new Decision(
+              "Trace",
+              text("objective estimated from 1 row in %d", plan.objectiveStride()),
+              "a full pass would slow every check"));
     }
   }
 

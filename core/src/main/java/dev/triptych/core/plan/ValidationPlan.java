@@ -49,11 +49,7 @@ public record ValidationPlan(
     boolean isImpatient =
         request.method().family().drawsMiniBatches()
             && (work.isConvex() || CostModel.isLongPass(pass));
-    // Only convex fits act on the objective, and a pass at every check costs up to half an epoch.
-    long stride =
-        isImpatient && !work.isConvex() && request.limits().target() == null
-            ? Math.min(MAX_STRIDE, work.data().numRows() / MIN_ESTIMATING_ROWS)
-            : 1;
+
     boolean hasOtherEnd =
         !request.generalization().isFlexible()
             && (request.frontEnd().isTimed() || request.generalization().target() != null);
@@ -61,6 +57,15 @@ public record ValidationPlan(
         size.numRows,
         size.fitsDriver(),
         hasOtherEnd ? Double.POSITIVE_INFINITY : isImpatient ? 3 : LBFGS_PATIENCE,
-        (int) Math.max(1, stride));
+        isImpatient && !work.isConvex() ? stride(request, work.data().numRows()) : 1);
+  }
+
+  /**
+   * Only convex fits act on the objective, and a pass for every point costs up to half an epoch.
+   */
+  static int stride(Request request, long numRows) {
+    return request.limits().target() != null
+        ? 1
+        : (int) Math.max(1, Math.min(MAX_STRIDE, numRows / MIN_ESTIMATING_ROWS));
   }
 }
