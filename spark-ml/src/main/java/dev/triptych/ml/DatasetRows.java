@@ -17,7 +17,6 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Softmax;
 import dev.triptych.core.plan.CostModel;
-import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
@@ -57,7 +56,6 @@ import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.jspecify.annotations.Nullable;
-import org.roaringbitmap.RoaringBitmap;
 import scala.Option;
 import scala.Predef;
 
@@ -79,7 +77,7 @@ public final class DatasetRows implements AutoCloseable {
   private @Nullable DatasetStatistics statistics;
   private boolean mayBeEmpty;
   private boolean isLinear;
-  private @Nullable Sharding sharding;
+  private @Nullable ShardedFit sharded;
 
   private DatasetRows(
       ModeParams<?> params,
@@ -155,7 +153,7 @@ public final class DatasetRows implements AutoCloseable {
         packed = Objects.requireNonNull(owner.packed).borrowed();
         executed = owner.table;
         columns = owner.columns;
-        sharding = owner.sharding;
+        sharded = owner.sharded;
         statistics = owner.statistics();
       }
     }
@@ -235,7 +233,7 @@ public final class DatasetRows implements AutoCloseable {
         && largestClass == other.largestClass
         && aggregationDepth() == other.aggregationDepth()
         && dropsAbsentFeatures() == other.dropsAbsentFeatures()
-        && (sharding == null || other.mayShard())
+        && (sharded == null || other.mayShard())
         && table.sameSemantics(other.table);
   }
 
@@ -300,9 +298,17 @@ public final class DatasetRows implements AutoCloseable {
             && numStored < labels.numRows() * (double) numFeatures;
     boolean hasOnlyOnes = parts.stream().allMatch(part -> part.hasOnlyOnes);
     if (CostModel.isWide(numFeatures)) {
-      planSharding(rows, numFeatures, numStored, classWeights.length, hasOnlyOnes);
+      int width = classWeights.length > 2 ? classWeights.length : 1;
+      Resources resources = TaskSlots.resources(spark(), spark().defaultParallelism());
+      sharded =
+          ShardedFit.of(
+              new Sharding(numFeatures, Math.min(numFeatures, numStored), width, resources),
+              rows,
+              mayShard(),
+              hasOnlyOnes);
     }
-    if (sharding != null) {
+    if (sharded != null) {
+      columns = sharded.kept();
       features = labels.renumbered(j -> -1, 0);
     } else if (dropsAbsent && hasOnlyOnes) {
       FeatureHistogram occurring = rows.histogram(numFeatures);
@@ -318,37 +324,13 @@ public final class DatasetRows implements AutoCloseable {
     return new DatasetStatistics(numFeatures, features, labels, classWeights);
   }
 
-  /** Counts the features that occur, unless the driver has room for as many as there could be. */
-  private void planSharding(
-      PackedRows rows, int numFeatures, long numStored, int numClasses, boolean hasOnlyOnes) {
-    Resources resources = TaskSlots.resources(spark(), spark().defaultParallelism());
-    int width = numClasses > 2 ? numClasses : 1;
-    Sharding atMost = new Sharding(numFeatures, Math.min(numFeatures, numStored), width, resources);
-    if (mayShard() ? !atMost.isNeeded() : atMost.obstacleToStatistics(hasOnlyOnes) == null) {
-      return;
-    }
-    RoaringBitmap stored = rows.storedFeatures(numFeatures);
-    Sharding exact = new Sharding(numFeatures, stored.getCardinality(), width, resources);
-    if (mayShard() && exact.isNeeded()) {
-      sharding = exact;
-      columns = exact.dropsAbsent() ? stored.toArray() : null;
-    } else {
-      String obstacle = exact.obstacleToStatistics(hasOnlyOnes);
-      require(obstacle == null, "%s: %s", params.uid(), String.valueOf(obstacle));
-    }
-  }
-
   private boolean mayShard() {
-    ModeTraining training = new ModeTraining(params);
-    return isLinear
-        && training.checkpoints() == null
-        && training.resumeFrom() == null
-        && Sharding.suits(training.request(Generalization.NONE));
+    return isLinear && ShardedFit.suits(params);
   }
 
   /** Returns null unless the statistics of the features are left to the workers. */
-  @Nullable Sharding sharding() {
-    return sharding;
+  @Nullable ShardedFit sharded() {
+    return sharded;
   }
 
   /**

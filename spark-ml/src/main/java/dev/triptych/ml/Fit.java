@@ -1,19 +1,15 @@
 package dev.triptych.ml;
 
-import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.model.WeightDecay;
-import dev.triptych.core.plan.Sharding;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.training.Residuals;
 import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.model.MllibModels;
-import dev.triptych.sync.ShardedTrainer;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.spark.ml.param.shared.HasStandardization;
@@ -62,60 +58,10 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
       double @Nullable [] start,
       boolean standardizes) {
     DatasetStatistics statistics = rows.statistics();
-    Sharding sharding = rows.sharding();
-    return sharding == null
+    ShardedFit sharded = rows.sharded();
+    return sharded == null
         ? of(params, rows, objective, start, statistics.factors(standardizes))
-        : sharded(params, rows, objective, start, standardizes, sharding);
-  }
-
-  private static Solver<Fit> sharded(
-      ModeParams<?> params,
-      DatasetRows rows,
-      Objective objective,
-      double @Nullable [] start,
-      boolean standardizes,
-      Sharding sharding) {
-    Model model = objective.model();
-    // The result, MLlib's copy of it, and a sparse form of that.
-    HeapLimit.check("the model", model.numFeatures(), 3.0 * Double.BYTES * model.numParameters());
-    int[] kept = rows.columns();
-    int[] columns = kept == null || kept.length == model.numFeatures() ? null : kept;
-    Model trained = columns == null ? model : model.withNumFeatures(columns.length);
-    double[] first =
-        start == null
-            ? new double[0]
-            : columns == null ? start : SparseWeights.restrict(j -> start[j], columns, model);
-    ModeTraining training =
-        new ModeTraining(params, new ShardedTrainer(standardizes, SparseWeights.of(first)));
-    Solver<Fit> solver =
-        training.solver(
-            new TrainingProblem(
-                new Objective(trained, objective.regularizer()),
-                request -> rows.assign(request, trained),
-                null,
-                () -> rows.validation(trained),
-                training.generalization(model, null),
-                List.of(sharding.line()),
-                false,
-                null),
-            (planned, run) ->
-                new Fit(
-                    model,
-                    columns == null
-                        ? run.collectedWeights()
-                        : SparseWeights.expand(run.collectedWeights(), columns, model)
-                            .toArray(model.numParameters()),
-                    run,
-                    params instanceof LinearRegression ? planned.residuals() : null));
-    return new Solver<>(
-        solver.model(),
-        solver.plan(),
-        () -> {
-          throw new InvalidInputException(
-              "a comparison keeps the statistics of the features on the driver, but "
-                  + sharding.line().reason()
-                  + "; compare fewer rows");
-        });
+        : sharded.solver(params, rows, objective, start, standardizes);
   }
 
   /**
