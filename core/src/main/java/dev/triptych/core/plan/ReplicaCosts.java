@@ -172,7 +172,7 @@ public record ReplicaCosts(
         onDriver * SPREAD_TRAFFIC / Math.min(numSenders, resources.numExecutors())
             + BACKUP_LATENCY * numMessages
             + SPREAD_OVERHEAD;
-    return onDriver - spread > COMMUNICATION_SHARE * computing(numSenders, cores);
+    return onDriver > Math.max(spread, COMMUNICATION_SHARE * computing(numSenders, cores));
   }
 
   private double exchange(int numReplicas) {

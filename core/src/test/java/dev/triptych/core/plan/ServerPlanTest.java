@@ -6,6 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.ItemFactors;
+import dev.triptych.core.model.RatingLoss;
+import dev.triptych.core.model.Regularizer;
+import dev.triptych.core.training.Decision;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
@@ -46,5 +50,20 @@ class ServerPlanTest {
 
     assertThat(servers(1_000_000, 1 << 24, cluster(640, 1729, 1e9)).serverBytes())
         .isLessThan((1729 << 20) / 2.0);
+  }
+
+  @Test
+  void aLinkThatTakesMoreThanItsShareMovesTheServersEvenForASmallGain() {
+    Plan plan =
+        new Scenario(Method.Family.SERVER, 4_000_000, 100_000, 12, Scenario.Values.ONE_HOT)
+            .on(new Resources(false, false, 8, 640L << 20, 4, 2, 3L << 30, Resources.DEFAULT_LINK))
+            .with(
+                s -> {
+                  s.model = new ItemFactors(RatingLoss.ofMllib(true, 10, 0.1), 100_000, 32, 12);
+                  s.penalty = new Regularizer(0, 0);
+                })
+            .plan();
+
+    assertThat(plan.hasServersOnExecutors()).as(Decision.text(plan.decisions())).isTrue();
   }
 }
