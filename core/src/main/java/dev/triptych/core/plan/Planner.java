@@ -1,6 +1,5 @@
 package dev.triptych.core.plan;
 
-
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Decision;
