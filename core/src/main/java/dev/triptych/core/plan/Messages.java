@@ -119,7 +119,7 @@ public final class Messages {
         resultBytes <= resources.maxResultBytes(),
         "mode gossip: the mean of %,d weights reaches the driver as one result; raise spark.driver.maxResultSize to %dm",
         numWeights,
-        1 + (2 * resultBytes >> 20));
+        1 + ((2 * resultBytes) >> 20));
   }
 
   /** Decides how a synchronous phase sums its gradients. */
