@@ -8,11 +8,11 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Sharding;
-import dev.triptych.ml.regression.LinearRegression;
 import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.data.PackedRows;
 import dev.triptych.sync.ShardedTrainer;
 import java.util.List;
+import org.apache.spark.ml.regression.LinearRegression;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 

@@ -4,8 +4,6 @@ import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.SparseBatch;
-import java.io.IOException;
-import java.io.ObjectInputStream;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.function.Supplier;
@@ -31,7 +29,7 @@ public final class Objective implements Serializable {
   private final boolean isSinglePrecision;
   private final @Nullable PriorSource source;
   // From the source, when this is created or deserialized.
-  private transient @Nullable Prior prior;
+  private final transient @Nullable Prior prior;
 
   /** Stands for a prior when an objective is serialized. */
   public interface PriorSource extends Supplier<Prior>, Serializable {}
@@ -123,9 +121,8 @@ public final class Objective implements Serializable {
         model, regularizer, scale, slotScale, start, traceStride, isSinglePrecision, other);
   }
 
-  private void readObject(ObjectInputStream in) throws IOException, ClassNotFoundException {
-    in.defaultReadObject();
-    prior = source == null ? null : source.get();
+  private Object readResolve() {
+    return source == null ? this : withPriorFrom(source);
   }
 
   public @Nullable Prior prior() {

@@ -100,7 +100,8 @@ class PlannerTest {
                   s.epochs = 5.0;
                 });
     // An estimator limits L-BFGS by iterations, and the command line by passes.
-    int numEqual = scenario.plan().decisions().size() - (family == Method.Family.LBFGS ? 1 : 0);
+    int numEqual =
+        scenario.plan().decisions().size() - (scenario.request().method().isLbfgs() ? 1 : 0);
 
     assertThat(scenario.plan().decisions().subList(0, numEqual))
         .isEqualTo(scenario.by(TRAIN).plan().decisions().subList(0, numEqual));
