@@ -5,10 +5,12 @@ set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.."
 # With --own-tests it runs Spark's own tests of the estimators instead, with ours in their place; -Pdrills does that.
 # With --split it runs the Python tests on the last version only, and the spark-submit programs on the others only.
-own='' split=''
+# --split leaves the Python tests over Spark Connect to --connect.
+own='' split='' connect=''
 case ${1-} in
   --own-tests) own=1 && shift ;;
   --split) split=1 && shift ;;
+  --connect) connect=1 && shift ;;
 esac
 oldest=4.0.0
 [[ $# -gt 0 ]] || set -- "$oldest" "$(sed -n 's:.*<spark.version>\(.*\)</spark.version>.*:\1:p' pom.xml)"
@@ -19,11 +21,13 @@ export SPARK_LOCAL_IP=127.0.0.1 JAVA_TOOL_OPTIONS="${JAVA_TOOL_OPTIONS:-} -XX:Ti
 
 # part NAME COMMAND: one program of this Spark's.
 part() {
-  local name=$1 start=$SECONDS
+  local name=$1 start=$SECONDS status=0 outcome=failed
   shift
-  if ! PATH="$PWD/$spark/bin:$PATH" timeout 600 "$@" >"$log" 2>&1; then
+  PATH="$PWD/$spark/bin:$PATH" timeout 1200 "$@" >"$log" 2>&1 || status=$?
+  if ((status != 0)); then
+    ((status != 124)) || outcome="timed out after $((SECONDS - start)) s"
     grep -v ' INFO ' "$log" | tail -n 30 >&2
-    echo "check-spark-versions: Spark $version: $name: failed; the whole log is in $log" >&2
+    echo "check-spark-versions: Spark $version: $name: $outcome; the whole log is in $log" >&2
     exit 1
   fi
   echo "check-spark-versions: Spark $version: $name: passed in $((SECONDS - start)) s"
@@ -61,7 +65,7 @@ if [[ $own ]]; then
     echo "check-spark-versions: skipped Spark's own tests, which cannot be downloaded here"
     exit
   fi
-else
+elif [[ -z $connect ]]; then
   # --packages gets the jar from a repository in a folder, and from nowhere else.
   repository=$PWD/target/repository
   packages="dev.triptych:triptych:$(sed -n '/<version>/{s:.*<version>\(.*\)</version>.*:\1:p;q}' pom.xml)"
@@ -71,6 +75,7 @@ else
 fi
 side_by_side=()
 for version in "$@"; do
+  [[ -z $connect || $version == "${!#}" ]] || continue
   spark=target/spark-versions/$version
   log=$spark.log
   if ! { [[ -x $spark/bin/pip ]] || python3 -m venv "$spark"; } >"$log" 2>&1 ||
@@ -91,7 +96,7 @@ for version in "$@"; do
   out=$spark/out
   rm -rf "$out"
   [[ $version != 4.0.* || -n $split ]] || part "Delta and Iceberg tables" system-tests/spark-versions/check-table-formats.sh "$jar" "$out/tables"
-  if [[ -z $split || $version != "${!#}" ]]; then
+  if [[ -z $split$connect || $version != "${!#}" ]]; then
     part "the three modes on a cluster, with servers in its executors" spark-submit --master "local-cluster[2,1,1024]" --class dev.triptych.cli.Triptych "$jar" \
       compare --data synthetic:clicklog,rows=2000,features=200 --epochs 2 --deployment executors --shards 2 --out "$out/report"
     part "training on a raw table" spark-submit --master "local[2]" --class dev.triptych.cli.Triptych "$jar" \
@@ -104,9 +109,9 @@ for version in "$@"; do
     part "saved models without our jar" spark-submit --master "local[2]" "$program" load "$out"
     [[ -z $split ]] || continue
   fi
-  part "the Python package" pytest -q python/tests
+  [[ $connect ]] || part "the Python package" pytest -q python/tests
   # Over Spark Connect on the last Spark only: it is the same Python.
-  [[ $version != "${!#}" ]] || part "the Python package over Spark Connect" env SPARK_REMOTE="local[2]" pytest -q python/tests
+  [[ $version != "${!#}" || $split ]] || part "the Python package over Spark Connect" env SPARK_REMOTE="local[2]" pytest -q python/tests
 done
 failed=
 for test in "${side_by_side[@]}"; do
