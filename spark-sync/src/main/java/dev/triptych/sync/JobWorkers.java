@@ -6,6 +6,7 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Broadcasts;
 import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.spark.worker.HostClock;
+import dev.triptych.spark.worker.NetworkMeasurement;
 import dev.triptych.spark.worker.TaskBody;
 import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.spark.worker.WatchedJob;
@@ -63,6 +64,7 @@ final class JobWorkers extends CountedWorkers {
                     plan.maxWait(round.numBatches()),
                     () -> reduce(task, round.length())));
     bytes += (long) workers.numTasks() * shared.length * Double.BYTES + resultBytes;
+    NetworkMeasurement.countJob((long) shared.length * Double.BYTES, 0, 0);
     WorkerTimes times = total.times();
     PartialSum.addTo(busySeconds, times.busySeconds);
     long ended = HostClock.nanos();
@@ -85,11 +87,13 @@ final class JobWorkers extends CountedWorkers {
     long bytesEach = (long) length * Double.BYTES;
     if (!TreeReduction.fitsDriver(spark.sc(), workers.numTasks(), bytesEach)) {
       resultBytes = workers.numTasks() * bytesEach;
+      NetworkMeasurement.countJob(0, resultBytes, bytesEach);
       return TreeReduction.reduce(
           workers.results(task), PartialSum::plus, bytesEach, aggregationDepth);
     }
     List<PartialSum> perTask = workers.run(task);
     resultBytes = perTask.stream().mapToLong(PartialSum::numBytes).sum();
+    NetworkMeasurement.countJob(0, 0, resultBytes);
     PartialSum sum = perTask.get(0);
     for (PartialSum next : perTask.subList(1, perTask.size())) {
       sum.plus(next);

@@ -90,7 +90,7 @@ record StayingTask(
             numTasks,
             task,
             plan.maxWait(),
-            handler -> Endpoint.open("all-reduce of run " + runId, 1, handler))) {
+            handler -> Endpoint.open("all-reduce of run " + runId, 1, handler).metered())) {
       try {
         ring.connect(Rendezvous.join(driver, ring.endpoint(), new int[] {task}, 0, run.maxWait()));
         program.train(this, workers, ring, result);

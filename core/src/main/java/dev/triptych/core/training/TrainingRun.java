@@ -124,6 +124,22 @@ public record TrainingRun(
     return with(settings, plan());
   }
 
+  /** Returns the same run with further counters. */
+  public TrainingRun withCounters(Map<String, Long> more) {
+    Map<String, Long> counters = new LinkedHashMap<>(counters());
+    counters.putAll(more);
+    Totals old = totals;
+    return new TrainingRun(
+        description,
+        stopReason,
+        divergedAtUpdate,
+        weights,
+        trace,
+        new Totals(
+            old.seconds, old.updates, old.bytesSent, old.bytesReceived, old.staleness, counters),
+        participants);
+  }
+
   public ExecutedPlan plan() {
     return description.plan();
   }

@@ -93,7 +93,7 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
    */
   public static ParameterServer start(String role, int threads, ServerMetrics metrics) {
     ParameterServer server = new ParameterServer(Runtime.getRuntime().maxMemory() / 2, metrics);
-    server.endpoint = Endpoint.open(role, threads, server);
+    server.endpoint = Endpoint.open(role, threads, server).metered();
     LocalServers.add(server.address(), server::call);
     return server;
   }

@@ -29,6 +29,7 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
   private final CompletableFuture<T> future = new CompletableFuture<>();
   private volatile @Nullable Connection connection;
   private volatile long requestId;
+  private volatile int numReceived;
 
   Call(
       Address peer,
@@ -54,6 +55,14 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
     return future;
   }
 
+  long numSent() {
+    return request.limit() + (body == null ? 0 : body.numBytes());
+  }
+
+  int numReceived() {
+    return numReceived;
+  }
+
   /** Fails the call if its time is over. */
   void expireIfDue(long now, String role) {
     if (now - deadline >= 0) {
@@ -75,7 +84,7 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
     if (future.isDone()) {
       return;
     }
-    bytesSent.add(request.remaining() + (body == null ? 0 : body.numBytes()));
+    bytesSent.add(numSent());
     over.ifOpen(() -> write(over), this::closed);
   }
 
@@ -113,7 +122,8 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
 
   @Override
   public void onSuccess(ByteBuffer response) {
-    bytesReceived.add(response.remaining());
+    numReceived = response.remaining();
+    bytesReceived.add(numReceived);
     if (future.isDone()) {
       return;
     }

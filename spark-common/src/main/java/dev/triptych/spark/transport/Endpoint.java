@@ -63,6 +63,7 @@ public final class Endpoint implements AutoCloseable {
   private final Future<?> timeouts;
   private final LongAdder bytesSent;
   private final LongAdder bytesReceived;
+  private volatile boolean isMetered;
   private volatile boolean closed;
 
   private Endpoint(
@@ -106,6 +107,17 @@ public final class Endpoint implements AutoCloseable {
     this.timeouts =
         TIMEOUTS.scheduleWithFixedDelay(
             this::expireOverdue, TIMEOUT_CHECK_MILLIS, TIMEOUT_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    if (listener != null) {
+      LinkMeter.LOCAL.add(listener.address());
+    }
+  }
+
+  /**
+   * Marks the calls of this endpoint as training traffic for the {@link LinkMeter}, and returns it.
+   */
+  public Endpoint metered() {
+    isMetered = true;
+    return this;
   }
 
   /**
@@ -256,6 +268,8 @@ public final class Endpoint implements AutoCloseable {
             (response, failure) -> {
               if (failure != null) {
                 call.forget();
+              } else if (isMetered) {
+                LinkMeter.call(peer, call.numSent(), call.numReceived());
               }
               outstanding.remove(call);
             });
@@ -325,6 +339,7 @@ public final class Endpoint implements AutoCloseable {
       call.lost(PeerConnection.CLOSED, null);
     }
     if (listener != null) {
+      LinkMeter.LOCAL.remove(listener.address());
       listener.close();
     }
     clients.close();

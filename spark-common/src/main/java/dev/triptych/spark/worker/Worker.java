@@ -3,6 +3,7 @@ package dev.triptych.spark.worker;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureIndex;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.WorkerRows;
 import java.util.List;
@@ -38,6 +39,16 @@ public record Worker(
   public Worker(
       int index, int numWorkers, int attempt, ExampleBlock block, @Nullable CompactBlock compact) {
     this(index, numWorkers, attempt, WorkerRows.of(block), compact);
+  }
+
+  /** Returns this worker with its rows renumbered to the features that they store. */
+  public Worker over(CompactBlock columns) {
+    return new Worker(
+        index,
+        numWorkers,
+        attempt,
+        rows.map(new FeatureIndex(columns.features())::renumber),
+        columns);
   }
 
   /** Returns the worker's mini-batches in a run. */

@@ -3,7 +3,6 @@ package dev.triptych.spark.worker;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
-import dev.triptych.core.data.FeatureIndex;
 import dev.triptych.spark.data.ColumnPartitions;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.WorkerRows;
@@ -150,16 +149,8 @@ public final class WorkerGroup {
         workersOf(data)
             .zipPartitions(
                 data.workerColumns(),
-                (workers, columns) -> {
-                  Worker worker = workers.next();
-                  CompactBlock compact = IteratorUtils.toList(columns).get(0);
-                  WorkerRows rows =
-                      worker.rows().map(new FeatureIndex(compact.features())::renumber);
-                  return List.of(
-                          new Worker(
-                              worker.index(), worker.numWorkers(), worker.attempt(), rows, compact))
-                      .iterator();
-                }),
+                (workers, columns) ->
+                    List.of(workers.next().over(IteratorUtils.toList(columns).get(0))).iterator()),
         maxTasks);
   }
 
@@ -254,7 +245,7 @@ public final class WorkerGroup {
                 .context()
                 .submitJob(
                     workers.rdd(),
-                    new RunBody<>(body),
+                    new RunBody<>(NetworkMeasurement.metered(body)),
                     CollectionConverters.asScala(List.<Object>copyOf(tasks)).toSeq(),
                     new Collect<>(arrived, tasks.get(0)),
                     () -> BoxedUnit.UNIT);
@@ -278,8 +269,9 @@ public final class WorkerGroup {
 
   /** The tasks' results as an RDD with one element per task, for reductions; nothing runs yet. */
   public <R> JavaRDD<R> results(TaskBody<R> body) {
+    TaskBody<R> metered = NetworkMeasurement.metered(body);
     return workers.mapPartitions(
-        hosted -> List.of(LentCores.borrowing(body, inOrder(hosted))).iterator());
+        hosted -> List.of(LentCores.borrowing(metered, inOrder(hosted))).iterator());
   }
 
   private static List<Worker> inOrder(Iterator<Worker> hosted) {

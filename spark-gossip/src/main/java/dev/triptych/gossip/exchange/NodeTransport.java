@@ -66,7 +66,11 @@ public final class NodeTransport implements AutoCloseable {
    * @param maxWait bound of every message, and of a node's waits for others
    */
   public NodeTransport(String runId, Duration maxWait) {
-    this(runId, maxWait, HERE, handler -> Endpoint.open("nodes of run " + runId, 1, handler));
+    this(
+        runId,
+        maxWait,
+        HERE,
+        handler -> Endpoint.open("nodes of run " + runId, 1, handler).metered());
   }
 
   /**
