@@ -19,6 +19,7 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Versions;
 import dev.triptych.spark.data.EvenRanges;
 import dev.triptych.spark.worker.HostClock;
+import dev.triptych.spark.worker.NetworkMeasurement;
 import dev.triptych.spark.worker.TaskSlots;
 import java.util.Arrays;
 import java.util.List;
@@ -76,6 +77,7 @@ public final class AlternatingTrainer {
   private final StepTimeline timeline;
   private final double[] busySeconds;
   private int numExecutors;
+  private long groupValues;
   private long numSteps;
   private long bytes;
   private double[] sums = {};
@@ -113,6 +115,8 @@ public final class AlternatingTrainer {
       Rows rows, @Nullable Rows all, @Nullable QualityTarget target, ProgressListener progress) {
     numExecutors =
         Math.max(1, Math.min(run.numWorkers(), TaskSlots.executors(rows.byUser.context()).size()));
+    SparkContext spark = rows.byUser.context();
+    groupValues = SummedIteration.groupValues(TaskSlots.resources(spark, TaskSlots.now(spark)));
     StopReason reason = trainCandidate(rows, target, progress);
     while (reason == StopReason.COMPLETED
         && state.candidate + 1 < plan.candidates().value().size()) {
@@ -245,10 +249,11 @@ public final class AlternatingTrainer {
             solver.loss().width(solver.rank()),
             run.numWorkers());
     SummedIteration.Result summed =
-        new SummedIteration(solver, ranges, !isLast, run.stragglers(), numSteps++)
+        new SummedIteration(solver, ranges, groupValues, !isLast, run.stragglers(), numSteps++)
             .run(rows.byUser, items);
     count(summed.workers(), began, items, summed.items());
     bytes += summed.bytes();
+    NetworkMeasurement.countJob(0, summed.bytes(), 0);
     return new Users(null, summed);
   }
 
@@ -286,6 +291,8 @@ public final class AlternatingTrainer {
     }
     timeline.addJob(times, began, ended);
     timeline.pause(ended);
+    NetworkMeasurement.countJob(
+        (long) Float.BYTES * others.length, 0, (long) Float.BYTES * solved.length);
     bytes += Float.BYTES * ((long) others.length * numExecutors + solved.length);
   }
 

@@ -3,6 +3,7 @@ package dev.triptych.sync;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.ItemEquations;
 import dev.triptych.core.model.RatingSolver;
+import dev.triptych.core.plan.Resources;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.data.EvenRanges;
 import dev.triptych.spark.rdd.GroupedRdd;
@@ -37,18 +38,22 @@ import scala.Tuple2;
  * items.
  *
  * @param itemRanges each is solved by one task
+ * @param groupValues bounds the user weights and the ratings that a task holds at once
  * @param solvesItems false to compute only the users' sums
  */
 record SummedIteration(
     AlternatingLeastSquares als,
     EvenRanges itemRanges,
+    long groupValues,
     boolean solvesItems,
     Stragglers stragglers,
     long step)
     implements Serializable {
 
-  /** Bounds the user weights and the ratings that a task holds at once. */
-  private static final int GROUP_VALUES = 1 << 24;
+  /** A value takes up to 16 bytes, so a group fills at most a third of a slot's heap. */
+  private static final long HEAP_BYTES_PER_VALUE = 48;
+
+  private static final long MAX_GROUP_VALUES = 1 << 28;
 
   private static final long RANGE_BYTES = 64L << 20;
 
@@ -71,6 +76,16 @@ record SummedIteration(
   static EvenRanges ranges(int numItems, long numRatings, int width, int numWorkers) {
     long count = Math.max(numWorkers, numRatings * Float.BYTES * (width + 1) / RANGE_BYTES);
     return new EvenRanges(numItems, (int) Math.min(numItems, count));
+  }
+
+  /** Larger groups send less, because more of their ratings share the equations of an item. */
+  static long groupValues(Resources resources) {
+
+    return Math.min(
+        MAX_GROUP_VALUES,
+        resources.executorHeapBytes()
+            / Math.max(1, resources.slotsPerExecutor())
+            / HEAP_BYTES_PER_VALUE);
   }
 
   Result run(JavaRDD<ExampleBlock> byUser, float[] items) {
@@ -139,7 +154,7 @@ record SummedIteration(
     List<ExampleBlock> blocks = new ArrayList<>(List.of(first));
     int width = als.loss().width(als.rank());
     for (long size = size(first, width);
-        size < GROUP_VALUES && rest.hasNext();
+        size < groupValues && rest.hasNext();
         size += size(blocks.get(blocks.size() - 1), width)) {
       blocks.add(rest.next());
     }

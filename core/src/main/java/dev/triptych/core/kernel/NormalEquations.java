@@ -1,6 +1,5 @@
 package dev.triptych.core.kernel;
 
-import java.nio.DoubleBuffer;
 import java.util.Arrays;
 
 /** Accumulates and solves A x = b for a small positive semidefinite A. Not thread-safe. */
@@ -93,21 +92,19 @@ public final class NormalEquations {
   }
 
   /** Writes the upper triangle of A, and b. */
-  public void writeTo(DoubleBuffer out) {
-    for (int i = 0; i < size; i++) {
-      out.put(matrix, i * stride + i, size - i);
+  public void writeTo(double[] packed) {
+    for (int i = 0, at = 0; i < size; at += size - i, i++) {
+      System.arraycopy(matrix, i * stride + i, packed, at, size - i);
     }
-    out.put(right);
+    System.arraycopy(right, 0, packed, packedLength() - size, size);
   }
 
   /** Adds equations that {@link #writeTo} has written. */
-  public void add(DoubleBuffer in) {
-    for (int i = 0; i < size; i++) {
-      in.get(tile, 0, size - i);
-      Kernels.axpy(1, tile, 0, matrix, i * stride + i, size - i);
+  public void add(double[] packed) {
+    for (int i = 0, at = 0; i < size; at += size - i, i++) {
+      Kernels.axpy(1, packed, at, matrix, i * stride + i, size - i);
     }
-    in.get(tile, 0, size);
-    Kernels.axpy(1, tile, 0, right, 0, size);
+    Kernels.axpy(1, packed, packedLength() - size, right, 0, size);
   }
 
   /** Returns an entry of A. */

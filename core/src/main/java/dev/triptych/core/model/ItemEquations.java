@@ -4,7 +4,6 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.kernel.NormalEquations;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.DoubleBuffer;
 import java.nio.FloatBuffer;
 import java.util.List;
 
@@ -13,31 +12,41 @@ import java.util.List;
  * sends every item that it has rated the smaller of two things: the ratings with their users'
  * weights, or their share of the item's normal equations. Not thread-safe.
  *
- * <p>A message is for a range of items. It has the group's Gram matrix if the feedback is implicit,
- * and then for each rated item its number, a count of ratings, and these ratings. A negative count
- * is the complement of the number of penalized ratings, and precedes equations.
+ * <p>A message is for a range of items. It has the bytes of an equation's coefficient, the group's
+ * Gram matrix if the feedback is implicit, and then for each rated item its number, a count of
+ * ratings, and these ratings. A negative count is the complement of the number of penalized
+ * ratings, and precedes equations.
  */
 public final class ItemEquations {
 
   private static final int TILE = 64;
 
+  /** The penalty, over the largest term of the equations, that dwarfs their rounding to float32. */
+  private static final double MIN_PENALTY_OF_FLOATS = 1e-5;
+
+  private static final int FLOATS_PER_CACHE_LINE = 16;
+
+  private final RatingLoss loss;
   private final boolean isImplicit;
   private final int width;
   private final double[] tile;
   private final NormalEquations gram;
   private final RatingSolver solver;
-  private final int equationBytes;
+  private final double[] packed;
+  private final float[] rounded;
   private final double[] tileRatings = new double[TILE];
   private int numInTile;
   private double penalty;
 
   public ItemEquations(RatingLoss loss, int rank) {
+    this.loss = loss;
     isImplicit = loss.isImplicit();
     width = loss.width(rank);
     tile = new double[TILE * width];
     gram = new NormalEquations(width);
     solver = new RatingSolver(loss, rank, tile, gram, false);
-    equationBytes = Double.BYTES * gram.packedLength();
+    packed = new double[gram.packedLength()];
+    rounded = new float[packed.length];
   }
 
   /** The ratings of some users in the order of the items, with the weights of these users. */
@@ -47,6 +56,11 @@ public final class ItemEquations {
     // The position of the user's weights in the high half, and the rating in the low half.
     private final long[] entries;
     private final NormalEquations ownGram = new NormalEquations(width);
+    private final int valueBytes;
+
+    // Keeps the JIT compiler from removing the reads that prefetch.
+    @SuppressWarnings("UnusedVariable")
+    private float prefetched;
 
     /**
      * Takes {@link dev.triptych.core.data.RatingRows} by user, and the weights of all their rows.
@@ -81,11 +95,29 @@ public final class ItemEquations {
         widen(users, from, 0, length);
         ownGram.addAll(tile, length / width);
       }
+      valueBytes = isWellConditioned() ? Float.BYTES : Double.BYTES;
+    }
+
+    private boolean isWellConditioned() {
+      float weight = loss.hasBiases() ? 1 : 0;
+      for (float each : users) {
+        weight = Math.abs(each) > weight ? Math.abs(each) : weight;
+      }
+      double curvature = 0;
+      for (long entry : entries) {
+        double each = loss.curvature(Float.intBitsToFloat((int) entry));
+        curvature = each > curvature ? each : curvature;
+      }
+      double penalty =
+          Math.min(
+              loss.factorPenalty(), loss.hasBiases() ? loss.decay().ofLinear() : Double.MAX_VALUE);
+      return penalty > MIN_PENALTY_OF_FLOATS * curvature * weight * weight;
     }
 
     /** Returns the message for the items from..to. */
     public byte[] message(int from, int to) {
-      long length = isImplicit ? equationBytes : 0;
+      int equationBytes = valueBytes * packed.length;
+      long length = Integer.BYTES + (isImplicit ? (long) Double.BYTES * packed.length : 0);
       for (int item = from; item < to; item++) {
         length +=
             starts[item] == starts[item + 1]
@@ -93,11 +125,12 @@ public final class ItemEquations {
                 : 2 * Integer.BYTES + Math.min(equationBytes, ratingBytes(item));
       }
       byte[] message = new byte[Math.toIntExact(length)];
-      ByteBuffer out = littleEndian(message);
+      ByteBuffer out = littleEndian(message).putInt(valueBytes);
       if (isImplicit) {
-        ownGram.writeTo(equationsAt(out));
+        write(ownGram, Double.BYTES, out);
       }
       for (int item = from; item < to; item++) {
+        prefetch(item);
         if (ratingBytes(item) > equationBytes) {
           writeEquations(item, out);
         } else if (ratingBytes(item) > 0) {
@@ -105,6 +138,19 @@ public final class ItemEquations {
         }
       }
       return message;
+    }
+
+    /** Loads the users of an item with independent reads, whose cache misses overlap. */
+    private void prefetch(int item) {
+      float sum = 0;
+      for (int e = starts[item]; e < starts[item + 1]; e++) {
+        int at = (int) (entries[e] >>> 32);
+        sum +=
+            users[at]
+                + users[at + Math.min(width - 1, FLOATS_PER_CACHE_LINE)]
+                + users[at + width - 1];
+      }
+      prefetched = sum;
     }
 
     private long ratingBytes(int item) {
@@ -127,18 +173,19 @@ public final class ItemEquations {
         add(Float.intBitsToFloat((int) entries[e]), users, (int) (entries[e] >>> 32));
       }
       flush();
-      solver.equations.writeTo(equationsAt(out.putInt(item).putInt(~solver.numPenalized)));
+      write(solver.equations, valueBytes, out.putInt(item).putInt(~solver.numPenalized));
     }
   }
 
   /** Returns the weights of the items from..to, given every group's message. Call it only once. */
   public float[] solve(List<byte[]> messages, int from, int to) {
-    List<ByteBuffer> all = messages.stream().map(ItemEquations::littleEndian).toList();
+    List<ByteBuffer> all =
+        messages.stream().map(message -> littleEndian(message).position(Integer.BYTES)).toList();
     if (isImplicit) {
-      all.forEach(in -> gram.add(equationsAt(in)));
+      all.forEach(in -> add(gram, Double.BYTES, in));
     }
     float[] weights = new float[(to - from) * width];
-    float[] received = new float[equationBytes / Float.BYTES];
+    float[] received = new float[2 * packed.length];
     for (int item = from; item < to; item++) {
       solver.begin();
       for (ByteBuffer in : all) {
@@ -165,7 +212,7 @@ public final class ItemEquations {
     int count = in.getInt();
     if (count < 0) {
       solver.numPenalized += ~count;
-      solver.equations.add(equationsAt(in));
+      add(solver.equations, in.getInt(0), in);
       return;
     }
     int length = count * (width + 1);
@@ -200,11 +247,30 @@ public final class ItemEquations {
     numInTile = 0;
   }
 
-  /** Returns a view of the next equations, and skips them. */
-  private DoubleBuffer equationsAt(ByteBuffer bytes) {
-    DoubleBuffer view = bytes.asDoubleBuffer();
-    bytes.position(bytes.position() + equationBytes);
-    return view;
+  private void write(NormalEquations equations, int valueBytes, ByteBuffer out) {
+    equations.writeTo(packed);
+    if (valueBytes == Double.BYTES) {
+      out.asDoubleBuffer().put(packed);
+    } else {
+      for (int k = 0; k < packed.length; k++) {
+        rounded[k] = (float) packed[k];
+      }
+      out.asFloatBuffer().put(rounded);
+    }
+    out.position(out.position() + valueBytes * packed.length);
+  }
+
+  private void add(NormalEquations equations, int valueBytes, ByteBuffer in) {
+    if (valueBytes == Double.BYTES) {
+      in.asDoubleBuffer().get(packed);
+    } else {
+      in.asFloatBuffer().get(rounded);
+      for (int k = 0; k < packed.length; k++) {
+        packed[k] = rounded[k];
+      }
+    }
+    in.position(in.position() + valueBytes * packed.length);
+    equations.add(packed);
   }
 
   private static ByteBuffer littleEndian(byte[] bytes) {

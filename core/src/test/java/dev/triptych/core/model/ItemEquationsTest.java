@@ -22,6 +22,7 @@ class ItemEquationsTest {
     return List.of(
         RatingLoss.ofMllib(false, 1, 0.1),
         RatingLoss.ofMllib(true, 3, 0.1),
+        RatingLoss.ofMllib(true, 3, 0),
         RatingLoss.withBiases(1, 2, 0.1).withPenalty(new WeightDecay(0.2, 0.05), 5));
   }
 
@@ -76,10 +77,13 @@ class ItemEquationsTest {
               Arrays.copyOfRange(expected, from * width, (from + 30) * width), within(1e-6f));
     }
 
-    assertThat(penalty).isCloseTo(whole.sums()[RatingSolver.PENALTY], within(1e-9));
+    assertThat(penalty).isCloseTo(whole.sums()[RatingSolver.PENALTY], within(1e-7 * penalty));
+
+    int matrices = loss.isImplicit() ? Double.BYTES : 0;
+    matrices += loss.factorPenalty() > 0 ? Float.BYTES : Double.BYTES;
     assertThat(groups.get(0).message(0, 1))
-        .as("equations instead of 170 ratings")
-        .hasSizeLessThan(1100);
+        .as("equations instead of 170 ratings, in float32 only under a penalty")
+        .hasSize(3 * Integer.BYTES + matrices * width * (width + 3) / 2);
   }
 
   private static ExampleBlock block(List<int[]> ratings, int first) {
