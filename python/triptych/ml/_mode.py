@@ -51,6 +51,7 @@ class ModeParams(JavaParams):
     optimizer : optimizer for mini-batch updates; by default AdaGrad with averaged weights
     consistency : consistency model for async mode: ``bsp``, ``ssp`` or ``asp`` (the default)
     staleness : steps that a worker may be ahead of the slowest one with ``ssp``
+    pinRows : keeps rows with their workers; by default, fast asynchronous workers take over those of slow ones
     numServers : number of parameter servers in async mode (default: 1)
     deployment : where parameter servers run: ``auto`` (the default), ``driver`` or ``executors``
     topology : communication graph for gossip mode (default: ``exponential``)
@@ -79,6 +80,7 @@ class ModeParams(JavaParams):
     optimizer = _param("optimizer", TypeConverters.toString, "optimizer for mini-batch updates")
     consistency = _param("consistency", TypeConverters.toString, "bsp, ssp or asp")
     staleness = _param("staleness", TypeConverters.toInt, "staleness bound for ssp (>= 0)")
+    pinRows = _param("pinRows", TypeConverters.toBoolean, "whether rows stay with slow asynchronous workers")
     numServers = _param("numServers", TypeConverters.toInt, "parameter servers (>= 1)")
     deployment = _param("deployment", TypeConverters.toString, "auto, driver or executors")
     topology = _param("topology", TypeConverters.toString, "communication graph for gossip mode")
@@ -96,7 +98,7 @@ class ModeParams(JavaParams):
         "mode numWorkers seed syncAlgorithm epochs batchSize stepSize schedule optimizer consistency"
         " staleness numServers deployment topology mixing gossipAlgorithm tracePoints maxWait"
         " aggregation localPasses checkpointDir checkpointSeconds resumeFrom syncParallelism refinement"
-        " validationIndicatorCol validationFraction numReplicas"
+        " validationIndicatorCol validationFraction numReplicas pinRows"
     ).split()
 
     def __init__(self, **params: Any) -> None:
@@ -301,6 +303,14 @@ class ModeParams(JavaParams):
     def getStaleness(self) -> int:
         """Returns the staleness bound for ssp."""
         return self.getOrDefault(self.staleness)
+
+    def setPinRows(self: Self, value: bool) -> Self:
+        """Sets whether asynchronous workers train only on their own rows."""
+        return self._set(pinRows=value)
+
+    def getPinRows(self) -> bool:
+        """Returns whether asynchronous workers train only on their own rows."""
+        return self.isDefined(self.pinRows) and self.getOrDefault(self.pinRows)
 
     def setNumServers(self: Self, value: int) -> Self:
         """Sets the number of parameter servers."""

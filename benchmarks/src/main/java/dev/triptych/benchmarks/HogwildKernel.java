@@ -188,7 +188,7 @@ public final class HogwildKernel {
               shared.live(),
               frequency);
       LongFunction<MiniBatch> batches =
-          new LocalData(objective, sampler.stream(part), 1).sparse(null, frequency);
+          new LocalData(objective, 1).sparse(null, frequency).over(sampler.stream(part));
       ofThread.add(
           step -> {
             if (batch == 1) {

@@ -104,6 +104,13 @@ final class AsyncOptions {
   int pushEvery = 1;
 
   @Option(
+      names = "--pin-rows",
+      fallbackValue = "true",
+      description =
+          "Keep rows with their workers in async mode and ad-psgd, instead of letting fast workers take over those of stragglers.")
+  boolean pinRows;
+
+  @Option(
       names = "--replicas",
       paramLabel = "R",
       description =
@@ -238,7 +245,14 @@ final class AsyncOptions {
             : new ShardPlacement(
                 numServers(), deployment == null ? usual : deployment, addresses(), spares());
     return new AsyncSpec(
-        transports, placement, consistency(), delayRule, traffic(), durability(), progressInterval);
+        transports,
+        placement,
+        consistency(),
+        delayRule,
+        traffic(),
+        durability(),
+        pinRows,
+        progressInterval);
   }
 
   /** How gradients and weights travel between workers and servers. */

@@ -32,7 +32,8 @@ import picocli.CommandLine.Option;
 final class RunOptions {
   static final int DEFAULT_WORKERS = Request.FrontEnd.TRAIN.minWorkers;
 
-  private static final Pattern SLOW_WORKER = Pattern.compile("(\\d{1,9}):(\\d+(?:\\.\\d+)?)x?");
+  private static final Pattern SLOW_WORKER =
+      Pattern.compile("(\\d{1,9}|moving):(\\d+(?:\\.\\d+)?)x?");
 
   @Option(
       names = "--workers",
@@ -129,8 +130,7 @@ final class RunOptions {
       names = "--slow-worker",
       paramLabel = "W:Kx",
       description =
-          "Make worker W a simulated straggler, K times slower, such as 3:10x; repeatable (default:"
-              + " the last worker at 5x in a comparison without --epochs).",
+          "Make worker W a simulated straggler, K times slower, such as 3:10x; repeatable. With moving:Kx, another worker is slow in each epoch (default: the last worker at 5x in a comparison without --epochs).",
       split = ",")
   List<String> slowWorkers = List.of();
 
@@ -271,27 +271,36 @@ final class RunOptions {
    */
   Stragglers stragglers(long drawnBy) {
     Map<Integer, Double> factors = new HashMap<>();
+    int rotation = 0;
     for (String text : slowWorkers) {
       Matcher slow = SLOW_WORKER.matcher(text);
+      boolean moves = text.startsWith("moving:");
+      require(
+          !moves || slowWorkers.size() == 1,
+          "--slow-worker: %s cannot be combined with other stragglers",
+          text);
       require(
           slow.matches()
-              && Integer.parseInt(slow.group(1)) < workers
+              && (moves || Integer.parseInt(slow.group(1)) < workers)
               && Double.parseDouble(slow.group(2)) >= 1,
           "--slow-worker: expected WORKER:FACTORx with a worker below %d and a factor of at least"
               + " 1, such as %d:10x, got \"%s\"; --workers sets their number",
           workers,
           workers - 1,
           text);
-      factors.put(Integer.valueOf(slow.group(1)), Double.valueOf(slow.group(2)));
+      rotation = moves ? workers : 0;
+      factors.put(moves ? 0 : Integer.parseInt(slow.group(1)), Double.valueOf(slow.group(2)));
     }
     require(
         pace == null || computeDelay == null,
         "--pace and --compute-delay: specify only one of them");
     if (pace != null) {
-      return Stragglers.paced(pace.toNanos(), factors);
+      return Stragglers.paced(pace.toNanos(), factors).movingAmong(rotation);
     }
-    return computeDelay == null
-        ? Stragglers.of(0, false, factors, drawnBy)
-        : Stragglers.of(computeDelay.time.toNanos(), computeDelay.exponential, factors, drawnBy);
+    return (computeDelay == null
+            ? Stragglers.of(0, false, factors, drawnBy)
+            : Stragglers.of(
+                computeDelay.time.toNanos(), computeDelay.exponential, factors, drawnBy))
+        .movingAmong(rotation);
   }
 }

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param transports each one is a variant of the mode
  * @param durability also applies to gossip
+ * @param pinsRows rules out work stealing, also for gossip
  * @param progressInterval null for the default
  */
 public record AsyncSpec(
@@ -27,6 +28,7 @@ public record AsyncSpec(
     DelayRule delayRule,
     Traffic traffic,
     Durability durability,
+    boolean pinsRows,
     @Nullable Duration progressInterval) {
   public AsyncSpec {
     transports = List.copyOf(transports);

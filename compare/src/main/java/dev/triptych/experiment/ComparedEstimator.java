@@ -61,6 +61,7 @@ public final class ComparedEstimator {
           Map.entry("localPasses", "--local-passes"),
           Map.entry("consistency", "--consistency"),
           Map.entry("staleness", "--staleness"),
+          Map.entry("pinRows", "--pin-rows"),
           Map.entry("numServers", "--shards"),
           Map.entry("deployment", "--deployment"),
           Map.entry("topology", "--topology"),

@@ -35,8 +35,8 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
       names("sync-algorithm backup-workers tolerance local-steps local-passes");
   private static final Set<String> ASYNC =
       names(
-          "shards servers spare-servers deployment consistency staleness delay-rule kkt-filter push-every replicas progress-interval wire");
-  private static final Set<String> GOSSIP = names("topology allow-disconnected");
+          "shards servers spare-servers deployment consistency staleness delay-rule kkt-filter push-every pin-rows replicas progress-interval wire");
+  private static final Set<String> GOSSIP = names("topology allow-disconnected pin-rows");
   private static final Set<String> GOSSIP_ROUNDS =
       names("mixing local-steps global-average-every exchange-precision wire");
   private static final Map<String, Set<String>> BY_GOSSIP_ALGORITHM =

@@ -41,7 +41,7 @@ record Requests(Experiment experiment, Generalization ofProblem) {
             : sync.aggregation();
     return new Request(
         variant.isExtra() ? Request.FrontEnd.SAME_OPTIMIZER : frontEnd(),
-        method,
+        method.withPinnedRows(experiment.async().pinsRows()),
         workers,
         steps(variant),
         limits(

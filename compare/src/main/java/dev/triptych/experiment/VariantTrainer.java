@@ -30,11 +30,11 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
+import dev.triptych.spark.worker.NetworkMeasurement;
 import dev.triptych.sync.SyncSettings;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -136,12 +136,7 @@ final class VariantTrainer {
                 : Map.of(experiment.run().workers() - 1, DEFAULT_SLOWDOWN);
     return variant.mode() == Mode.MLLIB
         ? Stragglers.none()
-        : new Stragglers(
-            asked.delayNanos(),
-            asked.isPerPass(),
-            asked.isExponential(),
-            new TreeMap<>(factors),
-            asked.seed() + repetition);
+        : asked.withSlowWorkers(factors).withSeed(asked.seed() + repetition);
   }
 
   /** Ends all later runs at this validation loss. */
@@ -177,7 +172,7 @@ final class VariantTrainer {
     }
     TrainingRun run =
         experiment.compares()
-            ? timed(variant, planned, budget, progress)
+            ? measured(variant, planned, budget, progress)
             : planned.fit(progress, warning -> LOG.warn("{}: {}", variant.label(), warning));
     trained = planned.model();
     return stop == null ? run : run.withSetting(HeldOut.STOP, stop.toString());
@@ -201,6 +196,17 @@ final class VariantTrainer {
     PlannedRun planned = session.plan(request, method(variant, keep), settings);
     ModelMemory.check(experiment, variant, planned.plan(), problem);
     return planned;
+  }
+
+  private TrainingRun measured(
+      Variant variant, Training planned, Budget budget, ProgressListener progress) {
+    try (NetworkMeasurement network =
+        experiment.simulated() != null
+            ? null
+            : NetworkMeasurement.start(problem.data().blocks().context())) {
+      TrainingRun run = timed(variant, planned, budget, progress);
+      return network == null ? run : run.withCounters(network.counters());
+    }
   }
 
   /** Trainers check their time every half epoch, so a slower mode is limited by its epochs. */

@@ -330,6 +330,25 @@ public interface ModeParams<E> extends ValidationParams<E> {
         ParamValidators.gtEq(0));
   }
 
+  /**
+   * Whether asynchronous workers train only on their own rows; not set: fast ones take over those
+   * of slow ones.
+   */
+  default E setPinRows(boolean value) {
+    return with(pinRows(), value);
+  }
+
+  default boolean getPinRows() {
+    return isDefined(pinRows()) && (boolean) getOrDefault(pinRows());
+  }
+
+  default BooleanParam pinRows() {
+    return new BooleanParam(
+        this,
+        "pinRows",
+        "whether workers of async mode and ad-psgd train only on their own rows; if not set, fast workers take over the rows of slow ones");
+  }
+
   /** Parameter servers of mode async; 1. */
   default E setNumServers(int value) {
     return with(numServers(), value);

@@ -155,7 +155,7 @@ record ModeTraining(ModeParams<?> params, @Nullable ShardedTrainer sharded) {
         };
     return new Request(
         Request.FrontEnd.ESTIMATOR,
-        method,
+        method.withPinnedRows(params.getPinRows()),
         params.isDefined(params.numWorkers())
             ? new Choice<>(params.getNumWorkers(), Choice.SET)
             : null,

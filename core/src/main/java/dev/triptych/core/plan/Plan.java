@@ -2,6 +2,7 @@ package dev.triptych.core.plan;
 
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.Steps;
 import java.util.List;
@@ -83,7 +84,28 @@ public record Plan(
 
   /** Returns the steps of the mode's trainer, which for replicas are their rounds. */
   public Steps trainerSteps() {
-    return replicas == null ? steps.steps() : replicas.outer(steps.steps());
+    Choice<Boolean> stealing = stealsWork();
+    return (replicas == null ? steps.steps() : replicas.outer(steps.steps()))
+        .withPinnedRows(stealing != null && !stealing.value());
+  }
+
+  /**
+   * Returns whether fast workers take over the rows of slow ones, or null if no worker can get
+   * ahead.
+   */
+  @Nullable Choice<Boolean> stealsWork() {
+    Method method = request().method();
+    int count = replicas == null ? data.numWorkers() : replicas.count();
+    if (count == 1
+        || (method.family() != Method.Family.SERVER
+            && method.family() != Method.Family.PAIRWISE_GOSSIP)) {
+      return null;
+    } else if (method.pinsRows()) {
+      return new Choice<>(false, Choice.SET);
+    }
+    return WorkScheduler.fills(steps.steps(), data.numRows() / count)
+        ? new Choice<>(true, "every row counts about once per epoch")
+        : new Choice<>(false, "a mini-batch has all rows of a worker");
   }
 
   public Request request() {

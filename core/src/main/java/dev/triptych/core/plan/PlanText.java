@@ -101,6 +101,15 @@ record PlanText(Plan plan) {
           plan.sparseMessages()
               .line("Messages", plan.sparseMessages().value() ? "sparse" : "dense"));
     }
+    Choice<Boolean> stealing = plan.stealsWork();
+    if (stealing != null) {
+      lines.add(
+          stealing.line(
+              "Stragglers",
+              stealing.value()
+                  ? "faster workers take over their rows"
+                  : "rows stay with their workers"));
+    }
     if (plan.servers() != null && !plan.servers().areOnExecutors().reason().isEmpty()) {
       lines.add(plan.servers().line());
     }

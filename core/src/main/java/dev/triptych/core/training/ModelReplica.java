@@ -24,7 +24,7 @@ public final class ModelReplica {
   private final Objective objective;
   private final Model model;
   private final LocalSteps local;
-  private final BatchStream batches;
+  private final BatchStream ownBatches;
   private final Cores cores;
   private final boolean isSparse;
   private final double[] weights;
@@ -41,7 +41,7 @@ public final class ModelReplica {
     this.objective = objective;
     this.model = objective.model();
     this.local = local;
-    this.batches = batches;
+    this.ownBatches = batches;
     this.cores = cores;
     this.isSparse = local.isSparse();
     this.weights = new double[model.numParameters()];
@@ -73,6 +73,17 @@ public final class ModelReplica {
    * @param change receives the start minus the trained weights
    */
   public void train(long round, double[] start, double[] sums, long numRounds, double[] change) {
+    train(ownBatches, round, start, sums, numRounds, change);
+  }
+
+  /** The same on any mini-batches of that size. */
+  public void train(
+      BatchStream batches,
+      long round,
+      double[] start,
+      double[] sums,
+      long numRounds,
+      double[] change) {
     System.arraycopy(start, 0, weights, 0, weights.length);
     // Trainers average across rounds, so the optimizer's own average goes to scratch space.
     Slice slice = new Slice(weights, sums, change);

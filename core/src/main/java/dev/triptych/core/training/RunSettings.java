@@ -36,6 +36,7 @@ public record RunSettings(
 
   public RunSettings {
     check(numWorkers >= 1, "workers must be at least 1, got %s", numWorkers);
+    stragglers = stragglers.rotation() == 0 ? stragglers : stragglers.movingAmong(numWorkers);
     if (maxWait.isNegative() || maxWait.isZero()) {
       throw new IllegalArgumentException("the maximum wait must be positive, got " + maxWait);
     }

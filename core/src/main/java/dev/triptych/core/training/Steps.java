@@ -16,13 +16,30 @@ import org.jspecify.annotations.Nullable;
  * @param stepSize schedule
  * @param optimizer rule that applies gradients
  * @param local null unless each worker is a {@link ModelReplica}, whose round is one such step
+ * @param pinsRows whether asynchronous workers train only on their own rows, however slow others
+ *     are
  */
 public record Steps(
-    int batchSize, StepSize stepSize, Optimizer optimizer, @Nullable LocalSteps local)
+    int batchSize,
+    StepSize stepSize,
+    Optimizer optimizer,
+    @Nullable LocalSteps local,
+    boolean pinsRows)
     implements Serializable {
+
+  /** Creates steps whose rows may move to faster workers. */
+  public Steps(int batchSize, StepSize stepSize, Optimizer optimizer, @Nullable LocalSteps local) {
+    this(batchSize, stepSize, optimizer, local, false);
+  }
+
   /** Creates steps on single mini-batches. */
   public Steps(int batchSize, StepSize stepSize, Optimizer optimizer) {
     this(batchSize, stepSize, optimizer, null);
+  }
+
+  /** Returns the same steps with or without work stealing. */
+  public Steps withPinnedRows(boolean arePinned) {
+    return new Steps(batchSize, stepSize, optimizer, local, arePinned);
   }
 
   /** Returns the steps on single mini-batches, which replicas take locally. */

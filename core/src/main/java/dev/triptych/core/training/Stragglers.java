@@ -22,14 +22,27 @@ import java.util.TreeMap;
  * @param isExponential whether each mini-batch's delay is drawn from an exponential distribution
  * @param factors slow-down ≥ 1 by worker; workers that are absent have 1
  * @param seed of the exponential draws
+ * @param rotation 0, or the number of workers among which each slow-down moves on after every epoch
  */
 public record Stragglers(
     long delayNanos,
     boolean isPerPass,
     boolean isExponential,
     SortedMap<Integer, Double> factors,
-    long seed)
+    long seed,
+    int rotation)
     implements Serializable {
+
+  /** Creates stragglers that do not move. */
+  public Stragglers(
+      long delayNanos,
+      boolean isPerPass,
+      boolean isExponential,
+      SortedMap<Integer, Double> factors,
+      long seed) {
+    this(delayNanos, isPerPass, isExponential, factors, seed, 0);
+  }
+
   /**
    * @throws IllegalArgumentException if a delay is negative or a factor is below 1
    */
@@ -73,7 +86,26 @@ public record Stragglers(
 
   /** The same delays with other slow workers. */
   public Stragglers withSlowWorkers(Map<Integer, Double> others) {
-    return new Stragglers(delayNanos, isPerPass, isExponential, new TreeMap<>(others), seed);
+    return new Stragglers(
+        delayNanos, isPerPass, isExponential, new TreeMap<>(others), seed, rotation);
+  }
+
+  /** Returns the same delays with other draws. */
+  public Stragglers withSeed(long other) {
+    return new Stragglers(delayNanos, isPerPass, isExponential, factors, other, rotation);
+  }
+
+  /** Returns the same slow-downs, moving among this many workers. */
+  public Stragglers movingAmong(int numWorkers) {
+    return new Stragglers(delayNanos, isPerPass, isExponential, factors, seed, numWorkers);
+  }
+
+  /**
+   * Returns the step that decides a delay. Asynchronous workers agree only on the mean of their
+   * steps.
+   */
+  public long clock(long ownStep, long meanStep) {
+    return rotation == 0 ? ownStep : meanStep;
   }
 
   /** The same delays without slow workers: the control run. */
@@ -99,7 +131,9 @@ public record Stragglers(
    * @return nanoseconds, at least {@code measuredNanos}
    */
   public long totalNanos(int worker, long step, double shareOfPass, long measuredNanos) {
-    double factor = factor(worker);
+    double factor =
+        factor(
+            rotation == 0 ? worker : Math.floorMod(worker - (long) (step * shareOfPass), rotation));
     if (delayNanos == 0) {
       return factor == 1 ? measuredNanos : (long) (measuredNanos * factor);
     }
@@ -138,7 +172,7 @@ public record Stragglers(
                 .append(worker)
                 .append(": ")
                 .append(factor)
-                .append("x"));
+                .append(rotation == 0 ? "x" : "x, moving"));
     return words.length() == 0 ? "none" : words.toString();
   }
 }

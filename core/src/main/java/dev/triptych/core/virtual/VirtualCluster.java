@@ -102,7 +102,7 @@ public final class VirtualCluster {
     return -1 - number;
   }
 
-  private int host(int party) {
+  int host(int party) {
     return party < 0 ? numHosts - 1 - party : party % numHosts;
   }
 

@@ -162,8 +162,9 @@ public final class TrainingSimulation {
             servers,
             worker,
             numAttempts++,
-            new LocalData(scenario.objective(), sampler.stream(block), 1)
-                .dense(1, new double[partition.numParameters()]),
+            new LocalData(scenario.objective(), 1)
+                .dense(1, new double[partition.numParameters()])
+                .over(sampler.stream(block)),
             () -> timing.nextLong(100_000, 3_000_000),
             this::ended);
     attempts.get(worker).add(attempt);

@@ -3,6 +3,7 @@ package dev.triptych.async.train;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.protocol.RunPhase;
 import dev.triptych.async.protocol.ShardStatus;
+import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.timeline.Timeline;
@@ -327,7 +328,10 @@ final class AsyncRun {
     if (!executorsLeft.isEmpty()) {
       words.put("decommissioned-executors", executorsLeft.toString());
     }
-    List<Integer> behind = SilentWorkers.underrepresented(interrupted, first.clocks());
+    WorkScheduler.Tally stolen = parameters.stolen();
+    List<Integer> behind =
+        SilentWorkers.underrepresented(
+            interrupted, stolen == null ? first.clocks() : stolen.stepsByOwner());
     if (!behind.isEmpty()) {
       LOG.warn(
           "workers {} were absent for most of the run; their rows are underrepresented in the model",
@@ -338,12 +342,16 @@ final class AsyncRun {
   }
 
   /** Counted at the first shard, where all see the same events. */
-  private static Map<String, Long> counters(ShardStatus first) {
+  private Map<String, Long> counters(ShardStatus first) {
     Map<String, Long> counters = new LinkedHashMap<>();
     counters.put("discardedGradients", first.numDiscarded());
     counters.put("duplicatePushes", first.numDuplicates());
     counters.put("fencedRequests", first.numFenced());
     counters.put("inFlightDelay", first.inFlightDelay());
+    WorkScheduler.Tally stolen = parameters.stolen();
+    if (stolen != null) {
+      counters.putAll(stolen.counters());
+    }
     return counters;
   }
 }

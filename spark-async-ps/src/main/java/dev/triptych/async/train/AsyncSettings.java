@@ -160,7 +160,7 @@ public record AsyncSettings(
         initial);
   }
 
-  /** Whether gradients of slow workers count more. */
+  /** Whether gradients of slow workers count more if their rows stay with them. */
   boolean balances() {
     // Several times the change of a replica would overshoot.
     return run.optimizer().averages()

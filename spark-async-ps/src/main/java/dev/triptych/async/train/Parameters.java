@@ -1,6 +1,7 @@
 package dev.triptych.async.train;
 
 import dev.triptych.async.protocol.ShardStatus;
+import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.training.ShardLoad;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.evaluate.Validator;
@@ -52,6 +53,11 @@ interface Parameters extends AutoCloseable {
    * @throws IllegalStateException if a shard is lost; tells what would have kept it
    */
   default void requireNoLoss() {}
+
+  /** Returns null if the rows stay with their workers. */
+  default WorkScheduler.@Nullable Tally stolen() {
+    return null;
+  }
 
   /** Requests that wait at all shards. */
   default int queueDepth() throws InterruptedException {

@@ -3,6 +3,7 @@ package dev.triptych.async.train;
 import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.stealing.LeasedSteps;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.ModelReplica;
 import dev.triptych.core.training.RunSettings;
@@ -20,13 +21,13 @@ import org.jspecify.annotations.Nullable;
  * weights that a round touches, takes local steps, and pushes their change (Downpour SGD; Dean et
  * al. 2012). Not thread-safe.
  */
-final class ReplicaRounds implements LongFunction<MiniBatch> {
+final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
   private final Objective objective;
   private final LocalSteps local;
   private final Stores stores;
   private final int worker;
   private final ModelReplica replica;
-  private final BatchStream ahead;
+  private final BatchStream own;
   private final double[] start;
   private final double[] change;
   private final double[] sums;
@@ -45,13 +46,9 @@ final class ReplicaRounds implements LongFunction<MiniBatch> {
     this.stores = stores;
     this.worker = worker.index();
     int batchSize = local.steps().batchSize();
-    this.replica =
-        new ModelReplica(
-            objective,
-            local,
-            new BatchStream(worker.rows(), batchSize, run.seed(), worker.index()),
-            new LentCores(run.maxWait()));
-    this.ahead = new BatchStream(worker.rows(), batchSize, run.seed(), worker.index());
+    this.own = new BatchStream(worker.rows(), batchSize, run.seed(), worker.index());
+    this.replica = new ModelReplica(objective, local, own, new LentCores(run.maxWait()));
+
     this.start = new double[objective.model().numParameters()];
     this.change = new double[start.length];
     double[] saved =
@@ -60,23 +57,29 @@ final class ReplicaRounds implements LongFunction<MiniBatch> {
     this.sums = saved != null ? saved : new double[start.length];
   }
 
+  /** Returns the rounds on the worker's own rows. */
+  LongFunction<MiniBatch> pinned() {
+    return over(own);
+  }
+
   @Override
-  public MiniBatch apply(long round) {
-    int[] keys = ModelReplica.parametersOf(round, objective, local, ahead);
+  public MiniBatch make(BatchStream batches, long position, long round) {
+    int[] keys = ModelReplica.parametersOf(position, objective, local, batches);
     double[] pulled = keys == null ? start : new double[keys.length];
     return new MiniBatch(
         round,
-        Math.toIntExact(local.count() * ahead.batchSize()),
+        Math.toIntExact(local.count() * batches.batchSize()),
         keys,
         pulled,
-        () -> train(round, keys, pulled));
+        () -> train(batches, position, round, keys, pulled));
   }
 
-  private double[] train(long round, int @Nullable [] keys, double[] pulled) {
+  private double[] train(
+      BatchStream batches, long position, long round, int @Nullable [] keys, double[] pulled) {
     for (int k = 0; keys != null && k < keys.length; k++) {
       start[keys[k]] = pulled[k];
     }
-    replica.train(round, start, sums, isWarm ? round : numRounds++, change);
+    replica.train(batches, position, start, sums, isWarm ? round : numRounds++, change);
     return keys == null ? change : Arrays.stream(keys).mapToDouble(key -> change[key]).toArray();
   }
 

@@ -13,6 +13,7 @@ import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Interleaving;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.ShardLoad;
@@ -26,6 +27,7 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.rdd.BlockStore;
+import dev.triptych.spark.stealing.WorkStealing;
 import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.io.IOException;
@@ -67,6 +69,7 @@ final class ServedParameters implements Parameters {
   private @Nullable Checkpointer checkpointer;
   private final ScheduledExecutorService leases =
       ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-leases");
+  private @Nullable WorkStealing stealing;
   private boolean opened;
   private @Nullable BlockStore replicaSums;
 
@@ -163,6 +166,15 @@ final class ServedParameters implements Parameters {
       resume(saved, budget);
     }
     opened = true;
+    if (!settings.consistency().averagesClocks()) {
+      stealing =
+          WorkStealing.open(
+              data,
+              run,
+              settings.traffic().pushEvery(),
+              sparse,
+              (double) examplesBefore() / data.numRows());
+    }
     servers.start();
     var unused = leases.scheduleWithFixedDelay(this::renewLeases, 30, 30, TimeUnit.SECONDS);
     Checkpoints checkpoints = settings.durability().checkpoints();
@@ -256,7 +268,8 @@ final class ServedParameters implements Parameters {
                   servers.location(),
                   settings.traffic(),
                   data.numRows(),
-                  settings.balances(),
+                  stealing == null && settings.balances(),
+                  stealing == null ? null : stealing.client(),
                   stores);
           return supervisor.await(workers.results(task).collectAsync(), launch);
         });
@@ -287,6 +300,11 @@ final class ServedParameters implements Parameters {
               : new SettingMessage(
                   "%s; continue with %s %s", failure, Setting.RESUME, checkpoints.directory()));
     }
+  }
+
+  @Override
+  public WorkScheduler.@Nullable Tally stolen() {
+    return stealing == null ? null : stealing.tally();
   }
 
   @Override
@@ -431,6 +449,9 @@ final class ServedParameters implements Parameters {
   @Override
   public void close() throws InterruptedException {
     leases.shutdownNow();
+    if (stealing != null) {
+      stealing.close();
+    }
     remove(replicaSums);
     if (checkpointer != null) {
       checkpointer.close();

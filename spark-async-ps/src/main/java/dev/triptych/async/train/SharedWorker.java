@@ -103,16 +103,17 @@ final class SharedWorker {
 
   /** Behind a lock every worker has a copy of what it reads. */
   private LongFunction<MiniBatch> miniBatches() {
-    LocalData data = new LocalData(shared.objective, sampler, 1);
+    LocalData data = new LocalData(shared.objective, 1);
     if (shared.frequency != null) {
-      return data.sparse(null, shared.frequency);
+      return data.sparse(null, shared.frequency).over(sampler);
     }
     double[] live = shared.weights.live();
     return data.dense(
-        run.batchSize() == 0
-            ? (double) worker.rows().numRows() * worker.numWorkers() / shared.data.numRows()
-            : 1,
-        lock == null ? live : new double[live.length]);
+            run.batchSize() == 0
+                ? (double) worker.rows().numRows() * worker.numWorkers() / shared.data.numRows()
+                : 1,
+            lock == null ? live : new double[live.length])
+        .over(sampler);
   }
 
   /** One step w ← w − αg; false if g is not finite. */

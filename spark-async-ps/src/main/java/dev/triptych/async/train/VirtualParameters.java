@@ -13,11 +13,14 @@ import dev.triptych.async.protocol.ShardRequest;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.shard.ShardMachine;
 import dev.triptych.async.shard.ShardReply;
+import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.async.worker.WorkerLoop;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.stealing.LeasedSteps;
+import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.ShardLoad;
@@ -25,6 +28,7 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.core.virtual.VirtualCluster;
+import dev.triptych.core.virtual.VirtualStealing;
 import dev.triptych.core.virtual.VirtualTime;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.worker.Worker;
@@ -36,6 +40,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +61,7 @@ final class VirtualParameters implements Parameters {
   private final List<Worker> workers = new ArrayList<>();
   private final List<ShardMachine<Consumer<Answer>>> shards = new ArrayList<>();
   private final long[] busyUntil;
+  private final @Nullable VirtualStealing stealing;
   private long numJobs;
   private int numWorking;
 
@@ -87,6 +93,15 @@ final class VirtualParameters implements Parameters {
         workers.add(new Worker(workers.size(), numWorkers, 0, block, null));
       }
     }
+    stealing =
+        settings.consistency().averagesClocks()
+            ? null
+            : VirtualStealing.of(
+                run,
+                workers.stream().map(worker -> worker.rows().block(0)).toList(),
+                settings.traffic().pushEvery(),
+                cluster,
+                time);
   }
 
   /** What the driver asks happens between two events. */
@@ -164,13 +179,16 @@ final class VirtualParameters implements Parameters {
       await(
           servers.hello(),
           firstStep -> {
+            Function<Worker, LeasedSteps.Maker<MiniBatch>> makers =
+                WorkerTask.miniBatches(objective, run, settings.traffic(), data.numRows(), worker);
             loop =
                 new WorkerLoop(
-                    WorkerTask.miniBatches(
-                        objective, run, settings.traffic(), data.numRows(), worker, sampler),
+                    stealing == null
+                        ? makers.apply(worker).over(sampler)
+                        : stealing.steps(worker.index(), owner -> makers.apply(workers.get(owner))),
                     firstStep,
                     servers,
-                    settings.balances() ? workers.size() : 0);
+                    stealing == null && settings.balances() ? workers.size() : 0);
             loop.start();
             await(servers.answer(), this::pulled);
           });
@@ -202,10 +220,11 @@ final class VirtualParameters implements Parameters {
       }
       tally.recorder.to(Activity.COMPUTING, time.now() - began);
       int pushEvery = settings.traffic().pushEvery();
+      WorkerLoop mine = Objects.requireNonNull(loop);
       time.after(
           cluster.computing(
               worker.index(),
-              Objects.requireNonNull(loop).step() * pushEvery,
+              run.stragglers().clock(mine.step(), mine.meanStep(workers.size())) * pushEvery,
               pushEvery,
               sampler.shareOfEpoch(),
               numValues),
@@ -265,6 +284,11 @@ final class VirtualParameters implements Parameters {
           Request received = ((ShardRequest) Message.decode(bytes)).request();
           tell(shards.get(shard).take((Request.Event) received, numBytes, reply, time.now()));
         });
+  }
+
+  @Override
+  public WorkScheduler.@Nullable Tally stolen() {
+    return stealing == null ? null : stealing.tally();
   }
 
   @Override

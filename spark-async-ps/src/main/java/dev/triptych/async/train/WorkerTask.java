@@ -17,8 +17,10 @@ import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.model.Interleaving;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Ftrl;
+import dev.triptych.core.stealing.LeasedSteps;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.spark.stealing.StealingClient;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.worker.Pacer;
 import dev.triptych.spark.worker.TaskBody;
@@ -26,8 +28,9 @@ import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerThreads;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.apache.spark.TaskContext;
 import org.apache.spark.TaskKilledException;
@@ -40,6 +43,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param numRows n
  * @param balanced whether gradients of slow workers count more
+ * @param stealing null if the rows stay with their workers
  * @param stores null unless the workers are replicas
  */
 record WorkerTask(
@@ -49,6 +53,7 @@ record WorkerTask(
     Traffic traffic,
     long numRows,
     boolean balanced,
+    @Nullable StealingClient stealing,
     ReplicaRounds.@Nullable Stores stores)
     implements TaskBody<List<WorkerTally>> {
   // bin/network-faults audits pushes from the trace level, which outlives a lost task.
@@ -57,18 +62,12 @@ record WorkerTask(
   /** The driver, which knows whom everybody waits for, speaks first when a run stands still. */
   private static final Duration SLACK = Duration.ofSeconds(5);
 
-  /**
-   * About a round trip through a socket. With shorter steps, a worker beside its server could spend
-   * most of a small budget within one time slice of the operating system.
-   */
-  private static final long MIN_STEP_AHEAD_NANOS = 200_000;
-
   @Override
   public List<WorkerTally> run(List<Worker> workers) throws Exception {
-    // Unlike the attempt number it also grows from job to job and from stage to stage.
-    long attempt = TaskContext.get().taskAttemptId();
-    try (Endpoint endpoint = Endpoint.open("asynchronous worker")) {
-      return WorkerThreads.runAll(workers, worker -> work(worker, endpoint, attempt));
+    TaskContext task = TaskContext.get();
+
+    try (Endpoint endpoint = Endpoint.open("asynchronous worker").metered()) {
+      return WorkerThreads.runAll(workers, worker -> work(worker, endpoint, task));
     } catch (ParameterServerException e) {
       if (e.reason() == Reason.FENCED) {
         // Replaced, by speculation for example: killed, so that Spark counts no failure.
@@ -78,8 +77,10 @@ record WorkerTask(
     }
   }
 
-  private WorkerTally work(Worker worker, Endpoint endpoint, long attempt)
+  private WorkerTally work(Worker worker, Endpoint endpoint, TaskContext task)
       throws InterruptedException {
+    // Unlike the attempt number it also grows from job to job and from stage to stage.
+    long attempt = task.taskAttemptId();
     WorkerTally tally = new WorkerTally(worker.index());
     tally.again = worker.attempt() > 0;
     BatchStream sampler = worker.batches(run);
@@ -96,8 +97,12 @@ record WorkerTask(
     LOG.trace("worker {}, attempt {}: starting at step {}", worker.index(), attempt, firstStep);
     ReplicaRounds rounds =
         stores == null ? null : new ReplicaRounds(objective, run, worker, stores);
+    Function<Worker, LeasedSteps.Maker<MiniBatch>> makers =
+        rounds != null ? owner -> rounds : miniBatches(objective, run, traffic, numRows, worker);
     LongFunction<MiniBatch> batches =
-        rounds != null ? rounds : miniBatches(objective, run, traffic, numRows, worker, sampler);
+        stealing != null
+            ? stealing.steps(worker, task, endpoint, makers)
+            : rounds != null ? rounds.pinned() : makers.apply(worker).over(sampler);
     Interleaving order = location.order();
     WorkerLoop loop =
         new WorkerLoop(
@@ -114,7 +119,8 @@ record WorkerTask(
       long began = System.nanoTime() - prepareNanos;
       tally.now(Activity.COMPUTING);
       loop.compute();
-      pacer.finish(loop.step() * traffic.pushEvery(), traffic.pushEvery(), began);
+      long clock = run.stragglers().clock(loop.step(), loop.meanStep(worker.numWorkers()));
+      pacer.finish(clock * traffic.pushEvery(), traffic.pushEvery(), began);
       tally.now(Activity.COMMUNICATING);
       loop.push();
       tally.numPushes++;
@@ -124,9 +130,7 @@ record WorkerTask(
       prepareNanos = System.nanoTime() - pushed;
       tally.now(Activity.COMMUNICATING);
       phase = await(servers.answer(), tally);
-      if (loop.isAhead()) {
-        LockSupport.parkNanos(began + MIN_STEP_AHEAD_NANOS - System.nanoTime());
-      }
+
       if (LOG.isTraceEnabled()) {
         long step = loop.step() - 1;
         LOG.trace("worker {}, attempt {}: push {} acknowledged", worker.index(), attempt, step);
@@ -150,23 +154,23 @@ record WorkerTask(
     }
   }
 
-  /** A worker's mini-batches by step. */
-  static LongFunction<MiniBatch> miniBatches(
-      Objective objective,
-      RunSettings run,
-      Traffic traffic,
-      long numRows,
-      Worker worker,
-      BatchStream sampler) {
-    LocalData data = new LocalData(objective, sampler, traffic.pushEvery());
-    CompactBlock compact = worker.compact();
-    return compact != null
-        ? data.sparse(compact.features(), compact.frequency())
-        : data.dense(
+  /** Returns how a worker trains on its own rows and on those of others. */
+  static Function<Worker, LeasedSteps.Maker<MiniBatch>> miniBatches(
+      Objective objective, RunSettings run, Traffic traffic, long numRows, Worker worker) {
+    LocalData data = new LocalData(objective, traffic.pushEvery());
+    if (worker.compact() != null) {
+      return owner -> {
+        CompactBlock compact = Objects.requireNonNull(owner.compact());
+        return data.sparse(compact.features(), compact.frequency());
+      };
+    }
+    LeasedSteps.Maker<MiniBatch> dense =
+        data.dense(
             run.batchSize() == 0
                 ? (double) worker.rows().numRows() * worker.numWorkers() / numRows
                 : 1,
             new double[objective.model().numParameters()]);
+    return owner -> dense;
   }
 
   /** λ₁/(2N): what N workers keep back of a weight stays below half of FTRL's threshold. */

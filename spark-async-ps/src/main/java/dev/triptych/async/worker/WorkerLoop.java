@@ -48,8 +48,8 @@ public final class WorkerLoop {
   /**
    * @param data the worker's mini-batches by step
    * @param firstStep larger than 0 if an earlier attempt at this worker has pushed gradients
-   * @param balancedAmong N where gradients of slow workers shall count more, so that examples count
-   *     the same whoever has them; 0 where every gradient counts the same
+   * @param balancedAmong N where gradients of slow workers shall count more, because nobody takes
+   *     over their rows; 0 where every gradient counts the same
    */
   public WorkerLoop(
       LongFunction<MiniBatch> data, long firstStep, Servers servers, int balancedAmong) {
@@ -88,9 +88,9 @@ public final class WorkerLoop {
     next = data.apply(batch.step() + 1);
   }
 
-  /** Returns true if gradients are balanced, and this worker has pushed more than its share. */
-  public boolean isAhead() {
-    return balancedAmong > 0 && batch.step() > servers.numUpdates() / balancedAmong + 1;
+  /** Returns the mean step of this many workers, as of the weights that came last. */
+  public long meanStep(int numWorkers) {
+    return servers.numUpdates() / numWorkers;
   }
 
   /** Of the mini-batch whose weights come next or have come. */

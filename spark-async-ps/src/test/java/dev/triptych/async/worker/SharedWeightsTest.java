@@ -75,10 +75,10 @@ class SharedWeightsTest {
       int batch,
       @Nullable FeatureFrequency frequency) {
     SharedWeights weights = new SharedWeights(new double[FEATURES + 1], optimizer);
-    LocalData data =
-        new LocalData(objective, new BatchSampler(ROWS, batch, SEED, 0).stream(block), 1);
+    LocalData data = new LocalData(objective, 1);
     LongFunction<MiniBatch> batches =
-        frequency == null ? data.dense(1, weights.live()) : data.sparse(null, frequency);
+        (frequency == null ? data.dense(1, weights.live()) : data.sparse(null, frequency))
+            .over(new BatchSampler(ROWS, batch, SEED, 0).stream(block));
     for (long step = 0; step < STEPS; step++) {
       MiniBatch next = batches.apply(step);
       if (next.keys() != null) {

@@ -42,16 +42,6 @@ class WorkerLoopTest {
     assertThat(events).contains("push 4 [2.0], pull 5", "push 5 [10.0], pull 6");
   }
 
-  @Test
-  void onlyABalancedWorkerWithMoreThanItsShareIsAhead() {
-    WorkerLoop loop = new WorkerLoop(this::prepare, 12, new Recorder(), 2);
-    numUpdates = 20;
-    assertThat(loop.isAhead()).isTrue();
-    assertThat(new WorkerLoop(this::prepare, 12, new Recorder(), 0).isAhead()).isFalse();
-    numUpdates = 22;
-    assertThat(loop.isAhead()).isFalse();
-  }
-
   private static void step(WorkerLoop loop) {
     loop.compute();
     loop.push();

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.apache.commons.collections4.IteratorUtils;
+import org.apache.spark.NarrowDependency;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.function.Function;
@@ -93,6 +94,18 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
   /** Returns the blocks as they were before {@link #ofReplicas}. */
   WorkerBlocks byCore() {
     return byCore == null ? this : byCore;
+  }
+
+  /** Returns the RDD whose cached partitions these blocks are, or are a view of. */
+  RDD<?> cachedRdd() {
+    RDD<?> rdd = parts.rdd();
+    while (!rdd.getStorageLevel().isValid()
+        && rdd.dependencies().size() == 1
+        && rdd.dependencies().head() instanceof NarrowDependency<?> view
+        && view.rdd().getNumPartitions() == rdd.getNumPartitions()) {
+      rdd = view.rdd();
+    }
+    return rdd;
   }
 
   /** Describes a view that has left out some rows. */

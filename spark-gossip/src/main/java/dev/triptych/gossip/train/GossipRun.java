@@ -2,6 +2,7 @@ package dev.triptych.gossip.train;
 
 import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.PlateauRule;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.IntToLongFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -295,6 +297,11 @@ final class GossipRun {
     StalenessHistogram staleness = new StalenessHistogram();
     tallies.forEach(node -> staleness.addAll(node.staleness));
     boolean inPairs = staleness.total() > 0;
+    WorkScheduler.Tally stolen = nodes.stolen();
+    Map<String, Long> counters = stolen == null ? new TreeMap<>() : stolen.counters();
+    if (inPairs) {
+      counters.put("averages", sum(node -> node.averages));
+    }
     return new TrainingRun(
         new TrainingRun.Description(
             "gossip",
@@ -312,7 +319,7 @@ final class GossipRun {
             sum(node -> node.bytesSent),
             sum(node -> node.bytesReceived),
             inPairs ? staleness : null,
-            inPairs ? Map.of("averages", sum(node -> node.averages)) : Map.of()),
+            counters),
         new TrainingRun.Participants(
             tallies.stream().map(NodeTally::activity).toList(),
             !isResumed && numRestarts == 0 ? timeline() : null,

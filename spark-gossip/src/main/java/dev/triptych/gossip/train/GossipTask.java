@@ -9,6 +9,7 @@ import dev.triptych.gossip.rounds.Neighbourhood;
 import dev.triptych.gossip.train.NodeWorker.EpochWork;
 import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.spark.rdd.HeapReservation;
+import dev.triptych.spark.stealing.StealingClient;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
@@ -19,6 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
+import java.util.function.LongFunction;
 import org.apache.spark.TaskContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,8 +33,10 @@ import org.slf4j.LoggerFactory;
  * arrives again; in the end all tasks arrive once more, so that nobody leaves while others need it.
  *
  * @param driver where the tasks find their driver
+ * @param stealing null if the rows stay with their nodes
  */
-record GossipTask(Segment segment, DeskAddress driver) implements TaskBody<SegmentResult> {
+record GossipTask(Segment segment, DeskAddress driver, @Nullable StealingClient stealing)
+    implements TaskBody<SegmentResult> {
   private static final Logger log = LoggerFactory.getLogger(GossipTask.class);
 
   /** With gradient tracking, including messages and snapshots. */
@@ -60,6 +65,7 @@ record GossipTask(Segment segment, DeskAddress driver) implements TaskBody<Segme
                   segment,
                   end,
                   worker,
+                  gradients(worker, endpoint),
                   driver,
                   endpoint,
                   steps -> inPairs.forEach(node -> node.progressed(steps))));
@@ -99,6 +105,13 @@ record GossipTask(Segment segment, DeskAddress driver) implements TaskBody<Segme
       drain(nodes, finished, result, end.output(), endpoint);
     }
     return result;
+  }
+
+  private LongFunction<BiConsumer<double[], double[]>> gradients(Worker worker, Endpoint endpoint) {
+    var maker = LocalGradient.of(segment.objective());
+    return stealing == null
+        ? maker.over(worker.batches(segment.run()))
+        : stealing.steps(worker, TaskContext.get(), endpoint, owner -> maker);
   }
 
   /** Moves the nodes into the result one by one, so that the sums can reuse their memory. */

@@ -3,11 +3,13 @@ package dev.triptych.gossip.train;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.gossip.algorithm.TrainingConditions;
 import dev.triptych.gossip.rounds.StatesLostException;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.stealing.WorkStealing;
 import dev.triptych.spark.worker.Timeouts;
 
 /**
@@ -29,16 +31,26 @@ public final class GossipTrainer implements Trainer<GossipSettings> {
       Objective objective, TrainingData data, GossipSettings settings, ProgressListener progress) {
     check(data, settings);
     int maxFailures = Timeouts.maxFailures(data.blocks().context().conf());
-    GossipRun run =
-        new GossipRun(objective, data, settings, progress, new TaskNodes(data, settings, progress));
-    for (int failures = 1; ; failures++) {
-      try {
-        return run.run();
-      } catch (StatesLostException e) {
-        if (failures >= maxFailures) {
-          throw e;
+    try (WorkStealing stealing =
+        settings.algorithm() instanceof RoundAlgorithm
+            ? null
+            : WorkStealing.open(data, settings.run(), 1, false, 0)) {
+      GossipRun run =
+          new GossipRun(
+              objective,
+              data,
+              settings,
+              progress,
+              new TaskNodes(data, settings, progress, stealing));
+      for (int failures = 1; ; failures++) {
+        try {
+          return run.run();
+        } catch (StatesLostException e) {
+          if (failures >= maxFailures) {
+            throw e;
+          }
+          run = run.restarted();
         }
-        run = run.restarted();
       }
     }
   }

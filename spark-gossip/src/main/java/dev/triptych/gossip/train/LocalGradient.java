@@ -2,10 +2,12 @@ package dev.triptych.gossip.train;
 
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.stealing.LeasedSteps;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.rounds.GossipNode;
 import dev.triptych.spark.worker.Pacer;
 import dev.triptych.spark.worker.Worker;
+import java.util.function.BiConsumer;
 
 /** The gradient of a worker's own mini-batches, at the worker's pace. Used by one thread. */
 final class LocalGradient implements GossipNode.Gradient {
@@ -18,6 +20,14 @@ final class LocalGradient implements GossipNode.Gradient {
 
     this.sampler = worker.batches(run);
     this.pacer = new Pacer(run.stragglers(), worker.index(), sampler.shareOfEpoch());
+  }
+
+  /**
+   * Returns the gradients of any mini-batches, as functions of the weights and their target array.
+   */
+  static LeasedSteps.Maker<BiConsumer<double[], double[]>> of(Objective objective) {
+    return (batches, position, step) ->
+        (weights, gradient) -> objective.batchGradient(batches, position, 1, weights, gradient);
   }
 
   /** An interrupt shortens a slow worker's sleep and stays for the thread's next wait. */

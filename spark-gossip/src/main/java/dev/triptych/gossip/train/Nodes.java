@@ -1,5 +1,6 @@
 package dev.triptych.gossip.train;
 
+import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.gossip.pairing.StepBudget;
 import java.util.List;
 import java.util.Set;
@@ -15,6 +16,9 @@ interface Nodes {
   SegmentResult train(Segment segment, @Nullable StepBudget budget);
 
   int numTasks();
+
+  /** Returns null if the rows stay with their nodes. */
+  WorkScheduler.@Nullable Tally stolen();
 
   /** Returns the time spent in abandoned jobs since the previous call. */
   default double takeLostSeconds() {

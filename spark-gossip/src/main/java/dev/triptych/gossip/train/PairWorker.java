@@ -14,7 +14,9 @@ import dev.triptych.gossip.train.NodeWorker.EpochWork;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.worker.Worker;
+import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,7 @@ final class PairWorker extends NodeWorker {
   // Between epochs also the weights.
   private final NodeState state;
   private final StepClaims claims;
+  private final LongFunction<BiConsumer<double[], double[]>> gradients;
   private final double[] weights;
   private final double[] gradient;
   private volatile long steps;
@@ -36,6 +39,7 @@ final class PairWorker extends NodeWorker {
   private long nextSnapshot;
 
   /**
+   * @param gradients by step
    * @param driver hands out steps
    * @param endpoint from where it is asked
    * @param progressed hears of the steps that all nodes were granted
@@ -44,10 +48,12 @@ final class PairWorker extends NodeWorker {
       Segment segment,
       SegmentEnd end,
       Worker worker,
+      LongFunction<BiConsumer<double[], double[]>> gradients,
       DeskAddress driver,
       Endpoint endpoint,
       LongConsumer progressed) {
     super(segment, end, worker);
+    this.gradients = gradients;
     this.state = loadState();
     this.steps = state.round();
     this.claims = new StepClaims(segment, number, driver, endpoint, progressed);
@@ -133,7 +139,9 @@ final class PairWorker extends NodeWorker {
     }
     mailbox.start();
     long averagesBefore = mailbox.read(weights);
-    gradientOf.at(step, weights, gradient);
+    gradientOf.paced(
+        segment.run().stragglers().clock(step, claims.progress() / segment.run().numWorkers()),
+        () -> gradients.apply(step).accept(weights, gradient));
     tally.now(Activity.WAITING);
     mailbox.awaitAverage();
     tally.now(Activity.COMPUTING);

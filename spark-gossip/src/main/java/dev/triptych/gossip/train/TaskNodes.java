@@ -2,6 +2,7 @@ package dev.triptych.gossip.train;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.gossip.exchange.EpochControl;
@@ -13,6 +14,8 @@ import dev.triptych.gossip.rounds.StatesLostException;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Shared;
+import dev.triptych.spark.stealing.StealingClient;
+import dev.triptych.spark.stealing.WorkStealing;
 import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.worker.Gang;
@@ -52,6 +55,7 @@ final class TaskNodes implements Nodes {
   private final ProgressListener progress;
   private final SparkContext spark;
   private final Gang gang;
+  private final @Nullable WorkStealing stealing;
   private final String runId = "gossip-" + UUID.randomUUID().toString().substring(0, 8);
   private final List<String> membership = new ArrayList<>();
   private final Set<String> executorsLeft = new TreeSet<>();
@@ -61,7 +65,12 @@ final class TaskNodes implements Nodes {
   private int numJobs;
   private long lostNanos;
 
-  TaskNodes(TrainingData data, GossipSettings settings, ProgressListener progress) {
+  TaskNodes(
+      TrainingData data,
+      GossipSettings settings,
+      ProgressListener progress,
+      @Nullable WorkStealing stealing) {
+    this.stealing = stealing;
     this.settings = settings;
     this.run = settings.run();
     this.progress = progress;
@@ -250,9 +259,10 @@ final class TaskNodes implements Nodes {
     try {
       // Each task is a separate job, so a closure would be broadcast once per task.
       Shared<Segment> shared = new Shared<>(spark, segment, Integer.MAX_VALUE);
+      StealingClient client = stealing == null ? null : stealing.client();
       List<Boolean> unused =
           workers.runApart(
-              hosted -> new GossipTask(shared.get(), driver).run(hosted),
+              hosted -> new GossipTask(shared.get(), driver, client).run(hosted),
               result -> {
                 all.add(result);
                 return true;
@@ -273,6 +283,11 @@ final class TaskNodes implements Nodes {
     double seconds = lostNanos / 1e9;
     lostNanos = 0;
     return seconds;
+  }
+
+  @Override
+  public WorkScheduler.@Nullable Tally stolen() {
+    return stealing == null ? null : stealing.tally();
   }
 
   @Override

@@ -31,7 +31,11 @@ public record VirtualGossipTrainer(Costs costs) implements Trainer<GossipSetting
         new VirtualCluster(
             costs, Calibration.GOSSIP, run.stragglers(), run.numWorkers(), 1, run.seed());
     return new GossipRun(
-            objective, data, settings, progress, new VirtualNodes(data.collectByWorker(), cluster))
+            objective,
+            data,
+            settings,
+            progress,
+            new VirtualNodes(data.collectByWorker(), cluster, settings))
         .run();
   }
 }

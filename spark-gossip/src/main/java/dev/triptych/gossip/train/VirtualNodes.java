@@ -2,14 +2,19 @@ package dev.triptych.gossip.train;
 
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.training.SnapshotSchedule;
 import dev.triptych.core.virtual.VirtualCluster;
+import dev.triptych.core.virtual.VirtualStealing;
 import dev.triptych.core.virtual.VirtualTime;
 import dev.triptych.gossip.algorithm.NodeState;
+import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.gossip.pairing.StepBudget;
 import dev.triptych.spark.data.WorkerRows;
 import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,13 +26,18 @@ final class VirtualNodes implements Nodes {
   private final List<ExampleBlock> blocks;
   private final VirtualCluster cluster;
   private final VirtualTime time = new VirtualTime();
+  private final @Nullable VirtualStealing stealing;
   private int numAtWork;
   private boolean stopped;
 
   /**
    * @param blocks by node
    */
-  VirtualNodes(List<ExampleBlock> blocks, VirtualCluster cluster) {
+  VirtualNodes(List<ExampleBlock> blocks, VirtualCluster cluster, GossipSettings settings) {
+    this.stealing =
+        settings.algorithm() instanceof RoundAlgorithm
+            ? null
+            : VirtualStealing.of(settings.run(), blocks, 1, cluster, time);
     this.blocks = blocks;
     this.cluster = cluster;
   }
@@ -63,6 +73,11 @@ final class VirtualNodes implements Nodes {
     return blocks.size();
   }
 
+  @Override
+  public WorkScheduler.@Nullable Tally stolen() {
+    return stealing == null ? null : stealing.tally();
+  }
+
   /** One of the nodes. */
   abstract static class Node {
     final VirtualNodes all;
@@ -72,6 +87,7 @@ final class VirtualNodes implements Nodes {
     final SnapshotSchedule<NodeSnapshot> snapshots;
     private final ExampleBlock block;
     private final BatchStream sampler;
+    private final LongFunction<BiConsumer<double[], double[]>> gradients;
     private final long began;
     private long computeNanos;
 
@@ -85,6 +101,9 @@ final class VirtualNodes implements Nodes {
       this.block = all.blocks.get(number);
       this.sampler =
           WorkerRows.of(block).batches(segment.run().batchSize(), segment.run().seed(), number);
+      var maker = LocalGradient.of(segment.objective());
+      this.gradients =
+          all.stealing == null ? maker.over(sampler) : all.stealing.steps(number, owner -> maker);
       this.began = all.time.now();
     }
 
@@ -103,7 +122,7 @@ final class VirtualNodes implements Nodes {
     }
 
     final void gradient(long step, double[] weights, double[] gradient) {
-      segment.objective().batchGradient(sampler, step, 1, weights, gradient);
+      gradients.apply(step).accept(weights, gradient);
     }
 
     /** How long a mini-batch takes, in nanoseconds. */

@@ -77,7 +77,7 @@ final class VirtualPairs extends VirtualNodes.Node {
     averagesBefore = node.numAverages();
     gradient(grant.first(), node.weights(), gradient);
     after(
-        computing(grant.first()),
+        computing(segment.run().stragglers().clock(grant.first(), grant.progress() / nodes.size())),
         () -> {
           computed = true;
           now(Activity.WAITING);
