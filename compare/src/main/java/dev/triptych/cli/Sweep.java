@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One thing that changes from simulation to simulation, such as {@code workers=4..4096}.
+ * One thing that changes from one comparison to the next, such as {@code workers=4..4096}.
  *
- * @param values in the order in which they are simulated
+ * @param values in the order in which they run
  */
 record Sweep(Axis axis, List<Double> values) {
   private static final double FACTOR = 4;

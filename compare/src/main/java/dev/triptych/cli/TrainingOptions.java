@@ -208,9 +208,15 @@ final class TrainingOptions {
     return experiment;
   }
 
+  boolean isSet(String option) {
+    return CommandText.isSet(spec.commandLine(), option);
+  }
+
   private @Nullable String obstacleToReplicas(boolean isSimulated) {
     if (isSimulated) {
       return "the simulator";
+    } else if (isSet("--sweep")) {
+      return "--sweep";
     }
     return compares && (async.checkpointDir != null || async.resume != null)
         ? "a comparison with checkpoints"

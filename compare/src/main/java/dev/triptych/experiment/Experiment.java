@@ -107,6 +107,28 @@ public record Experiment(
         simulated);
   }
 
+  /**
+   * Returns one of several comparisons that share the budget. It times only the modes' own plans,
+   * and saves no models.
+   */
+  public Experiment ofSweep(int count) {
+    Duration budget = budget();
+    return new Experiment(
+        modes,
+        problem,
+        run,
+        sync,
+        async,
+        gossip,
+        compares,
+        new Repetitions(
+            repetitions.seeds(), budget == null ? null : budget.dividedBy(count), false, true),
+        false,
+        simulated,
+        arguments,
+        estimator);
+  }
+
   /** Returns the same simulation on another network. */
   public Experiment withNetwork(UnaryOperator<Costs.Network> change) {
     Costs costs = Objects.requireNonNull(simulated, "not a simulation");

@@ -25,6 +25,8 @@ import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.evaluate.TestMetric;
 import dev.triptych.spark.worker.TaskSlots;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -47,6 +49,7 @@ final class RunLog {
   private final @Nullable Goal goal;
   private final List<Variant> planned;
   private final RunLimits.HeldOutUse heldOut;
+  private final @Nullable Double metricOfConstant;
   private final Recipes recipes;
   private final Map<String, String> failures;
   private final List<RunsFile.Run> runs = new ArrayList<>();
@@ -59,6 +62,7 @@ final class RunLog {
       @Nullable Goal goal,
       List<Variant> planned,
       RunLimits.HeldOutUse heldOut,
+      @Nullable Double metricOfConstant,
       Recipes recipes,
       Map<String, String> failures) {
     this.failures = failures;
@@ -68,6 +72,7 @@ final class RunLog {
     this.goal = goal;
     this.planned = planned;
     this.heldOut = heldOut;
+    this.metricOfConstant = metricOfConstant;
     this.recipes = recipes;
   }
 
@@ -129,6 +134,12 @@ final class RunLog {
       result =
           result.withSetting(
               HeldOut.METRIC, Metric.usualFor(problem.objective().model().labelKind()).label);
+    }
+    if (metricOfConstant != null && Double.isFinite(metricOfConstant)) {
+      result =
+          result.withSetting(
+              HeldOut.CONSTANT,
+              Recipes.plain(new BigDecimal(metricOfConstant, new MathContext(4)).doubleValue()));
     }
     QualityTarget target = experiment.run().qualityTarget();
     return heldOut == RunLimits.HeldOutUse.RANKING

@@ -13,6 +13,7 @@ import dev.triptych.report.Protocol;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.DataSource;
+import dev.triptych.spark.evaluate.TestMetric;
 import dev.triptych.spark.worker.TaskSlots;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -131,6 +132,9 @@ final class Trials {
             goal,
             variants,
             heldOut,
+            experiment.compares()
+                ? runner.prepare(BEFORE_ANY_RUN, () -> metricOfConstant(heldOut))
+                : null,
             new Recipes(experiment, problem, hasSharedData()),
             failures.reasons());
     boolean hasLevels =
@@ -171,6 +175,18 @@ final class Trials {
     return plans.get(0).isValidated() && experiment.run().target() == null
         ? RunLimits.HeldOutUse.RANKING
         : RunLimits.HeldOutUse.CURVES;
+  }
+
+  private @Nullable Double metricOfConstant(RunLimits.HeldOutUse heldOut) {
+    if (heldOut != RunLimits.HeldOutUse.NONE) {
+      return previews().get(0).heldOutMetricOfConstant();
+    }
+    String tested = TestMetric.of(problem.objective().model().labelKind()).fieldName();
+    return problem.constantMetrics().entrySet().stream()
+        .filter(each -> each.getKey().fieldName.equals(tested))
+        .map(Map.Entry::getValue)
+        .findFirst()
+        .orElse(null);
   }
 
   private List<Training> previews() {

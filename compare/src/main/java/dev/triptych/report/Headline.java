@@ -27,7 +27,9 @@ final class Headline {
 
   static String of(RunsFile file, Level level, List<Contest> contests) {
     Contest main = Contests.decisive(contests);
-    return main == null ? withoutWinner(file, level, contests.get(0)) : recommendation(level, main);
+    return main == null
+        ? withoutWinner(file, level, contests.get(0))
+        : recommendation(file, level, main);
   }
 
   private static String withoutWinner(RunsFile file, Level level, Contest contest) {
@@ -60,11 +62,21 @@ final class Headline {
         .orElse(Double.POSITIVE_INFINITY);
   }
 
-  private static String recommendation(Level level, Contest contest) {
+  private static String recommendation(RunsFile file, Level level, Contest contest) {
     String time = Objects.requireNonNull(contest.fastest()).result();
     String where = contest.isPlain() ? "" : " " + contest.where();
     List<String> first = contest.first();
-    if (contest.numContenders() == 1) {
+    Doubt doubt = Doubt.of(file, level, contest);
+    if (doubt != null) {
+      return "Undecided: %s %s in %s%s, but %s. %s"
+          .formatted(
+              Objects.requireNonNull(contest.fastest()).label(),
+              level.words(),
+              time,
+              where,
+              doubt.what(),
+              doubt.remedy());
+    } else if (contest.numContenders() == 1) {
       return "%s %s in %s%s.".formatted(first.get(0), level.words(), time, where);
     }
     String slowest =

@@ -14,6 +14,9 @@ public final class HeldOut {
   /** Names the metric beside the loss, such as {@code AUC}. */
   public static final String METRIC = "held-out-metric";
 
+  /** The value that the best constant prediction has in the metric of the verdict's table. */
+  public static final String CONSTANT = "constant-metric";
+
   /** Is {@link #NEAR_BEST} or a {@link QualityTarget} if held-out quality decides the ranking. */
   public static final String RANKING = "ranked-by";
 

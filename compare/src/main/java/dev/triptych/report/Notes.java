@@ -40,6 +40,7 @@ final class Notes {
     if (environment != null && environment.isSimulated()) {
       notes.add("Times are not measured: " + environment.master() + ".");
     }
+    notes.addAll(network(file));
     int mostRuns = all.stream().mapToInt(series -> series.runs().size()).max().orElse(1);
     notes.add(
         mostRuns == 1
@@ -94,6 +95,16 @@ final class Notes {
           "MLlib is an unranked baseline, timed as one fit without throttling or stragglers.");
     }
     return notes.stream().distinct().toList();
+  }
+
+  /** Returns a note if the runs used no network. */
+  static List<String> network(RunsFile file) {
+    String master = file.environment() == null ? "" : file.environment().master();
+    return master.startsWith("local")
+        ? List.of(
+            "All workers ran %s, so no network was measured."
+                .formatted(master.startsWith("local-cluster") ? "on one host" : "in one JVM"))
+        : List.of();
   }
 
   private static void addNoise(List<String> notes, List<Contest> contests) {

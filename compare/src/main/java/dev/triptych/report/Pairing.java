@@ -8,16 +8,17 @@ import java.util.function.ToDoubleFunction;
  * The times of one mode over those of the fastest, seed by seed.
  *
  * @param ratios ascending; infinite where the mode missed the level
+ * @param ofMedians the ratio of the two median times
  */
-record Pairing(List<Double> ratios) {
+record Pairing(List<Double> ratios, double ofMedians) {
   /** Runs after which a clear difference is trusted. */
   static final int MIN_RUNS = 3;
 
   private static final double TIE = 1.1;
   private static final double TIE_OF_ONE_RUN = 1.5;
-  private static final double CLEAR_RATIO = 1.5;
+  static final double CLEAR_RATIO = 1.5;
   private static final int RUNS_FOR_SMALL_DIFFERENCE = 5;
-  private static final int RUNS_FOR_TIE = 9;
+  static final int RUNS_FOR_TIE = 9;
 
   /** Compares the medians if the two have no seed in common. */
   static Pairing of(List<Run> runs, List<Run> fastest, ToDoubleFunction<Run> seconds) {
@@ -31,8 +32,8 @@ record Pairing(List<Double> ratios) {
             .filter(ratio -> !ratio.isNaN())
             .sorted()
             .toList();
-    return new Pairing(
-        pairs.isEmpty() ? List.of(median(runs, seconds) / median(fastest, seconds)) : pairs);
+    double ofMedians = median(runs, seconds) / median(fastest, seconds);
+    return new Pairing(pairs.isEmpty() ? List.of(ofMedians) : pairs, ofMedians);
   }
 
   static <T> double median(List<T> items, ToDoubleFunction<T> value) {
@@ -58,15 +59,40 @@ record Pairing(List<Double> ratios) {
   boolean isTie() {
     return ratios.size() == 1
         ? ratios.get(0) < TIE_OF_ONE_RUN
-        : median() < TIE || (ratios.get(0) <= 1 && Double.isFinite(median()));
+        : median() < TIE
+            || (ratios.get(0) <= 1
+                && Double.isFinite(median())
+                && !(isWide() && hasLostSignificantly()));
+  }
+
+  /** Returns true if the difference would matter, unless it is noise. */
+  private boolean isWide() {
+    return Math.max(median(), ofMedians) >= CLEAR_RATIO;
+  }
+
+  /** A one-sided sign test at 5%, by the normal approximation. */
+  private boolean hasLostSignificantly() {
+    return 2 * numLost() - 1 - ratios.size() >= 1.645 * Math.sqrt(ratios.size());
+  }
+
+  private long numLost() {
+    return ratios.stream().filter(ratio -> ratio > 1).count();
+  }
+
+  /** Returns true if the runs show neither a clear difference nor that there is none. */
+  boolean isUndecided() {
+    if (ratios.get(0) >= CLEAR_RATIO) {
+      return false;
+    }
+    boolean isClose = ratios.size() >= MIN_RUNS && Math.max(median(), ofMedians) < TIE;
+    return (isTie() && isWide()) || !(isClose || isSettled());
   }
 
   /** Returns true if further runs are unlikely to change which of the two is recommended. */
   boolean isSettled() {
     if (isTie()) {
       // Once the fastest mode has won a majority of all planned pairs, the rest cannot change that.
-      long numLost = ratios.stream().filter(ratio -> ratio > 1).count();
-      return ratios.size() >= RUNS_FOR_TIE || numLost > RUNS_FOR_TIE / 2;
+      return ratios.size() >= RUNS_FOR_TIE || (numLost() > RUNS_FOR_TIE / 2 && !isWide());
     }
     return ratios.size() >= (ratios.get(0) < CLEAR_RATIO ? RUNS_FOR_SMALL_DIFFERENCE : MIN_RUNS);
   }

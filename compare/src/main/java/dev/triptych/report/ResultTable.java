@@ -1,5 +1,6 @@
 package dev.triptych.report;
 
+import dev.triptych.core.training.LinkBytes;
 import dev.triptych.report.Contest.Entry;
 import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
@@ -42,6 +43,15 @@ public record ResultTable(String caption, List<String> columns, List<Row> rows) 
             .findFirst()
             .orElse(null);
     List<String> columns = new ArrayList<>(List.of("Optimizer", "Time", "Passes", "Per pass"));
+    List<String> links =
+        Stream.of(LinkBytes.TOTAL, LinkBytes.BUSIEST)
+            .filter(
+                counter ->
+                    file.runs().stream().anyMatch(run -> run.counters().containsKey(counter)))
+            .toList();
+    links.forEach(
+        counter ->
+            columns.add(counter.equals(LinkBytes.TOTAL) ? "Between executors" : "Busiest link"));
     for (String workers : others) {
       Contest other =
           contests.stream()
@@ -54,7 +64,10 @@ public record ResultTable(String caption, List<String> columns, List<Row> rows) 
               : Words.capitalized(other.where()));
     }
     if (metric != null || tested != null) {
-      columns.add(metric != null ? "Held-out " + metric : "Final test " + tested);
+      String constant = HeldOut.setting(all, HeldOut.CONSTANT);
+      columns.add(
+          (metric != null ? "Held-out " + metric : "Final test " + tested)
+              + (constant == null ? "" : " (constant: " + constant + ")"));
     }
     boolean hasQuestions = contests.stream().anyMatch(each -> each.question() != base.question());
     Map<List<String>, Row> rows = new LinkedHashMap<>();
@@ -80,13 +93,16 @@ public record ResultTable(String caption, List<String> columns, List<Row> rows) 
         int other = others.indexOf(contest.workers());
         if (other >= 0) {
           cells.set(
-              4 + other,
+              4 + links.size() + other,
               new Cell(entry.result() + cost(controls.get(key), entry), entry.spread(), isBest));
           continue;
         }
         controls.put(key, entry);
         cells.set(1, new Cell(entry.result(), entry.spread(), isBest));
         setPasses(cells, Cause.Side.of(entry, all.stream().map(Series::representative).toList()));
+        for (int k = 0; k < links.size(); k++) {
+          cells.set(4 + k, traffic(level, file.runs().get(entry.run()), links.get(k)));
+        }
         if (metric != null || tested != null) {
           cells.set(
               columns.size() - 1,
@@ -111,6 +127,22 @@ public record ResultTable(String caption, List<String> columns, List<Row> rows) 
                   + Words.significant(side.passes(), 2)));
       cells.set(3, plain(Words.seconds(side.perPass(Cause.Factor.PASSES))));
     }
+  }
+
+  /** Returns a counter's share until the level, by the payload that the trace shows there. */
+  private static Cell traffic(Level level, Run run, String counter) {
+    Long whole = run.counters().get(counter);
+    if (whole == null || run.bytesSent() == null) {
+      return NONE;
+    }
+    double sent = level.reachedAt(run, point -> Objects.requireNonNullElse(point.bytes(), 0L));
+    boolean isDriver =
+        counter.equals(LinkBytes.BUSIEST) && whole.equals(run.counters().get(LinkBytes.DRIVER));
+    return plain(
+        (Double.isFinite(sent)
+                ? Words.bytes(whole * sent / run.bytesSent())
+                : "over " + Words.bytes(whole))
+            + (isDriver ? " (driver)" : ""));
   }
 
   /** Returns text such as {@code (2.5×)} after a space, if both have reached the level. */

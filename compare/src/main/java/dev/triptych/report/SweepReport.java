@@ -5,19 +5,32 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Who is first where: seconds to a level by mode, over something that changes. */
+/** Each mode's seconds to one level, over something that changes. */
 public final class SweepReport {
+  /**
+   * More workers pay if they bring this share of the ideal gain: 1.25 times the speed for twice as
+   * many.
+   */
+  private static final double MIN_GAIN = 0.25;
+
+  /** The axis that has an ideal speed-up. */
+  private static final String WORKERS = "workers";
+
   private final String title;
   private final String axis;
   private final List<Double> values = new ArrayList<>();
-  private final Map<String, List<@Nullable Double>> seconds = new LinkedHashMap<>();
-  private String level = "1% relative suboptimality";
+  private final List<RunsFile> files = new ArrayList<>();
 
   /**
    * @param title data and cluster
@@ -28,29 +41,118 @@ public final class SweepReport {
     this.axis = axis;
   }
 
-  /** Adds what the runs did at the next value; a mode that did not get there has no seconds. */
+  /** Adds the runs at the next value. */
   public void add(double value, RunsFile file) {
     values.add(value);
-    Verdict verdict = Verdict.of(file);
-    if (verdict.level() != null && verdict.level().objective() == null) {
-      level = "a held-out loss near the best";
-    }
-    for (Contest contest : verdict.contests()) {
-      for (Entry entry : contest.entries()) {
-        List<@Nullable Double> line =
-            seconds.computeIfAbsent(entry.label(), k -> new ArrayList<>());
-        while (line.size() < values.size() - 1) {
-          line.add(null);
-        }
-        line.add(entry.seconds());
-      }
-    }
+    files.add(file);
   }
 
-  /** A table: a line for each mode, a column for each value. */
+  /**
+   * A level that depends on the best run differs between values, so all are timed to the easiest.
+   */
+  private @Nullable Level level() {
+    return files.stream()
+        .map(file -> Verdict.of(file).level())
+        .filter(Objects::nonNull)
+        .max(Comparator.comparingDouble(Level::value))
+        .orElse(null);
+  }
+
+  /** Returns the seconds by mode and value; null where a mode missed the level. */
+  private Map<String, List<@Nullable Double>> seconds() {
+    Level level = level();
+    Map<String, List<@Nullable Double>> seconds = new LinkedHashMap<>();
+    for (int k = 0; level != null && k < files.size(); k++) {
+      RunsFile file = files.get(k);
+      for (Entry entry : new Contests(file, Series.of(file.runs())).at(level).get(0).entries()) {
+        seconds
+            .computeIfAbsent(
+                entry.label(), label -> new ArrayList<>(Collections.nCopies(files.size(), null)))
+            .set(k, entry.seconds());
+      }
+    }
+    return seconds;
+  }
+
+  private String quantity() {
+    Level level = level();
+    return (files.get(0).isSimulated() ? "Simulated seconds to " : "Seconds to ")
+        + (level == null
+            ? "the level"
+            : level.objective() == null
+                ? "a held-out loss near the best"
+                : level.words().replaceFirst("^reached ", ""));
+  }
+
+  /** Returns where more workers stop paying, and what limits the measurement. */
+  private List<String> notes() {
+    List<String> notes = new ArrayList<>();
+    if (axis.equals(WORKERS)) {
+      seconds().forEach((label, line) -> notes.addAll(scaling(label, line)));
+    }
+    RunsFile.Environment environment = files.get(0).environment();
+    if (environment != null
+        && environment.cores() != null
+        && Collections.max(values) > environment.cores()) {
+      notes.add("More than %d workers share the task slots.".formatted(environment.cores()));
+    }
+    notes.addAll(Notes.network(files.get(0)));
+    List<String> once =
+        IntStream.range(0, files.size())
+            .filter(
+                k ->
+                    !files.get(k).isSimulated()
+                        && Series.of(files.get(k).runs()).stream()
+                            .anyMatch(each -> each.runs().size() < Pairing.MIN_RUNS))
+            .mapToObj(k -> number(values.get(k)))
+            .toList();
+    if (!once.isEmpty()) {
+      notes.add(
+          "Some times at %s workers are from fewer than three runs, so they are noisy."
+              .formatted(Words.and(once)));
+    }
+    return notes;
+  }
+
+  private List<String> scaling(String label, List<@Nullable Double> line) {
+    ToDoubleFunction<Integer> time =
+        k -> Objects.requireNonNullElse(line.get(k), Double.POSITIVE_INFINITY);
+    List<Integer> ascending =
+        IntStream.range(0, values.size())
+            .boxed()
+            .sorted(Comparator.comparing(values::get))
+            .dropWhile(k -> line.get(k) == null)
+            .toList();
+    if (ascending.size() < 2) {
+      return List.of();
+    }
+    int first = ascending.get(0);
+    int best = first;
+    for (int next : ascending) {
+      double ideal = values.get(next) / values.get(best);
+      if (time.applyAsDouble(best) / time.applyAsDouble(next) - 1 >= MIN_GAIN * (ideal - 1)) {
+        best = next;
+      }
+    }
+    if (best == first) {
+      return List.of(
+          "%s: more workers than %s do not pay.".formatted(label, number(values.get(first))));
+    }
+    return List.of(
+        "%s: adding workers %s at %s, with a speed-up of %s (ideal: %s)."
+            .formatted(
+                label,
+                best == ascending.get(ascending.size() - 1) ? "still pays" : "stops paying",
+                number(values.get(best)),
+                Words.significant(time.applyAsDouble(first) / time.applyAsDouble(best), 2),
+                number(values.get(best) / values.get(first))));
+  }
+
+  /** Returns a table with a line for each mode and a column for each value, and its notes. */
   public String inWords() {
+    Map<String, List<@Nullable Double>> seconds = seconds();
     int width = seconds.keySet().stream().mapToInt(String::length).max().orElse(0) + 2;
-    StringBuilder text = new StringBuilder("Simulated seconds to " + level + ", by " + axis + "\n");
+    StringBuilder text = new StringBuilder(quantity() + ", by " + axis + "\n");
     text.append(" ".repeat(width));
     values.forEach(value -> text.append("%10s".formatted(number(value))));
     seconds.forEach(
@@ -58,11 +160,13 @@ public final class SweepReport {
           text.append('\n').append(label).append(" ".repeat(width - label.length()));
           line.forEach(each -> text.append("%10s".formatted(each == null ? "–" : number(each))));
         });
+    notes().forEach(note -> text.append('\n').append(note));
     return text.toString();
   }
 
   /** Writes {@code sweep.csv} and {@code sweep.html}; returns the latter. */
   public Path write(Path folder) throws IOException {
+    Map<String, List<@Nullable Double>> seconds = seconds();
     StringBuilder csv = new StringBuilder("value,mode,seconds\n");
     seconds.forEach(
         (label, line) -> {
@@ -75,7 +179,21 @@ public final class SweepReport {
     Files.writeString(folder.resolve("sweep.csv"), csv);
     Path page = folder.resolve("sweep.html");
     Map<String, Object> data =
-        Map.of("title", title, "level", level, "axis", axis, "values", values, "seconds", seconds);
+        Map.of(
+            "title",
+            title,
+            "quantity",
+            quantity(),
+            "axis",
+            axis,
+            "values",
+            values,
+            "seconds",
+            seconds,
+            "notes",
+            notes(),
+            "hasIdeal",
+            axis.equals(WORKERS));
     Files.writeString(page, ReportHtml.page("sweep.html", ReportHtml.json(data)));
     return page;
   }

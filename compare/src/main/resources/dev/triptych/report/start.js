@@ -8,6 +8,7 @@ drawNextSteps();
 drawPlans();
 drawConvergence();
 drawTimelines();
+drawWaiting();
 drawBehaviour();
 drawSettings();
 drawFacts();

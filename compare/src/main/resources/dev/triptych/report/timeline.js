@@ -38,13 +38,13 @@ const timed = everySeries.filter((i) => (series[i].run.timeline?.workers || []).
 const lastEnd = (run) => Math.max(...run.timeline.workers.flatMap((each) => each.spans.map(([, end]) => end)), 0);
 
 /** The same stretch of time for all modes at first: about eight steps of the slowest worker anywhere. */
-const firstWindow = () => Math.max(...timed.map((i) => {
+const firstWindow = (shown = timed) => Math.max(...shown.map((i) => {
   const { run } = series[i];
   const fewest = Math.min(...(run.workers || []).map((each) => each.batches).filter((n) => n > 0));
   return Number.isFinite(fewest) ? (8 * run.trainSeconds) / fewest : run.trainSeconds;
 }));
 
-function timelineOption(i, width) {
+function timelineOption(i, width, shown = timed) {
   const t = theme();
   const { run } = series[i];
   const narrow = width < 600;
@@ -78,7 +78,7 @@ function timelineOption(i, width) {
         xAxisIndex: 0,
         filterMode: "none",
         startValue: 0,
-        endValue: Math.min(end, firstWindow()),
+        endValue: Math.min(end, firstWindow(shown)),
         height: 6,
         top: 24 + high + 48,
         left: grids[0].left,
@@ -173,22 +173,38 @@ function kindKey(i) {
   return element("p", { class: "kinds" }, ...KINDS.map((kind) => element("span", {}, element("i", { class: kind, "data-mode": SYMBOLS[series[i].mode] ? series[i].mode : "other", "aria-hidden": "true" }), kind)));
 }
 
+function drawTimeline(key, i, parent, label, shown) {
+  const high = series[i].run.timeline.workers.length * LANE;
+  const { figure, noteLine } = chart(key + i, parent, {
+    title: label + " waited " + percent(waitingShareOf(series[i].run)) + " of the time",
+    note: timelineNote(i),
+    option: (width) => timelineOption(i, width, shown),
+    table: () => timelineTable(i),
+    height: (width = parent.clientWidth) => (width < 600 ? 2 * high + 170 : high + 92),
+  });
+  noteLine.after(kindKey(i));
+  return { figure, noteLine };
+}
+
+/** Sync beside async with a straggler, preferably with the same optimizer. */
+// oxlint-disable-next-line no-unused-vars -- start.js calls it
+function drawWaiting() {
+  const pairOf = (contest) => ["sync", "async"].map((mode) => contest.entries.findLast((entry) => series[entry.series].mode === mode && timed.includes(entry.series)));
+  const contest = verdict.contests.findLast((each) => each.slowed && pairOf(each).every(Boolean));
+  if (!contest) return;
+  byId("waiting-section").hidden = false;
+  byId("waiting-note").textContent = contest.title + ".";
+  const pair = pairOf(contest);
+  for (const entry of pair) drawTimeline("waiting", entry.series, byId("waiting"), entry.label, pair.map((each) => each.series));
+}
+
 function drawTimelines() {
   if (timed.length === 0) return;
   byId("timeline-section").hidden = false;
   for (const i of timed) {
-    const lanes = series[i].run.timeline.workers.length;
-    const high = lanes * LANE;
-    const { figure, noteLine } = chart("timeline" + i, byId("timeline"), {
-      title: labels[i] + " waited " + percent(waitingShareOf(series[i].run)) + " of the time",
-      note: timelineNote(i),
-      option: (width) => timelineOption(i, width),
-      table: () => timelineTable(i),
-      height: (width = byId("timeline").clientWidth) => (width < 600 ? 2 * high + 170 : high + 92),
-    });
+    const { figure, noteLine } = drawTimeline("timeline", i, byId("timeline"), labels[i], timed);
     figure.classList.add("wide");
     noteLine.setAttribute("data-waiting-share", waitingShareOf(series[i].run));
-    noteLine.after(kindKey(i));
   }
   const button = byId("timeline-window");
   let whole = false;

@@ -81,6 +81,11 @@ final class HandMade {
     return this;
   }
 
+  HandMade outOfTime() {
+    stopReason = "out-of-time";
+    return this;
+  }
+
   /** The run ended because it reached this objective. */
   HandMade stoppedAt(double target) {
     stopReason = "target-reached";

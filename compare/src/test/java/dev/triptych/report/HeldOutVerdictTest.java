@@ -60,7 +60,8 @@ class HeldOutVerdictTest {
   @Test
   void aScoreIsReachedFromBelow() {
     assertThat(verdict("auc=0.675").headline())
-        .isEqualTo("Use sync or async: they reached a held-out AUC of 0.675 in 1.5 s to 2 s.");
+        .isEqualTo(
+            "Undecided: sync reached a held-out AUC of 0.675 in 1.5 s, but async took 2 s. --seeds 9 should settle it.");
     assertThat(verdict("auc=0.9").headline())
         .isEqualTo("No mode reached a held-out AUC of 0.9; async was closest with 0.75.");
   }

@@ -118,4 +118,24 @@ class PlanPageIT {
         .atMost(Duration.ofSeconds(10))
         .untilAsserted(() -> assertThat(browser.find(selector).getText()).contains(parts));
   }
+
+  @ParameterizedTest
+  @ValueSource(ints = {390, 1440})
+  void theUnfoldedPageShowsWhoWaitsForAStraggler(int width) throws IOException {
+    String slow = "worker 1: 5.0x";
+    open(
+        width,
+        sync(),
+        async(),
+        sync().setting("stragglers", slow).timeline(1, 0, 3),
+        async().setting("stragglers", slow).timeline(3, 1, 0));
+
+    assertThat(browser.findAll("#waiting h3"))
+        .extracting(title -> title.getText())
+        .containsExactly("sync waited 75% of the time", "async waited 0% of the time");
+    assertThat(browser.number("return document.documentElement.scrollWidth"))
+        .isLessThanOrEqualTo(width);
+    assertThat(browser.accessibilityFaults()).isEmpty();
+    assertThat(browser.console()).isEmpty();
+  }
 }

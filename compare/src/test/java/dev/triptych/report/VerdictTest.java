@@ -179,7 +179,8 @@ class VerdictTest {
                 run("sync", 5, .01).settings(SLOW)));
 
     assertThat(verdict.headline())
-        .isEqualTo("Use sync or async: they reached 1% relative suboptimality in 1 s to 1.4 s.");
+        .isEqualTo(
+            "Undecided: sync reached 1% relative suboptimality in 1 s, but async took 1.4 s. --seeds 9 should settle it.");
     assertThat(verdict.answers().get(1)).contains("slower), use async.");
   }
 

@@ -38,7 +38,10 @@ final class Findings {
         inText(
             "shows which is fastest",
             "Fastest mode",
-            text -> assertThat(text).startsWith("Use ").contains("1% relative suboptimality")),
+            text ->
+                assertThat(text)
+                    .matches("(?s)(Use|Undecided:) .*")
+                    .contains("1% relative suboptimality")),
         inTable(
             "Every mode reaches the level under both questions",
             SECONDS,

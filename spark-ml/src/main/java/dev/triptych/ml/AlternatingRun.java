@@ -121,6 +121,11 @@ final class AlternatingRun implements Training {
   }
 
   @Override
+  public double heldOutMetricOfConstant() {
+    return Math.sqrt(2 * heldOutLossOfConstant());
+  }
+
+  @Override
   public Double heldOutLossOfConstant() {
     double mean = ratings.table.mean();
     double[] sums =
@@ -166,7 +171,7 @@ final class AlternatingRun implements Training {
             ConvergencePolicy.VALIDATION,
             new Scorecard(
                     Map.of(Metric.RMSE, last.metric()),
-                    Map.of(Metric.RMSE, Math.sqrt(2 * heldOutLossOfConstant())))
+                    Map.of(Metric.RMSE, heldOutMetricOfConstant()))
                 .text());
   }
 

@@ -2,6 +2,8 @@ package dev.triptych.ml.training;
 
 import dev.triptych.core.SettingMessage;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.Finish;
@@ -95,6 +97,16 @@ public final class PlannedRun implements Training {
   @Override
   public boolean hasHeldOutRows() {
     return validationRows != null || testRows != null;
+  }
+
+  @Override
+  public double heldOutMetricOfConstant() {
+    ValidationRows rows =
+        Objects.requireNonNull(validationRows != null ? validationRows : testRows);
+    LabelKind labels = plan.transform().objective().model().labelKind();
+    return plan.transform().labelUnit()
+        * Objects.requireNonNull(
+            rows.labels(labels).constantMetrics().get(Metric.usualFor(labels)));
   }
 
   @Override

@@ -35,6 +35,9 @@ public interface Training {
    */
   @Nullable Double heldOutLossOfConstant();
 
+  /** Returns the usual metric of the best constant on the held-out rows; runs Spark jobs. */
+  double heldOutMetricOfConstant();
+
   /** Lets {@link #train} end at a quality on the validation rows that the plan does not name. */
   void stopAt(QualityTarget quality);
 
