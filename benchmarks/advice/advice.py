@@ -4,6 +4,7 @@ modes       prints each mode's time on five models, with a fast network, a slow 
 follow      repeats those comparisons with other seeds, and tests the recommendations
 simulation  predicts the slow network and the straggler from the costs on the fast network
 stability   repeats the default comparison in new processes and looks for contradictions
+stragglers  measures what a straggler costs async, on real cores, on test hosts and simulated; needs root
 parallelism times model parallelism against the data-parallel modes as the features grow
 """
 
@@ -22,6 +23,7 @@ from typing import Any
 import clusters
 import modes
 import parallelism
+import stragglers
 
 MAX_DEFAULT_SECONDS = 60
 MIN_STRAGGLER_COST = 0.95
@@ -46,8 +48,17 @@ def contradicts(one: Any, other: Any) -> bool:
     return bool(one["first"][0] not in other["first"] and other["first"][0] not in one["first"])
 
 
+def async_speedup(contests: list[Any]) -> float:
+    """Returns sync's median over async's, with the same optimizer and a straggler."""
+    for contest in contests:
+        seconds = {entry["label"]: entry.get("seconds", math.inf) for entry in contest["entries"]}
+        if contest["slowed"] and contest["question"] == "same-optimizer":
+            return float(seconds.get("sync", math.nan) / seconds.get("async", math.nan))
+    return math.nan
+
+
 def stability(repeats: int, out: Path) -> bool:
-    print("run,seconds,ending,least_straggler_cost,fewest_points,best_effort,straggler,same_optimizer,straggler")
+    print("run,seconds,ending,least_straggler_cost,async_speedup,fewest_points,winners...")
     passed, results = True, []
     for repeat in range(1, repeats + 1):
         folder = out / f"default-{repeat}"
@@ -61,7 +72,8 @@ def stability(repeats: int, out: Path) -> bool:
         cost = min(straggler_costs(contests), default=math.nan)
         points = min(len(run["trace"]) for run in file["runs"])
         winners = [" or ".join(contest["first"]) for contest in contests]
-        print(repeat, seconds, ending, f"{cost:.2f}", points, *winners, sep=",", flush=True)
+        speedup = async_speedup(contests)
+        print(repeat, seconds, ending, f"{cost:.2f}", f"{speedup:.2f}", points, *winners, sep=",", flush=True)
         passed &= seconds <= MAX_DEFAULT_SECONDS and ending == "complete" and cost >= MIN_STRAGGLER_COST
         results += [contest for contest in contests if contest["first"]]
     pairs = [(one, other) for one, other in combinations(results, 2) if one["title"] == other["title"]]
@@ -74,13 +86,15 @@ def main() -> int:
     parser = argparse.ArgumentParser(
         "benchmark-advice", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("test", choices=["modes", "follow", "simulation", "stability", "parallelism"])
+    parser.add_argument("test", choices=["modes", "follow", "simulation", "stability", "stragglers", "parallelism"])
     parser.add_argument("--out", type=Path, default=clusters.HOME / "target" / "advice" / "results")
-    parser.add_argument("--only", default="", help="models whose name contains this, such as MLP")
+    parser.add_argument("--only", default="", help="models whose name contains this, such as MLP; or cores, hosts or simulated")
     parser.add_argument("--repeats", type=int, default=10, help="of stability")
     options = parser.parse_args()
     out = options.out.resolve()
     out.mkdir(parents=True, exist_ok=True)
+    if options.test == "stragglers":
+        return 0 if stragglers.benchmark(out, options.only) else 1
     chosen = [name for name in modes.PROBLEMS if options.only in name]
     if not chosen:
         parser.error(f"--only: expected part of one of {', '.join(modes.PROBLEMS)}, got {options.only}")
