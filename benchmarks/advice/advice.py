@@ -88,7 +88,7 @@ def main() -> int:
     )
     parser.add_argument("test", choices=["modes", "follow", "simulation", "stability", "stragglers", "parallelism"])
     parser.add_argument("--out", type=Path, default=clusters.HOME / "target" / "advice" / "results")
-    parser.add_argument("--only", default="", help="models whose name contains this, such as MLP; or cores, hosts or simulated")
+    parser.add_argument("--only", default="", help="part of a model's name, such as MLP; or cores, hosts or simulated")
     parser.add_argument("--repeats", type=int, default=10, help="of stability")
     options = parser.parse_args()
     out = options.out.resolve()

@@ -127,7 +127,7 @@ record EstimatorCall(
   private void addModeParams(Map<String, @Nullable Object> params) {
     Set<String> given = experiment.arguments().options().keySet();
     AsyncSpec async = experiment.async();
-    params.put("pinRows", async.pinsRows() && variant.mode() != Mode.SYNC ? true : null);
+    params.put("pinRows", (async.pinsRows() && variant.mode() != Mode.SYNC) ? true : null);
     if (variant.mode() == Mode.SYNC) {
       SyncSettings.Algorithm algorithm = experiment.sync().algorithm();
       params.put(
