@@ -38,13 +38,13 @@ const timed = everySeries.filter((i) => (series[i].run.timeline?.workers || []).
 const lastEnd = (run) => Math.max(...run.timeline.workers.flatMap((each) => each.spans.map(([, end]) => end)), 0);
 
 /** The same stretch of time for all modes at first: about eight steps of the slowest worker anywhere. */
-const firstWindow = (shown = timed) => Math.max(...shown.map((i) => {
+const firstWindow = () => Math.max(...timed.map((i) => {
   const { run } = series[i];
   const fewest = Math.min(...(run.workers || []).map((each) => each.batches).filter((n) => n > 0));
   return Number.isFinite(fewest) ? (8 * run.trainSeconds) / fewest : run.trainSeconds;
 }));
 
-function timelineOption(i, width, shown = timed) {
+function timelineOption(i, width, [from, to]) {
   const t = theme();
   const { run } = series[i];
   const narrow = width < 600;
@@ -77,8 +77,8 @@ function timelineOption(i, width, shown = timed) {
         show: !matchMedia("print").matches,
         xAxisIndex: 0,
         filterMode: "none",
-        startValue: 0,
-        endValue: Math.min(end, firstWindow(shown)),
+        startValue: from,
+        endValue: Math.min(end, to),
         height: 6,
         top: 24 + high + 48,
         left: grids[0].left,
@@ -173,12 +173,12 @@ function kindKey(i) {
   return element("p", { class: "kinds" }, ...KINDS.map((kind) => element("span", {}, element("i", { class: kind, "data-mode": SYMBOLS[series[i].mode] ? series[i].mode : "other", "aria-hidden": "true" }), kind)));
 }
 
-function drawTimeline(key, i, parent, label, shown) {
+function drawTimeline(key, i, parent, label, range) {
   const high = series[i].run.timeline.workers.length * LANE;
   const { figure, noteLine } = chart(key + i, parent, {
     title: label + " waited " + percent(waitingShareOf(series[i].run)) + " of the time",
     note: timelineNote(i),
-    option: (width) => timelineOption(i, width, shown),
+    option: (width) => timelineOption(i, width, range),
     table: () => timelineTable(i),
     height: (width = parent.clientWidth) => (width < 600 ? 2 * high + 170 : high + 92),
   });
@@ -195,14 +195,17 @@ function drawWaiting() {
   byId("waiting-section").hidden = false;
   byId("waiting-note").textContent = contest.title + ".";
   const pair = pairOf(contest);
-  for (const entry of pair) drawTimeline("waiting", entry.series, byId("waiting"), entry.label, pair.map((each) => each.series));
+  // Equally long stretches from the middle of each run, where all of its spans were kept.
+  const windows = pair.map(({ series: i }) => series[i].run.timeline.windows ?? [[0, lastEnd(series[i].run)]]).map((all) => all[all.length >> 1]);
+  const length = Math.min(firstWindow(), ...windows.map(([from, to]) => to - from));
+  pair.forEach((entry, k) => drawTimeline("waiting", entry.series, byId("waiting"), entry.label, [windows[k][0], windows[k][0] + length]));
 }
 
 function drawTimelines() {
   if (timed.length === 0) return;
   byId("timeline-section").hidden = false;
   for (const i of timed) {
-    const { figure, noteLine } = drawTimeline("timeline", i, byId("timeline"), labels[i], timed);
+    const { figure, noteLine } = drawTimeline("timeline", i, byId("timeline"), labels[i], [0, firstWindow()]);
     figure.classList.add("wide");
     noteLine.setAttribute("data-waiting-share", waitingShareOf(series[i].run));
   }
