@@ -26,7 +26,7 @@ class PlantedCauseIT {
   @CsvSource(
       delimiter = '|',
       value = {
-        "0 | 0 | --modes=async,gossip --slow-worker=3:20x | gossip took .* because of waiting",
+        "0 | 0 | --modes=async,gossip --slow-worker=3:20x | gossip did not .* because of waiting",
         "0 | 0.01 | --modes=sync,gossip --aggregation=all-reduce | gossip did not .* because of communication",
         "0 | 0.01 | --modes=sync,async --aggregation=all-reduce | async did not .* because of communication.* during the warm start, before any L-BFGS step",
         "0.1 | 0 | --modes=sync | sync took .* as sync all-reduce, mainly because of scheduling",
