@@ -109,7 +109,11 @@ class RerunTasksIT {
           AsyncTrainer.run(
               ExactSums.objective(),
               Problems.data(spark, exact),
-              AsyncSettings.of(run, 2, Deployment.DRIVER, Consistency.asp()),
+              AsyncSettings.of(
+                  run.with(run.steps().withPinnedRows(true)),
+                  2,
+                  Deployment.DRIVER,
+                  Consistency.asp()),
               ProgressListener.SILENT);
       await()
           .atMost(Duration.ofSeconds(30))
