@@ -67,7 +67,7 @@ record Pairing(List<Double> ratios, double ofMedians) {
 
   /** Returns true if the difference would matter, unless it is noise. */
   private boolean isWide() {
-    return Math.max(median(), ofMedians) >= CLEAR_RATIO;
+    return ofMedians >= CLEAR_RATIO;
   }
 
   /** A one-sided sign test at 5%, by the normal approximation. */
