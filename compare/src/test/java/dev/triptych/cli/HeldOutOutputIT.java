@@ -121,10 +121,11 @@ class HeldOutOutputIT {
   })
   @Tag("drill")
   void aMachineWithOverFourMillionWeightsIsSaved(String command, String mode) throws IOException {
+    // A tenth of an epoch must beat the constant model on the validation rows, in any update order.
     run(
         command + " --problem fm --epochs 0.1 --workers 2",
         "--data",
-        clicks("rows.libsvm", 1200, 400_000),
+        write("rows.libsvm", "", 1200, i -> i % 2 + " " + (i == 0 ? 400_000 : 1 + i % 2) + ":1"),
         "--out",
         path("model"));
 
