@@ -3,6 +3,7 @@
 modes       prints each mode's time on five models, with a fast network, a slow one and a straggler; needs root
 follow      repeats those comparisons with other seeds, and tests the recommendations
 simulation  predicts the slow network and the straggler from the costs on the fast network
+scaling     predicts the bytes and times on four and eight test hosts from two; needs root
 stability   repeats the default comparison in new processes and looks for contradictions
 stragglers  measures what a straggler costs async, on real cores, on test hosts and simulated; needs root
 parallelism times model parallelism against the data-parallel modes as the features grow
@@ -23,6 +24,7 @@ from typing import Any
 import clusters
 import modes
 import parallelism
+import scaling
 import stragglers
 
 MAX_DEFAULT_SECONDS = 60
@@ -86,7 +88,8 @@ def main() -> int:
     parser = argparse.ArgumentParser(
         "benchmark-advice", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("test", choices=["modes", "follow", "simulation", "stability", "stragglers", "parallelism"])
+    tests = ["modes", "follow", "simulation", "scaling", "stability", "stragglers", "parallelism"]
+    parser.add_argument("test", choices=tests)
     parser.add_argument("--out", type=Path, default=clusters.HOME / "target" / "advice" / "results")
     parser.add_argument("--only", default="", help="part of a model's name, such as MLP; or cores, hosts or simulated")
     parser.add_argument("--repeats", type=int, default=10, help="of stability")
@@ -100,6 +103,8 @@ def main() -> int:
         parser.error(f"--only: expected part of one of {', '.join(modes.PROBLEMS)}, got {options.only}")
     if options.test == "parallelism":
         return 0 if parallelism.benchmark(out) else 1
+    if options.test == "scaling":
+        return 0 if scaling.benchmark(out) else 1
     if options.test == "stability":
         return 0 if stability(options.repeats, out) else 1
     test = {"modes": modes.table, "follow": modes.follow, "simulation": modes.simulation}[options.test]

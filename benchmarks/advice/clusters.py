@@ -69,7 +69,9 @@ def start(kind: str) -> Iterator[Cluster]:
 
 
 @contextmanager
-def on_hosts(bits_per_second: float, latency_seconds: float, num_hosts: int, executor_memory: str) -> Iterator[Cluster]:
+def on_hosts(
+    bits_per_second: float, latency_seconds: float | None, num_hosts: int, executor_memory: str
+) -> Iterator[Cluster]:
     """Opens a cluster of test hosts with one task slot each; needs root and iproute2."""
     sys.path.insert(0, str(HOME / "system-tests" / "cluster"))
     hosts = importlib.import_module("network_hosts")

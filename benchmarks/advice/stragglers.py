@@ -6,6 +6,7 @@ import json
 import math
 from itertools import product
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import clusters
 
@@ -43,8 +44,11 @@ def _measure(out: Path, setting: str) -> list[float]:
         for (partition, straggler), folder in folders.items()
     }
     if clusters.unfinished(steps):
-        with clusters.on_hosts(1e9, 1e-4, workers, "1g") if setting == "hosts" else clusters.start("local") as cluster:
-            cluster.commands(steps, out / f"stragglers-{setting}.log")
+        opened = clusters.on_hosts(1e9, None, workers, "1g") if setting == "hosts" else clusters.start("local")
+        with opened as cluster, TemporaryDirectory() as tmp:
+            # Without a warm-up, the baseline would run on cold JVMs and flatter every ratio.
+            warm_up = {} if setting == "simulated" else {Path(tmp, "warm-up"): steps[folders["iid", "1:5x"]]}
+            cluster.commands({**warm_up, **steps}, out / f"stragglers-{setting}.log")
     ratios = []
     for partition in PARTITIONS:
         even = _seconds(folders[partition, "none"])

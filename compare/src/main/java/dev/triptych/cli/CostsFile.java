@@ -30,6 +30,7 @@ final class CostsFile {
       Stream.concat(
               Arrays.stream(Aggregation.values()).map(each -> Calibration.sync(each.optionName())),
               Stream.of(Calibration.MODEL_PARALLEL, Calibration.ASYNC, Calibration.GOSSIP))
+          .flatMap(plan -> Stream.of(plan, Calibration.ofReplicas(plan)))
           .toList();
 
   private CostsFile() {}

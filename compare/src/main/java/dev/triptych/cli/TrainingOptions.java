@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.async.plugin.TriptychPlugin;
 import dev.triptych.core.loss.Losses;
 import dev.triptych.core.metrics.QualityTarget;
+import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Arguments;
@@ -186,15 +187,17 @@ final class TrainingOptions {
             .noneMatch(option -> CommandText.isSet(spec.commandLine(), option))) {
       run.workers = Request.FrontEnd.RACE.minWorkers;
     }
+    ReplicaRequest asked =
+        replicas.request(spec.commandLine(), obstacleToReplicas(simulated != null));
+    if (simulated != null && replicas.count != null) {
+      run.workers = replicas.count;
+    }
     CommandText text = new CommandText(spec, conf);
     Experiment experiment =
         new Experiment(
             modes,
             problem.spec(data, run.seed, conf),
-            run.spec(
-                followsSlots,
-                replicas.request(spec.commandLine(), obstacleToReplicas(simulated != null)),
-                conf),
+            run.spec(followsSlots, asked, conf),
             sync.spec(gossip.localSteps),
             async.spec(),
             gossip.spec(),
@@ -213,10 +216,10 @@ final class TrainingOptions {
   }
 
   private @Nullable String obstacleToReplicas(boolean isSimulated) {
-    if (isSimulated) {
-      return "the simulator";
-    } else if (isSet("--sweep")) {
+    if (isSet("--sweep")) {
       return "--sweep";
+    } else if (isSimulated && replicas.count == null) {
+      return "a simulation of workers";
     }
     return compares && (async.checkpointDir != null || async.resume != null)
         ? "a comparison with checkpoints"

@@ -52,18 +52,23 @@ public record Experiment(
   }
 
   /**
-   * Returns true for a race from the start, whose modes have their default plans. A simulation is
-   * one only if held-out rows rank it.
+   * Returns true for a race from the start, whose modes have their default plans. A simulation of
+   * workers is one only if held-out rows rank it.
    */
   boolean isPlannedRace() {
     Durability saved = async.durability();
     return isRace()
-        && (simulated == null
+        && (!simulatesWorkers()
             || problem.model().isFlexible()
             || problem.hasValidation()
             || run.qualityTarget() != null)
         && saved.checkpoints() == null
         && saved.resumeFrom() == null;
+  }
+
+  /** Returns true for a simulation without replicas. */
+  boolean simulatesWorkers() {
+    return simulated != null && run.numReplicas() == null;
   }
 
   /** Returns true if runs can hold out rows and prevent overfitting, which MLlib's cannot. */

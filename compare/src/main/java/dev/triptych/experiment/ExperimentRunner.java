@@ -55,10 +55,7 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
    */
   public RunsFile run(Experiment experiment, LoadedProblem loaded, ResultSink sink) {
     boolean isSimulated = experiment.simulated() != null;
-    LoadedProblem problem =
-        isSimulated
-            ? loaded.gathered(experiment.run().workers(), experiment.mayValidate())
-            : loaded;
+    LoadedProblem problem = isSimulated ? loaded.gathered(experiment) : loaded;
     Experiment resolved = experiment.withWorkers(problem.layout().numTrainers());
     try (TrainingSession session = problem.newSession(resolved)) {
       return new Trials(this, resolved, problem, session, sink).run();

@@ -8,6 +8,9 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.ModelFamily;
+import dev.triptych.core.plan.Planner;
+import dev.triptych.core.plan.Replicas;
+import dev.triptych.core.plan.Resources;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
@@ -19,8 +22,10 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.BestConstant;
 import dev.triptych.spark.evaluate.ValidationRows;
 import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.worker.TaskSlots;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +92,8 @@ public record LoadedProblem(
             && hasKnownClasses(test, input, objective().model());
     return training
         .session(input.summarized(), experiment.run().seed())
-        .withTracedTest(tracesTest ? test : null);
+        .withTracedTest(tracesTest ? test : null)
+        .withSimulated(experiment.simulated() == null ? null : simulatedCluster(experiment));
   }
 
   /** Returns false if a row has no loss because training lacks its class; may run a Spark job. */
@@ -132,9 +138,30 @@ public record LoadedProblem(
     return data().blocks().context().isLocal();
   }
 
-  /** The same for a simulation with so many workers. */
-  LoadedProblem gathered(int numWorkers, boolean mayHoldOut) {
-    SummarizedData rows = input.summarized().gathered(numWorkers, mayHoldOut);
+  private Resources simulatedCluster(Experiment simulation) {
+    int perHost = Objects.requireNonNull(simulation.simulated()).network().workersPerHost();
+    int slots = simulation.run().workers() * (layout().replicas() == null ? 1 : perHost);
+    return TaskSlots.resources(data().blocks().context(), slots).simulated(slots, perHost);
+  }
+
+  /** The same for a simulation, with its workers or replicas. */
+  LoadedProblem gathered(Experiment simulation) {
+    Replicas replicas = layout().replicas();
+    SummarizedData all = input.summarized();
+    SummarizedData rows =
+        replicas == null
+            ? all.gathered(simulation.run().workers(), simulation.mayValidate())
+            : all.gathered(
+                Planner.layout(
+                    new Requests(simulation).ofLayout(null),
+                    new Layout.Input(
+                        data().rowsPerWorker(),
+                        data().numFeatures(),
+                        data().numStored(),
+                        replicas.costs().width(),
+                        false),
+                    simulatedCluster(simulation)),
+                true);
     return new LoadedProblem(
         training,
         new LoadedInput(rows, input.schema(), input.scaling(), input.ratings(), input.validation()),

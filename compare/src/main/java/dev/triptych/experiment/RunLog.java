@@ -224,7 +224,7 @@ final class RunLog {
           RunsFile.Environment.simulated(
                   experiment.run().workers(), network.bandwidth() * Byte.SIZE, network.latency())
               .master();
-      int perHost = network.workersPerHost();
+      int perHost = problem.layout().replicas() == null ? network.workersPerHost() : 1;
       return new RunsFile.Environment(
           perHost == 1 ? hosts : hosts + ", " + perHost + " per host", null);
     }

@@ -3,6 +3,7 @@ package dev.triptych.experiment;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
@@ -61,7 +62,12 @@ public record RunSpec(
     return replicas == null || replicas.count() == null ? null : replicas.count().value();
   }
 
+  /** A fixed number of replicas changes too. */
   RunSpec withWorkers(int number) {
+    ReplicaRequest resized =
+        replicas == null || replicas.count() == null
+            ? replicas
+            : new ReplicaRequest(new Choice<>(number, replicas.count().reason()), replicas.saved());
     return new RunSpec(
         number,
         false,
@@ -73,7 +79,7 @@ public record RunSpec(
         stragglers,
         maxWait,
         snapshots,
-        replicas);
+        resized);
   }
 
   RunSpec withStragglers(Stragglers others) {

@@ -98,7 +98,7 @@ record Variant(Mode mode, String way, String label, boolean slowed, Question que
     List<String> ways = new ArrayList<>();
     boolean plansAggregation =
         experiment.estimator() != null
-            || (experiment.isPlannedRace() && experiment.simulated() == null);
+            || (experiment.isPlannedRace() && !experiment.simulatesWorkers());
     if (sync.has(Parallelism.DATA) && sync.aggregation() == null && plansAggregation) {
       ways.add("");
     } else if (sync.has(Parallelism.DATA)) {

@@ -46,11 +46,7 @@ public record VirtualModelParallelTrainer(Costs costs) implements Trainer<SyncSe
         values,
         w ->
             (double) (columns.load(w) + data.numRows()) * objective.model().parametersPerFeature());
-    Peers peers =
-        new Peers(
-            new VirtualCluster(
-                costs, Calibration.MODEL_PARALLEL, run.stragglers(), values.length, 1, run.seed()),
-            values);
+    Peers peers = new Peers(VirtualCluster.of(costs, Calibration.MODEL_PARALLEL, run, 1), values);
     ColumnPlan.Slice slice =
         ColumnPlan.Slice.of(objective, objective.initialWeights(run.seed()), all.features(), 0);
     TaskResult result = new TaskResult(values.length);
@@ -62,22 +58,23 @@ public record VirtualModelParallelTrainer(Costs costs) implements Trainer<SyncSe
     Arrays.fill(result.usedBatches, peers.batches);
     boolean hasDiverged = result.reason == StopReason.DIVERGED;
     return SyncReport.ofModelParallelism(
-        new TrainingRun(
-            SyncReport.description(settings, data, values.length, Map.of()),
-            result.reason,
-            hasDiverged ? (Long) result.updates : null,
-            null,
-            result.tracePoints(),
-            new TrainingRun.Totals(
-                result.seconds, result.updates, result.bytes, result.bytes, null, Map.of()),
-            new TrainingRun.Participants(
-                SyncReport.activities(result.usedBatches, peers.busySeconds, result.seconds),
-                Timeline.of(List.copyOf(result.recorders.values())),
-                List.of())),
-        plan.whole(),
-        data,
-        hasDiverged ? null : SparseWeights.expand(weights, all.features(), objective.model()),
-        Map.of());
+            new TrainingRun(
+                SyncReport.description(settings, data, values.length, Map.of()),
+                result.reason,
+                hasDiverged ? (Long) result.updates : null,
+                null,
+                result.tracePoints(),
+                new TrainingRun.Totals(
+                    result.seconds, result.updates, result.bytes, result.bytes, null, Map.of()),
+                new TrainingRun.Participants(
+                    SyncReport.activities(result.usedBatches, peers.busySeconds, result.seconds),
+                    Timeline.of(List.copyOf(result.recorders.values())),
+                    List.of())),
+            plan.whole(),
+            data,
+            hasDiverged ? null : SparseWeights.expand(weights, all.features(), objective.model()),
+            Map.of())
+        .withCounters(peers.cluster.counters());
   }
 
   private static final class Peers extends ColumnPeers {

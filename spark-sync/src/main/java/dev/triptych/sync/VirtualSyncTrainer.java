@@ -25,24 +25,19 @@ public record VirtualSyncTrainer(Costs costs) implements Trainer<SyncSettings> {
     RunSettings run = settings.run();
     TrainingPlan plan = TrainingPlan.of(objective, data, settings);
     VirtualCluster cluster =
-        new VirtualCluster(
-            costs,
-            Calibration.sync(settings.aggregation().optionName()),
-            run.stragglers(),
-            run.numWorkers(),
-            1,
-            run.seed());
+        VirtualCluster.of(costs, Calibration.sync(settings.aggregation().optionName()), run, 1);
     // A look at all features.
     long preparation =
         plan.coordinates() instanceof Preconditioned ? cluster.job(0, 2 * data.numFeatures()) : 0;
     StepTimeline timeline = new StepTimeline(preparation);
     return SyncTrainer.train(
-        plan,
-        data,
-        new VirtualWorkers(plan, data, cluster, timeline),
-        timeline,
-        progress,
-        null,
-        null);
+            plan,
+            data,
+            new VirtualWorkers(plan, data, cluster, timeline),
+            timeline,
+            progress,
+            null,
+            null)
+        .withCounters(cluster.counters());
   }
 }

@@ -4,6 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.virtual.VirtualCluster;
+import dev.triptych.spark.allreduce.RowSum;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.WorkerRows;
 import dev.triptych.sync.algorithm.TrainingPlan;
@@ -15,7 +16,7 @@ import java.util.List;
  */
 final class VirtualWorkers extends CountedWorkers {
   private final SyncSettings settings;
-  private final double parametersPerFeature;
+  private final int parametersPerFeature;
   private final List<ExampleBlock> blocks;
   private final List<WorkerRows> rows;
   private final VirtualCluster cluster;
@@ -49,22 +50,33 @@ final class VirtualWorkers extends CountedWorkers {
       last = Math.max(last, began + nanos);
     }
     boolean inJobs = settings.aggregation() == Aggregation.TREE;
-    now =
-        last
-            + (inJobs
-                ? cluster.job(shared.length, round.length())
-                : cluster.allReduce(round.length()));
+    now = last + (inJobs ? job(shared.length, sum.length) : allReduce(sum));
     timeline.addJob(times, began, now);
     schedulingNanos += inJobs ? VirtualCluster.nanos(cluster.software().job()) : 0;
     sumNanos += now - began;
     batches += round.numBatches();
-    bytes +=
-        Double.BYTES
-            * (inJobs
-                ? (long) blocks.size() * (shared.length + round.length())
-                : 2L * (blocks.size() - 1) * round.length());
+
     update.apply(sum, 0, sum.length);
     return sum;
+  }
+
+  private long job(int numShared, int length) {
+    bytes += Double.BYTES * (long) blocks.size() * (numShared + length);
+    cluster.countJob(numShared, length);
+    return cluster.job(numShared, length);
+  }
+
+  private long allReduce(double[] sum) {
+    int[] sizes =
+        settings.run().steps().local() == null
+            ? new int[] {sum.length}
+            : RowSum.sizes(blocks.size(), sum, parametersPerFeature);
+    long nanos = 0;
+    for (int size : sizes) {
+      bytes += 2L * (blocks.size() - 1) * size * Double.BYTES;
+      nanos += cluster.allReduce(size);
+    }
+    return nanos;
   }
 
   private long computing(int worker, ExampleBlock block, Round round) {

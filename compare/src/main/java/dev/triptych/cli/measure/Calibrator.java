@@ -42,7 +42,8 @@ public record Calibrator(RunsFile file, Model model, Costs costs, boolean measur
     Map<String, Correction> plans = new HashMap<>();
     file.runs().stream()
         .filter(this::isUsable)
-        .collect(groupingBy(Calibrator::plan))
+        .collect(
+            groupingBy(run -> hasReplicas(run) ? Calibration.ofReplicas(plan(run)) : plan(run)))
         .forEach((plan, runs) -> plans.put(plan, median(runs.stream().map(this::of).toList())));
     // The aggregations differ in their messages alone.
     Correction sync = plans.getOrDefault(ALL_REDUCE, plans.get(TREE));
@@ -60,14 +61,21 @@ public record Calibrator(RunsFile file, Model model, Costs costs, boolean measur
     Integer cores = Objects.requireNonNull(file.environment()).cores();
     return cores != null
         && run.workers().size() >= 2
-        && run.workers().size() <= cores
+        && run.workers().size() * coresPerWorker(run) <= cores
         && run.slowdown() == null
         && !run.diverged()
-        && !run.settings().containsKey(LocalSteps.CORES)
         && !run.mode().equals("mllib")
         && run.settings().getOrDefault("transport", "socket").equals("socket")
         && Question.of(run) != Question.SAME_OPTIMIZER
         && last(run).updates() > 0;
+  }
+
+  private static boolean hasReplicas(Run run) {
+    return run.settings().containsKey(LocalSteps.CORES);
+  }
+
+  private static int coresPerWorker(Run run) {
+    return Integer.parseInt(run.settings().getOrDefault(LocalSteps.CORES, "1"));
   }
 
   private static String plan(Run run) {
@@ -86,7 +94,7 @@ public record Calibrator(RunsFile file, Model model, Costs costs, boolean measur
             / (run.mode().equals(Calibration.ASYNC) ? numWorkers : 1);
     double gradients = mean(run, Worker::computeSeconds);
     double values =
-        (double) file.data().nonzeros() / numWorkers
+        (double) file.data().nonzeros() / numWorkers / coresPerWorker(run)
             + (plan(run).equals(Calibration.MODEL_PARALLEL) ? file.data().rows() : 0);
     double expected =
         costs.compute().batch() * mean(run, Worker::batches)
@@ -118,11 +126,12 @@ public record Calibrator(RunsFile file, Model model, Costs costs, boolean measur
     Costs.Network network = costs.network();
     double values = bytes / numWorkers / Double.BYTES;
     if (plan.equals(Calibration.ASYNC)) {
-      // Half of the bytes are pushes, which all cross the server's link.
+      // All pulls cross the server's link. They are half of the bytes, or float32 beside int8.
+      double pulled = hasReplicas(run) ? 0.8 : 0.5;
       return software.push()
           + software.value() * values / 2
           + 2 * network.latency()
-          + bytes / 2 / network.bandwidth();
+          + pulled * bytes / network.bandwidth();
     } else if (plan.equals(Calibration.GOSSIP)) {
       return software.gossip()
           + software.value() * values
@@ -132,7 +141,10 @@ public record Calibrator(RunsFile file, Model model, Costs costs, boolean measur
     VirtualCluster cluster = new VirtualCluster(costs, plan, Stragglers.none(), numWorkers, 1, 0);
     int length =
         (int) (plan.equals(TREE) ? values / 2 : values * numWorkers / 2 / (numWorkers - 1));
-    return (plan.equals(TREE) ? cluster.job(length, length) : cluster.allReduce(length)) / 1e9;
+    // Replicas first agree on the rows to send.
+    long first = hasReplicas(run) ? cluster.allReduce(0) : 0;
+    return (plan.equals(TREE) ? cluster.job(length, length) : first + cluster.allReduce(length))
+        / 1e9;
   }
 
   /** Extends the line through the first and the last point after the start back to epoch 0. */

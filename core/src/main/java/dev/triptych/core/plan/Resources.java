@@ -48,6 +48,21 @@ public record Resources(
     this(isLocal, ownsSlots, numSlots, driverHeapBytes, 1, numSlots, driverHeapBytes, DEFAULT_LINK);
   }
 
+  /** Returns a simulated cluster. Its memory is ample, and its links are assumed to be as these. */
+  public Resources simulated(int slots, int slotsPerHost) {
+    long ample = 1L << 50;
+    return new Resources(
+        false,
+        false,
+        slots,
+        ample,
+        (slots - 1) / slotsPerHost + 1,
+        slotsPerHost,
+        ample,
+        linkBytesPerSecond,
+        ample);
+  }
+
   /** Returns true if this many weight vectors fit in a share of the driver's heap. */
   boolean fits(double numVectors, int numWeights, double share) {
     return numVectors * Double.BYTES * numWeights < share * (double) driverHeapBytes;

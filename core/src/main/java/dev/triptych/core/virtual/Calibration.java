@@ -27,6 +27,11 @@ public record Calibration(long numWeights, Map<String, Correction> plans) {
     return "sync-" + aggregation;
   }
 
+  /** Returns the name of a plan when replicas take its steps. */
+  public static String ofReplicas(String plan) {
+    return plan + "-replicas";
+  }
+
   /**
    * The costs of one plan.
    *

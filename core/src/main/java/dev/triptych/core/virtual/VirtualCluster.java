@@ -1,7 +1,10 @@
 package dev.triptych.core.virtual;
 
+import dev.triptych.core.training.LinkBytes;
+import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.virtual.Calibration.Correction;
+import java.util.Map;
 
 /**
  * Says when things are done on a cluster that is not there: each worker computes by itself, worker
@@ -28,6 +31,8 @@ public final class VirtualCluster {
   // By host, those of servers being the last: until when its link is busy.
   private final long[] sending;
   private final long[] receiving;
+  private final int coresPerWorker;
+  private final LinkBytes traffic = new LinkBytes();
 
   /**
    * @param plan whose {@link Calibration} applies, if the costs have one
@@ -37,6 +42,18 @@ public final class VirtualCluster {
    */
   public VirtualCluster(
       Costs costs, String plan, Stragglers stragglers, int numWorkers, int numServers, long seed) {
+    this(costs, plan, stragglers, numWorkers, numServers, seed, 1);
+  }
+
+  private VirtualCluster(
+      Costs costs,
+      String plan,
+      Stragglers stragglers,
+      int numWorkers,
+      int numServers,
+      long seed,
+      int coresPerWorker) {
+    this.coresPerWorker = coresPerWorker;
     this.costs = costs;
     this.correction =
         costs.calibration() == null
@@ -50,6 +67,22 @@ public final class VirtualCluster {
     this.numHosts = (numWorkers - 1) / costs.network().workersPerHost() + 1;
     this.sending = new long[numHosts + numServers];
     this.receiving = new long[numHosts + numServers];
+  }
+
+  /** Returns the cluster of a run. A replica has a host to itself, and its own calibration. */
+  public static VirtualCluster of(Costs costs, String plan, RunSettings run, int numServers) {
+    boolean hasReplicas = run.steps().local() != null;
+    Costs.Network network = costs.network();
+    return new VirtualCluster(
+        hasReplicas
+            ? costs.with(new Costs.Network(network.latency(), network.bandwidth(), 1))
+            : costs,
+        hasReplicas ? Calibration.ofReplicas(plan) : plan,
+        run.stragglers(),
+        run.numWorkers(),
+        numServers,
+        run.seed(),
+        run.coresPerWorker());
   }
 
   /** Returns the costs of the plan's messages. */
@@ -66,7 +99,8 @@ public final class VirtualCluster {
    */
   public long computing(int worker, long first, int count, double share, double numValues) {
     Costs.Compute each = costs.compute();
-    double seconds = correction.gradient() * (each.batch() + each.value() * numValues);
+    double seconds =
+        correction.gradient() * (each.batch() + each.value() * numValues / coresPerWorker);
     long total = nanos(correction.step() + (hasStarted[worker] ? 0 : correction.start()));
     hasStarted[worker] = true;
     for (long step = first; step < first + count; step++) {
@@ -89,12 +123,18 @@ public final class VirtualCluster {
     if (source == target) {
       return now;
     }
+    count(source, target, numBytes);
     long length = nanos(numBytes / costs.network().bandwidth());
     long begins = Math.max(now, sending[source]);
     sending[source] = begins + length;
     long comes = Math.max(begins + nanos(costs.network().latency()), receiving[target]);
     receiving[target] = comes + length;
     return comes + length;
+  }
+
+  /** Returns the time of a message without payload. */
+  public long latency() {
+    return nanos(costs.network().latency());
   }
 
   /** The place of a server; the driver is number 0. */
@@ -136,7 +176,28 @@ public final class VirtualCluster {
         software.hop()
             + values * software.value()
             + (numHosts == 1 ? 0 : network.latency() + perHost * values / network.bandwidth());
+    for (int host = 0; numHosts > 1 && host < numHosts; host++) {
+      count(host, (host + 1) % numHosts, Math.round(numHops * perHost * values));
+    }
     return nanos(numHops * hop);
+  }
+
+  /** Counts the traffic of a {@link #job} that is a step of training. */
+  public void countJob(int numShared, int length) {
+    int driver = host(server(0));
+    for (int worker = 0; worker < numWorkers; worker++) {
+      count(driver, host(worker), worker < numHosts ? (long) Double.BYTES * numShared : 0);
+      count(host(worker), driver, (long) Double.BYTES * length);
+    }
+  }
+
+  private void count(int source, int target, long numBytes) {
+    traffic.add(String.valueOf(source), String.valueOf(target), numBytes);
+  }
+
+  /** Returns the {@linkplain LinkBytes#counters counters} of the traffic between hosts so far. */
+  public Map<String, Long> counters() {
+    return traffic.counters(String.valueOf(host(server(0))));
   }
 
   /** Seconds in nanoseconds. */

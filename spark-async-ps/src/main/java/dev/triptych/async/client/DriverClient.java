@@ -49,7 +49,8 @@ public final class DriverClient {
     this(shards, partition, null);
   }
 
-  private DriverClient(Shards shards, RangePartition partition, @Nullable Interleaving order) {
+  /** Asks shards that hold the weights in this order, or with null in their own. */
+  public DriverClient(Shards shards, RangePartition partition, @Nullable Interleaving order) {
     this.order = order;
     this.shards = shards;
     this.partition = partition;

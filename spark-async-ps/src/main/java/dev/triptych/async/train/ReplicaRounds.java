@@ -24,8 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
   private final Objective objective;
   private final LocalSteps local;
-  private final Stores stores;
-  private final int worker;
+
   private final ModelReplica replica;
   private final BatchStream own;
   private final double[] start;
@@ -38,21 +37,23 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
    * Where replicas leave their optimizers' squared gradients from one job to the next. Only the
    * servers' state is durable: a replica that finds none warms its optimizer up again.
    */
-  record Stores(@Nullable BlockStore previous, BlockStore next) implements Serializable {}
+  record Stores(@Nullable BlockStore previous, BlockStore next) implements Serializable {
+    double @Nullable [] saved(int worker) {
+      return previous == null ? null : previous.get(worker, double[].class);
+    }
+  }
 
-  ReplicaRounds(Objective objective, RunSettings run, Worker worker, Stores stores) {
+  ReplicaRounds(Objective objective, RunSettings run, Worker worker, double @Nullable [] saved) {
     this.objective = objective;
     this.local = Objects.requireNonNull(run.steps().local());
-    this.stores = stores;
-    this.worker = worker.index();
+
     int batchSize = local.steps().batchSize();
     this.own = new BatchStream(worker.rows(), batchSize, run.seed(), worker.index());
     this.replica = new ModelReplica(objective, local, own, new LentCores(run.maxWait()));
 
     this.start = new double[objective.model().numParameters()];
     this.change = new double[start.length];
-    double[] saved =
-        stores.previous == null ? null : stores.previous.get(worker.index(), double[].class);
+
     this.isWarm = saved != null;
     this.sums = saved != null ? saved : new double[start.length];
   }
@@ -83,7 +84,8 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
     return keys == null ? change : Arrays.stream(keys).mapToDouble(key -> change[key]).toArray();
   }
 
-  void save() {
-    stores.next.put(worker, sums);
+  /** Returns the optimizer's squared gradients, which the next job's rounds continue from. */
+  double[] sums() {
+    return sums;
   }
 }

@@ -28,7 +28,10 @@ public record VirtualAsyncTrainer(Costs costs) implements Trainer<AsyncSettings>
     PushFormat format = PushFormat.choose(objective, data, settings);
     try (VirtualParameters parameters =
         new VirtualParameters(objective, data, settings, format, costs)) {
-      return new AsyncRun(data, settings, progress, format, parameters).train().run();
+      return new AsyncRun(data, settings, progress, format, parameters)
+          .train()
+          .run()
+          .withCounters(parameters.traffic());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while training", e);

@@ -2,22 +2,16 @@ package dev.triptych.async.train;
 
 import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.ParameterClient;
-import dev.triptych.async.client.Shards;
-import dev.triptych.async.protocol.Answer;
-import dev.triptych.async.protocol.Message;
 import dev.triptych.async.protocol.RangePartition;
-import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.RunPhase;
-import dev.triptych.async.protocol.ShardId;
-import dev.triptych.async.protocol.ShardRequest;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.shard.ShardMachine;
-import dev.triptych.async.shard.ShardReply;
 import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.async.worker.WorkerLoop;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.model.Interleaving;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.stealing.LeasedSteps;
 import dev.triptych.core.stealing.WorkScheduler;
@@ -32,8 +26,8 @@ import dev.triptych.core.virtual.VirtualStealing;
 import dev.triptych.core.virtual.VirtualTime;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.worker.Worker;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -41,13 +35,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Servers and workers of a cluster that is not there, in virtual time: the {@link ShardMachine}s,
  * {@link WorkerLoop}s and messages of a real run, on one thread. The {@link VirtualCluster} says
- * when messages arrive and gradients are done. Every shard has a host of its own, the driver's
- * being the first, and takes one message after the other.
+ * when messages arrive and gradients are done.
  */
 final class VirtualParameters implements Parameters {
   private final Objective objective;
@@ -59,8 +53,10 @@ final class VirtualParameters implements Parameters {
   private final RangePartition partition;
   private final DriverClient client;
   private final List<Worker> workers = new ArrayList<>();
-  private final List<ShardMachine<Consumer<Answer>>> shards = new ArrayList<>();
-  private final long[] busyUntil;
+  private final VirtualShards shards;
+  private final @Nullable Interleaving order;
+  // By worker, as of its latest job.
+  private final Map<Integer, ReplicaRounds> replicas = new HashMap<>();
   private final @Nullable VirtualStealing stealing;
   private long numJobs;
   private int numWorking;
@@ -76,12 +72,13 @@ final class VirtualParameters implements Parameters {
     this.settings = settings;
     this.run = settings.run();
     int numShards = settings.placement().shards();
-    this.cluster =
-        new VirtualCluster(
-            costs, Calibration.ASYNC, run.stragglers(), run.numWorkers(), numShards, run.seed());
+    this.cluster = VirtualCluster.of(costs, Calibration.ASYNC, run, numShards);
     this.partition = new RangePartition(objective.model().numParameters(), numShards);
-    this.client = new DriverClient(this::askAtOnce, partition);
-    this.busyUntil = new long[numShards];
+    this.shards = new VirtualShards(settings, cluster, time);
+    this.order = ServedParameters.order(objective.model(), settings, data.blocks().context());
+    this.client =
+        new DriverClient(
+            (shard, request, what) -> shards.askAtOnce(shard, request), partition, order);
     int numWorkers = run.numWorkers();
     if (format == PushFormat.SPARSE) {
       for (CompactBlock compact :
@@ -104,26 +101,9 @@ final class VirtualParameters implements Parameters {
                 time);
   }
 
-  /** What the driver asks happens between two events. */
-  private CompletableFuture<Answer> askAtOnce(int shard, Request request, String what) {
-    if (request instanceof Request.OpenRun open) {
-      shards.add(new ShardMachine<>(open.settings()));
-      return CompletableFuture.completedFuture(new Answer.Done());
-    } else if (request instanceof Request.Question question) {
-      return CompletableFuture.completedFuture(shards.get(shard).answer(question));
-    }
-    CompletableFuture<Answer> answer = new CompletableFuture<>();
-    tell(shards.get(shard).take((Request.Event) request, 0, answer::complete, time.now()));
-    return answer;
-  }
-
-  private static void tell(List<ShardReply<Consumer<Answer>>> replies) {
-    replies.forEach(reply -> reply.to().accept(reply.answer()));
-  }
-
   @Override
   public void extend(long budget, long snapshotInterval) throws InterruptedException {
-    if (!shards.isEmpty()) {
+    if (!status().isEmpty()) {
       client.extend(budget);
       return;
     }
@@ -149,7 +129,7 @@ final class VirtualParameters implements Parameters {
   }
 
   /** One worker, as {@link WorkerTask} runs it. */
-  private final class VirtualWorker implements Shards {
+  private final class VirtualWorker {
     private final Worker worker;
     private final WorkerTally tally;
     private final BatchStream sampler;
@@ -168,7 +148,7 @@ final class VirtualParameters implements Parameters {
           sampler.shareOfEpoch() * block.numStored() * objective.model().parametersPerFeature();
       this.servers =
           new ParameterClient(
-              this,
+              (shard, request, what) -> shards.ask(worker.index(), shard, request),
               partition,
               worker.index(),
               attempt,
@@ -179,19 +159,31 @@ final class VirtualParameters implements Parameters {
       await(
           servers.hello(),
           firstStep -> {
-            Function<Worker, LeasedSteps.Maker<MiniBatch>> makers =
-                WorkerTask.miniBatches(objective, run, settings.traffic(), data.numRows(), worker);
             loop =
                 new WorkerLoop(
-                    stealing == null
-                        ? makers.apply(worker).over(sampler)
-                        : stealing.steps(worker.index(), owner -> makers.apply(workers.get(owner))),
+                    order == null ? batches() : new InterleavedBatches(batches(), order),
                     firstStep,
                     servers,
                     stealing == null && settings.balances() ? workers.size() : 0);
             loop.start();
             await(servers.answer(), this::pulled);
           });
+    }
+
+    private LongFunction<MiniBatch> batches() {
+      int index = worker.index();
+      if (run.steps().local() != null) {
+        ReplicaRounds earlier = replicas.get(index);
+        ReplicaRounds rounds =
+            new ReplicaRounds(objective, run, worker, earlier == null ? null : earlier.sums());
+        replicas.put(index, rounds);
+        return stealing == null ? rounds.pinned() : stealing.steps(index, owner -> rounds);
+      }
+      Function<Worker, LeasedSteps.Maker<MiniBatch>> makers =
+          WorkerTask.miniBatches(objective, run, settings.traffic(), data.numRows(), worker);
+      return stealing == null
+          ? makers.apply(worker).over(sampler)
+          : stealing.steps(index, owner -> makers.apply(workers.get(owner)));
     }
 
     /** Goes on in an event of its own: what fails there ends the run. */
@@ -240,50 +232,6 @@ final class VirtualParameters implements Parameters {
       mine.prepare();
       await(servers.answer(), this::pulled);
     }
-
-    @Override
-    public CompletableFuture<Answer> ask(int shard, Request request, String what) {
-      CompletableFuture<Answer> future = new CompletableFuture<>();
-      ByteBuffer bytes = Message.encode(request.to(new ShardId(0, shard)));
-      int server = VirtualCluster.server(shard);
-      send(
-          worker.index(),
-          server,
-          bytes,
-          () ->
-              serve(
-                  shard,
-                  bytes,
-                  answer -> {
-                    ByteBuffer reply = Message.encode(answer);
-                    send(
-                        server,
-                        worker.index(),
-                        reply,
-                        () -> future.complete((Answer) Message.decode(reply)));
-                  }));
-      return future;
-    }
-  }
-
-  private void send(int from, int to, ByteBuffer bytes, Runnable arrived) {
-    Costs.Software software = cluster.software();
-    long sent = time.now() + VirtualCluster.nanos((software.push() - software.apply()) / 2);
-    time.at(cluster.arrival(from, to, bytes.remaining(), sent), arrived);
-  }
-
-  /** Takes a message when those before it are done. */
-  private void serve(int shard, ByteBuffer bytes, Consumer<Answer> reply) {
-    Costs.Software software = cluster.software();
-    int numBytes = bytes.remaining();
-    double seconds = software.apply() + software.value() * numBytes / Double.BYTES;
-    busyUntil[shard] = Math.max(time.now(), busyUntil[shard]) + VirtualCluster.nanos(seconds);
-    time.at(
-        busyUntil[shard],
-        () -> {
-          Request received = ((ShardRequest) Message.decode(bytes)).request();
-          tell(shards.get(shard).take((Request.Event) received, numBytes, reply, time.now()));
-        });
   }
 
   @Override
@@ -293,7 +241,7 @@ final class VirtualParameters implements Parameters {
 
   @Override
   public List<ShardStatus> status() {
-    return shards.stream().map(ShardMachine::status).toList();
+    return shards.status();
   }
 
   @Override
@@ -316,6 +264,10 @@ final class VirtualParameters implements Parameters {
   @Override
   public List<ShardLoad> loads() {
     return ServedParameters.loads(status(), partition, shard -> null);
+  }
+
+  Map<String, Long> traffic() {
+    return cluster.counters();
   }
 
   @Override

@@ -96,7 +96,9 @@ record WorkerTask(
     long firstStep = await(servers.hello(), tally);
     LOG.trace("worker {}, attempt {}: starting at step {}", worker.index(), attempt, firstStep);
     ReplicaRounds rounds =
-        stores == null ? null : new ReplicaRounds(objective, run, worker, stores);
+        stores == null
+            ? null
+            : new ReplicaRounds(objective, run, worker, stores.saved(worker.index()));
     Function<Worker, LeasedSteps.Maker<MiniBatch>> makers =
         rounds != null ? owner -> rounds : miniBatches(objective, run, traffic, numRows, worker);
     LongFunction<MiniBatch> batches =
@@ -138,8 +140,8 @@ record WorkerTask(
     }
     LOG.trace("worker {}, attempt {}: finished", worker.index(), attempt);
     tally.end();
-    if (rounds != null) {
-      rounds.save();
+    if (stores != null && rounds != null) {
+      stores.next().put(worker.index(), rounds.sums());
     }
     return tally;
   }

@@ -24,7 +24,7 @@ public final class RowSum {
       return 0;
     }
     int numRows = (values.length + width - 1) / width;
-    int bits = Integer.SIZE - Integer.numberOfLeadingZeros(ring.numNodes());
+    int bits = bitsPerCount(ring.numNodes());
     int lanes = EXACT_BITS / bits;
     double[] counts = new double[(numRows + lanes - 1) / lanes];
     for (int row = 0; row < numRows; row++) {
@@ -60,6 +60,19 @@ public final class RowSum {
     return 2L
         * (ring.numNodes() - 1)
         * ((long) Double.BYTES * counts.length + (long) Float.BYTES * packed.length);
+  }
+
+  /** Returns the sizes of the two all-reduces that yield this sum, in doubles. */
+  public static int[] sizes(int numNodes, double[] sum, int width) {
+    int numRows = (sum.length + width - 1) / width;
+    int lanes = EXACT_BITS / bitsPerCount(numNodes);
+    long numSent =
+        IntStream.range(0, numRows).filter(row -> !isZero(sum, row * width, width)).count();
+    return new int[] {(numRows + lanes - 1) / lanes, Math.toIntExact((numSent * width + 1) / 2)};
+  }
+
+  private static int bitsPerCount(int numNodes) {
+    return Integer.SIZE - Integer.numberOfLeadingZeros(numNodes);
   }
 
   private static boolean isZero(double[] values, int from, int width) {

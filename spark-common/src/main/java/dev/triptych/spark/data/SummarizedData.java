@@ -99,9 +99,15 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
 
   /** As above; {@link #holdOut} needs a partition for each worker. */
   public SummarizedData gathered(int numWorkers, boolean mayHoldOut) {
+    return gathered(Layout.given(numWorkers, false, "simulated"), mayHoldOut);
+  }
+
+  /** The same for any layout. */
+  public SummarizedData gathered(Layout layout, boolean mayHoldOut) {
+    int numWorkers = layout.workers().value();
     return of(
         mayHoldOut ? data.gathered(numWorkers, numWorkers) : data.gathered(numWorkers),
-        Layout.given(numWorkers, false, "simulated"),
+        layout,
         summary.profile(),
         null,
         0);

@@ -2,12 +2,19 @@ package dev.triptych.gossip.train;
 
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.optimizer.OptimizerState;
 import dev.triptych.core.stealing.LeasedSteps;
+import dev.triptych.core.training.Cores;
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.ModelReplica;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.rounds.GossipNode;
+import dev.triptych.spark.data.WorkerRows;
 import dev.triptych.spark.worker.Pacer;
 import dev.triptych.spark.worker.Worker;
+import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 
 /** The gradient of a worker's own mini-batches, at the worker's pace. Used by one thread. */
 final class LocalGradient implements GossipNode.Gradient {
@@ -28,6 +35,29 @@ final class LocalGradient implements GossipNode.Gradient {
   static LeasedSteps.Maker<BiConsumer<double[], double[]>> of(Objective objective) {
     return (batches, position, step) ->
         (weights, gradient) -> objective.batchGradient(batches, position, 1, weights, gradient);
+  }
+
+  /**
+   * Returns a replica's change, which stands in for a gradient. The node keeps its optimizer's
+   * state.
+   */
+  static GossipNode.Gradient ofReplica(
+      Segment segment,
+      WorkerRows rows,
+      int number,
+      Cores cores,
+      Supplier<OptimizerState> optimizer) {
+    LocalSteps local = Objects.requireNonNull(segment.run().steps().local());
+    ModelReplica replica =
+        new ModelReplica(
+            segment.objective(),
+            local,
+            rows.batches(local.steps().batchSize(), segment.run().seed(), number),
+            cores);
+    return (round, weights, change) -> {
+      OptimizerState state = optimizer.get();
+      replica.train(round, weights, state.first(), state.numUpdates(), change);
+    };
   }
 
   /** An interrupt shortens a slow worker's sleep and stays for the thread's next wait. */

@@ -1,10 +1,6 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.optimizer.OptimizerState;
 import dev.triptych.core.timeline.Activity;
-import dev.triptych.core.training.LocalSteps;
-import dev.triptych.core.training.ModelReplica;
-import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.algorithm.Message;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.exchange.NodeTransport;
@@ -24,27 +20,24 @@ final class RoundWorker extends NodeWorker {
 
   RoundWorker(Segment segment, SegmentEnd end, Worker worker) {
     super(segment, end, worker);
-    LocalSteps local = segment.run().steps().local();
+
     this.node =
-        segment.roundNode(loadState(), local == null ? gradientOf : localSteps(local, worker));
+        segment.roundNode(
+            loadState(), segment.run().steps().local() == null ? gradientOf : localSteps(worker));
     // The segment before has a snapshot of its last round, which is where this one begins.
     this.lastSnapshot = segment.first() == 0 ? -1 : segment.first();
   }
 
-  /** The change of a replica stands in for a gradient. The node's state holds its optimizer's. */
-  private GossipNode.Gradient localSteps(LocalSteps local, Worker worker) {
-    RunSettings run = segment.run();
-    ModelReplica replica =
-        new ModelReplica(
-            segment.objective(),
-            local,
-            worker.rows().batches(local.steps().batchSize(), run.seed(), worker.index()),
-            new LentCores(run.maxWait()));
-    return (round, weights, change) -> {
-      OptimizerState state = node.state().optimizerState();
-      gradientOf.paced(
-          round, () -> replica.train(round, weights, state.first(), state.numUpdates(), change));
-    };
+  private GossipNode.Gradient localSteps(Worker worker) {
+    GossipNode.Gradient steps =
+        LocalGradient.ofReplica(
+            segment,
+            worker.rows(),
+            number,
+            new LentCores(segment.run().maxWait()),
+            () -> node.state().optimizerState());
+    return (round, weights, change) ->
+        gradientOf.paced(round, () -> steps.at(round, weights, change));
   }
 
   @Override

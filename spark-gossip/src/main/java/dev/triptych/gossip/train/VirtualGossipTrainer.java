@@ -27,15 +27,14 @@ public record VirtualGossipTrainer(Costs costs) implements Trainer<GossipSetting
         settings.checkpoints() == null && settings.resumeFrom() == null,
         "--checkpoint-dir, --resume: a simulation is not saved");
     RunSettings run = settings.run();
-    VirtualCluster cluster =
-        new VirtualCluster(
-            costs, Calibration.GOSSIP, run.stragglers(), run.numWorkers(), 1, run.seed());
+    VirtualCluster cluster = VirtualCluster.of(costs, Calibration.GOSSIP, run, 1);
     return new GossipRun(
             objective,
             data,
             settings,
             progress,
             new VirtualNodes(data.collectByWorker(), cluster, settings))
-        .run();
+        .run()
+        .withCounters(cluster.counters());
   }
 }

@@ -85,7 +85,7 @@ final class VirtualNodes implements Nodes {
     final int number;
     final NodeTally tally;
     final SnapshotSchedule<NodeSnapshot> snapshots;
-    private final ExampleBlock block;
+    final ExampleBlock block;
     private final BatchStream sampler;
     private final LongFunction<BiConsumer<double[], double[]>> gradients;
     private final long began;

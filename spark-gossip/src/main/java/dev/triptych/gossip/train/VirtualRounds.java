@@ -1,6 +1,7 @@
 package dev.triptych.gossip.train;
 
 import dev.triptych.core.timeline.Activity;
+import dev.triptych.core.training.Cores;
 import dev.triptych.gossip.algorithm.Message;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
@@ -8,6 +9,7 @@ import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.GossipNode;
 import dev.triptych.gossip.rounds.Neighbourhood;
 import dev.triptych.gossip.rounds.RoundInbox;
+import dev.triptych.spark.data.WorkerRows;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -31,9 +33,17 @@ final class VirtualRounds extends VirtualNodes.Node {
     this.nodes = nodes;
     this.neighbourhood = neighbourhood;
     this.algorithm = (RoundAlgorithm) segment.settings().algorithm();
-    this.node = segment.roundNode(segment.state(number), this::gradient);
+    this.node =
+        segment.roundNode(
+            segment.state(number),
+            segment.run().steps().local() == null ? this::gradient : localSteps());
     this.inbox = neighbourhood.inbox(number);
     this.lastSnapshot = segment.first() == 0 ? -1 : segment.first();
+  }
+
+  private GossipNode.Gradient localSteps() {
+    return LocalGradient.ofReplica(
+        segment, WorkerRows.of(block), number, Cores.ONE, () -> node.state().optimizerState());
   }
 
   static List<VirtualRounds> of(VirtualNodes all, Segment segment, int numNodes) {

@@ -103,8 +103,7 @@ record ModeRunner(
       Resources resources,
       RunSettings run,
       @Nullable Integer savedShards) {
-    if (!(method instanceof TrainingMethod.Async async)
-        || plan.request().frontEnd() == Request.FrontEnd.SIMULATE) {
+    if (!(method instanceof TrainingMethod.Async async)) {
       return plan;
     }
     AsyncSettings settings =

@@ -71,6 +71,7 @@ public final class TrainingSession implements AutoCloseable {
   private @Nullable JavaRDD<ExampleBlock> givenValidation;
   private @Nullable JavaRDD<ExampleBlock> tracedTest;
   private @Nullable PartitionLabels labels;
+  private @Nullable Resources simulated;
   private boolean ownsInput;
   private boolean hasTrainedStart;
   private List<Decision> earlier = List.of();
@@ -115,6 +116,12 @@ public final class TrainingSession implements AutoCloseable {
   /** Says whether the objective starts from a trained model, whose weights every plan must keep. */
   public TrainingSession withTrainedStart(boolean isTrained) {
     hasTrainedStart = isTrained;
+    return this;
+  }
+
+  /** Plans for a simulated cluster, or with null for the real one. */
+  public TrainingSession withSimulated(@Nullable Resources cluster) {
+    simulated = cluster;
     return this;
   }
 
@@ -201,7 +208,8 @@ public final class TrainingSession implements AutoCloseable {
             ? load(tracedTest, variables.preparation, "test")
             : null;
     Prepared problem = prepare(request, variables.rows, variables.preparation);
-    Resources resources = TaskSlots.resources(spark, TaskSlots.now(spark));
+    Resources resources =
+        simulated != null ? simulated : TaskSlots.resources(spark, TaskSlots.now(spark));
     Plan plan =
         Planner.plan(
             safeguards,
