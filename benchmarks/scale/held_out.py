@@ -37,6 +37,7 @@ class Fit(NamedTuple):
     trace: list[Any]
     megabytes: float = 0
     driver_megabytes: float = 0
+    busiest_shard: float = 0
 
 
 def parse(arguments: list[str]) -> argparse.Namespace:
@@ -89,6 +90,12 @@ def _megabytes_sent(switch: str | None) -> tuple[float, float]:
     return counters.bytes_sent(switch) / 1e6, counters.bytes_of_first_port(switch) / 1e6
 
 
+def _busiest_shard(model: Any) -> float:
+    """Returns its bytes over the mean of all shards, or 0 for a single one."""
+    loads = [shard.bytesReceived() + shard.bytesSent() for shard in triptych._run(model).run().participants().shards()]
+    return float(max(loads) * len(loads) / sum(loads)) if len(loads) > 1 else 0
+
+
 def _run(
     spark: Any,
     problem: problems.Problem,
@@ -105,7 +112,8 @@ def _run(
     model = _estimator(problem, solver, params, seed).fit(spark.read.parquet(folder))
     seconds, after = time.monotonic() - start, _megabytes_sent(switch)
     trace = [] if solver == "mllib" else triptych.trace(model).collect()
-    return Fit(seconds, problem.metric(problem.predict(model)), trace, after[0] - before[0], after[1] - before[1])
+    traffic = after[0] - before[0], after[1] - before[1], _busiest_shard(model) if solver == "async" else 0
+    return Fit(seconds, problem.metric(problem.predict(model)), trace, *traffic)
 
 
 def _seconds_to(target: float, trace: list[Any]) -> float:
@@ -120,6 +128,8 @@ def _describe(fits: list[Fit], metric_name: str, target: float | None) -> str:
     if warm[0].megabytes:
         text += f", {median(fit.megabytes for fit in warm):.0f} MB sent"
         text += f" ({median(fit.driver_megabytes for fit in warm):.0f} on the driver's link)"
+    if warm[0].busiest_shard:
+        text += f", busiest shard {max(fit.busiest_shard for fit in warm):.2f} times the mean"
     ends = [fit.trace[-1] for fit in warm if fit.trace]
     if ends:
         text += f", {median(end.epochs for end in ends):.0f} epochs"
