@@ -14,6 +14,7 @@ final class Share {
   final double stepsPerPass;
   private final long seed;
   long numSteps;
+ private double waived;
 
   /** The position in the mini-batches of one chunk. */
   final class Cursor {
@@ -82,8 +83,11 @@ final class Share {
     }
   }
 
-  double passes() {
-    return numSteps / stepsPerPass;
+  double passes() { return numSteps / stepsPerPass + waived; }
+
+  /** Counts at least this many passes as done. */
+  void waiveUpTo(double least) {
+    waived += Math.max(0, least - passes());
   }
 
   /** Returns the chunks that the current pass has not finished, in that pass's random order. */

@@ -42,6 +42,12 @@ public final class WorkScheduler {
   /** The further lag at which a worker steals all of its steps. */
   private static final double FULL_LAG = 0.25;
 
+  /**
+   * A greater lag, as after a lost executor, is not made up for. Steps on the lagging rows alone
+   * would bias the model toward them, because it soon forgets the others.
+   */
+  private static final double MAX_LAG = 1;
+
   /** More transfers would only divide the owner's link. */
   private static final int MAX_TRANSFERS_PER_OWNER = 4;
 
@@ -164,8 +170,8 @@ public final class WorkScheduler {
   }
 
   private Lease next(Member worker, long step) {
-    List<Member> lagging =
-        worker.leases.size() < FIRST_LEASES
+    members.forEach(other -> other.share.waiveUpTo(worker.share.passes() - MAX_LAG));
+ List<Member> lagging = worker.leases.size() < FIRST_LEASES
             ? List.of()
             : members.stream()
                 .filter(other -> lag(other, worker) > TOLERATED_LAG)

@@ -198,7 +198,19 @@ class WorkSchedulerTest {
   }
 
   @Test
-  void rowsThatNeverArriveAreNotLeased() {
+  void aLongAbsenceIsNotRepaidByNeglectingTheOtherRows() {
+    Run run = new Run(2, 1);
+    run.train(
+        (worker, epoch) -> {
+          run.transfersFail = epoch < 7;
+          return worker == 1 && epoch == 0 ? 14.0 * ROWS / BATCH : 1;
+        });
+
+    assertThat(run.uses[0]).as("14 passes alone, and about half of the other 10").isBetween(18, 19);
+    assertThat(run.uses[ROWS]).isBetween(5, 6);
+  }
+
+  @Test void rowsThatNeverArriveAreNotLeased() {
     Run run = new Run(2, 12);
     run.transfersFail = true;
 
