@@ -253,10 +253,16 @@ public final class FeatureStatistics implements FeatureMoments, Serializable {
   /** Returns a copy of this width in which feature j has the given position, unless negative. */
   public FeatureStatistics renumbered(IntUnaryOperator position, int width) {
     FeatureStatistics copy = new FeatureStatistics(width);
+    copyTo(copy, 0, counts.length, position);
+    return copy;
+  }
+
+  /** Copies the rows' totals and a range of the features, except those with a negative position. */
+  public void copyTo(FeatureStatistics copy, int from, int to, IntUnaryOperator position) {
     copy.numRows = numRows;
     copy.weightSum = weightSum;
     copy.squaredWeightSum = squaredWeightSum;
-    for (int j = 0; j < counts.length; j++) {
+    for (int j = from; j < to; j++) {
       int k = position.applyAsInt(j);
       if (k < 0) {
         continue;
@@ -269,7 +275,6 @@ public final class FeatureStatistics implements FeatureMoments, Serializable {
       copy.maxima[k] = maxima[j];
       copy.copyZeros(this, j, k);
     }
-    return copy;
   }
 
   private void copyZeros(FeatureStatistics source, int from, int to) {

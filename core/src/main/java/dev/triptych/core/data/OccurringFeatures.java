@@ -1,6 +1,7 @@
 package dev.triptych.core.data;
 
 import java.io.Serializable;
+import java.util.Arrays;
 
 /** The statistics of only those features that some rows store. A plain class, for Kryo. */
 public final class OccurringFeatures implements Serializable {
@@ -19,6 +20,24 @@ public final class OccurringFeatures implements Serializable {
   public OccurringFeatures merge(OccurringFeatures other) {
     FeatureHistogram union = histogram.merge(other.histogram);
     return new OccurringFeatures(union, over(union.features()).merge(other.over(union.features())));
+  }
+
+  /** Returns the statistics of the features from {@code first} to before {@code end}. */
+  public OccurringFeatures slice(int first, int end) {
+    int from = positionFrom(first);
+    int to = positionFrom(end);
+    FeatureStatistics part = new FeatureStatistics(to - from);
+    statistics.copyTo(part, from, to, k -> k - from);
+    return new OccurringFeatures(
+        new FeatureHistogram(
+            Arrays.copyOfRange(features(), from, to),
+            Arrays.copyOfRange(histogram.counts(), from, to)),
+        part);
+  }
+
+  private int positionFrom(int feature) {
+    int found = Arrays.binarySearch(features(), feature);
+    return found < 0 ? -found - 1 : found;
   }
 
   private FeatureStatistics over(int[] all) {

@@ -14,7 +14,7 @@ final class Share {
   final double stepsPerPass;
   private final long seed;
   long numSteps;
- private double waived;
+  private double waived;
 
   /** The position in the mini-batches of one chunk. */
   final class Cursor {
@@ -83,7 +83,9 @@ final class Share {
     }
   }
 
-  double passes() { return numSteps / stepsPerPass + waived; }
+  double passes() {
+    return numSteps / stepsPerPass + waived;
+  }
 
   /** Counts at least this many passes as done. */
   void waiveUpTo(double least) {

@@ -171,7 +171,8 @@ public final class WorkScheduler {
 
   private Lease next(Member worker, long step) {
     members.forEach(other -> other.share.waiveUpTo(worker.share.passes() - MAX_LAG));
- List<Member> lagging = worker.leases.size() < FIRST_LEASES
+    List<Member> lagging =
+        worker.leases.size() < FIRST_LEASES
             ? List.of()
             : members.stream()
                 .filter(other -> lag(other, worker) > TOLERATED_LAG)

@@ -210,7 +210,8 @@ class WorkSchedulerTest {
     assertThat(run.uses[ROWS]).isBetween(5, 6);
   }
 
-  @Test void rowsThatNeverArriveAreNotLeased() {
+  @Test
+  void rowsThatNeverArriveAreNotLeased() {
     Run run = new Run(2, 12);
     run.transfersFail = true;
 

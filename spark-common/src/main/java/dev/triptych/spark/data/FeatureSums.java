@@ -2,9 +2,7 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureHistogram;
-import dev.triptych.core.data.FeatureIndex;
 import dev.triptych.core.data.FeatureStatistics;
-import dev.triptych.core.data.OccurringFeatures;
 import java.util.Iterator;
 import org.roaringbitmap.RoaringBitmap;
 
@@ -62,22 +60,6 @@ final class FeatureSums {
           return features;
         },
         numFeatures / Byte.SIZE);
-  }
-
-  /** Each worker counts its features, and then reads its rows again for their statistics. */
-  static OccurringFeatures occurring(WorkerBlocks data, int numFeatures, long numStored) {
-    long perWorker = Math.min(numFeatures, numStored / data.layout.groups().length);
-    return data.summarizeWorkers(
-        rows -> {
-          FeatureHistogram own = FeatureHistogram.of(rows.iterator(), numFeatures);
-          FeatureIndex index = new FeatureIndex(own.features());
-          int width = own.features().length;
-          HeapLimit.check("computing feature statistics", width, 2.0 * STATISTICS_BYTES * width);
-          return new OccurringFeatures(
-              own, statistics(rows.map(index::renumber).iterator(), width));
-        },
-        OccurringFeatures::merge,
-        STATISTICS_BYTES * perWorker);
   }
 
   static void checkHeap(WorkerBlocks data, int numFeatures) {

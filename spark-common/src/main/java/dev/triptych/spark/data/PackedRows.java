@@ -141,7 +141,7 @@ public final class PackedRows implements AutoCloseable {
   /** Computes the statistics of the features that occur; a Spark job. */
   public OccurringFeatures occurring(int numFeatures) {
     return ReadFailure.unwrapped(
-        () -> FeatureSums.occurring(grouped(parallelism()), numFeatures, index.numEntries()));
+        () -> OccurringStatistics.of(grouped(parallelism()), numFeatures, index.numEntries()));
   }
 
   /**
