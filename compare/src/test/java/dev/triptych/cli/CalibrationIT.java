@@ -128,6 +128,18 @@ class CalibrationIT {
                     "sync-tree", new Correction(87.9, 1, 0, 0.253))));
   }
 
+  @Test
+  void theFirstFileWithReplicasKeepsItsCalibration() {
+    assertThat(CostsFile.read(Path.of("src/test/resources/costs-3/costs.yaml")).calibration())
+        .isEqualTo(
+            new Calibration(
+                220_001,
+                Map.of(
+                    "async-replicas", new Correction(12, 1, 0, 0),
+                    "gossip-replicas", new Correction(3.98, 1, 0, 0),
+                    "sync-all-reduce-replicas", new Correction(4.75, 1, 0.0288, 0))));
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
