@@ -3,16 +3,22 @@ package dev.triptych.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.triptych.cli.measure.Measurement;
 import dev.triptych.core.training.LinkBytes;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.virtual.Costs;
+import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,6 +71,35 @@ class SimulatedPlansIT {
       assertThat(counter(actual, LinkBytes.TOTAL))
           .isGreaterThanOrEqualTo(actual.get("bytesSent").asLong());
     }
+  }
+
+  /** Synchronous tasks also send weights to the driver for validation, which must not count. */
+  @Test
+  @Tag("drill")
+  @Tag("extended")
+  void simulatedTrafficIsThatBetweenRealExecutors() throws IOException {
+    String options = CLICKS + "--problem fm --model-replicas 2 --seeds 1 --best-effort-only";
+    Path real = folder.resolve("real");
+    try (SparkSession spark =
+        SparkSessions.localCluster(Map.of("spark.triptych.linkGbps", "1e-5"))) {
+      await().atMost(Duration.ofSeconds(90)).until(() -> TaskSlots.now(spark.sparkContext()) == 2);
+      Comparison.run(spark, options.strip()).save(real);
+    }
+    Path simulated = run("simulate --no-calibrate --conf spark.triptych.linkGbps=1e-5" + options);
+
+    assertThat(CommandLineRun.run(real, "async").get("plan").toString())
+        .contains("with backups in the executors");
+    for (String mode : List.of("sync", "async", "gossip")) {
+      assertThat(bytesPerEpoch(CommandLineRun.run(simulated, mode)))
+          .as(mode)
+          .isCloseTo(bytesPerEpoch(CommandLineRun.run(real, mode)), withinPercentage(20));
+    }
+  }
+
+  private static double bytesPerEpoch(JsonNode run) {
+    JsonNode trace = run.get("trace");
+    return (double) counter(run, LinkBytes.TOTAL)
+        / trace.get(trace.size() - 1).get("epochs").asDouble();
   }
 
   @Test

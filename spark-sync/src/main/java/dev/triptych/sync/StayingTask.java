@@ -90,7 +90,10 @@ record StayingTask(
             numTasks,
             task,
             plan.maxWait(),
-            handler -> Endpoint.open("all-reduce of run " + runId, 1, handler).metered())) {
+            // The driver gets only reports, and weights to validate or to save.
+            handler ->
+                Endpoint.open("all-reduce of run " + runId, 1, handler)
+                    .metered(peer -> !peer.equals(driver.driver())))) {
       try {
         ring.connect(Rendezvous.join(driver, ring.endpoint(), new int[] {task}, 0, run.maxWait()));
         program.train(this, workers, ring, result);

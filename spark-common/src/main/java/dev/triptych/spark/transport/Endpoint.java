@@ -16,6 +16,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.spark.SecurityManager;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkEnv;
@@ -63,7 +64,7 @@ public final class Endpoint implements AutoCloseable {
   private final Future<?> timeouts;
   private final LongAdder bytesSent;
   private final LongAdder bytesReceived;
-  private volatile boolean isMetered;
+  private volatile Predicate<Address> isMetered = peer -> false;
   private volatile boolean closed;
 
   private Endpoint(
@@ -116,7 +117,12 @@ public final class Endpoint implements AutoCloseable {
    * Marks the calls of this endpoint as training traffic for the {@link LinkMeter}, and returns it.
    */
   public Endpoint metered() {
-    isMetered = true;
+    return metered(peer -> true);
+  }
+
+  /** The same for the calls to some peers only. */
+  public Endpoint metered(Predicate<Address> peers) {
+    isMetered = peers;
     return this;
   }
 
@@ -268,7 +274,7 @@ public final class Endpoint implements AutoCloseable {
             (response, failure) -> {
               if (failure != null) {
                 call.forget();
-              } else if (isMetered) {
+              } else if (isMetered.test(peer)) {
                 LinkMeter.call(peer, call.numSent(), call.numReceived());
               }
               outstanding.remove(call);
