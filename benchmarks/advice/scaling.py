@@ -14,7 +14,7 @@ import clusters
 CLICKS = "--data synthetic:clicklog,rows=100000,nonzeros=20,test=0"
 PROBLEMS = {
     "linear": f"{CLICKS},features=100000 --lambda 1e-4 --target 0.38",
-    "fm": f"{CLICKS},features=20000 --problem fm --target loss:0.345",
+    "fm": f"{CLICKS},features=20000 --problem fm --target loss=0.345",
 }
 HOSTS = [2, 4, 8]
 # The network must be the limit, because all hosts share the cores of one machine.
@@ -24,6 +24,9 @@ TOLERATED_MEDIAN_SECONDS = 1.4
 
 
 class Cost(NamedTuple):
+    """The seconds are until the target, or of the whole run if it missed that."""
+
+    reached: bool
     seconds: float
     epochs: float
     megabytes_per_epoch: float
@@ -36,17 +39,17 @@ def _costs(folder: Path) -> dict[str, Cost]:
         run = file["runs"][entry["run"]]
         epochs = run["trace"][-1]["epochs"]
         megabytes = run["counters"]["crossExecutorBytes"] / 1e6
-        costs[run["mode"]] = Cost(entry.get("seconds", math.inf), epochs, megabytes / epochs)
+        costs[run["mode"]] = Cost("seconds" in entry, entry.get("seconds", run["trainSeconds"]), epochs, megabytes / epochs)
     return costs
 
 
 def _factor(one: float, other: float) -> float:
-    return max(one / other, other / one) if math.isfinite(one + other) else math.inf
+    return max(one / other, other / one)
 
 
 def _options(problem: str, hosts: int) -> list[str]:
-    fixed = f"--seeds 1 --no-control --best-effort-only --no-weights --conf spark.triptych.linkGbps={GBPS}"
-    return f"{PROBLEMS[problem]} --model-replicas {hosts} {fixed}".split()
+    once = "--seeds 1 --no-control --best-effort-only --no-weights"
+    return f"{PROBLEMS[problem]} --model-replicas {hosts} {once}".split()
 
 
 def benchmark(out: Path) -> bool:
@@ -70,14 +73,16 @@ def benchmark(out: Path) -> bool:
     }
     with clusters.start("local") as cluster:
         cluster.commands(steps, out / "scaling-simulated.log")
-    print("problem,hosts,mode", *(f"{kind}_{field}" for field in Cost._fields for kind in ("real", "simulated")), sep=",")
+    columns = [f"{kind}_{field}" for field in Cost._fields for kind in ("real", "simulated")]
+    print("problem,hosts,mode", *columns, sep=",")
     of_bytes, of_seconds = [], []
     for case in cases:
         simulated = _costs(folder("simulated", *case))
         for mode, real in _costs(folder("real", *case)).items():
             print(*case, mode, *(f"{value:.3g}" for pair in zip(real, simulated[mode]) for value in pair), sep=",")
             of_bytes.append(_factor(real.megabytes_per_epoch, simulated[mode].megabytes_per_epoch))
-            of_seconds.append(_factor(real.seconds, simulated[mode].seconds))
+            is_same_end = real.reached == simulated[mode].reached
+            of_seconds.append(_factor(real.seconds, simulated[mode].seconds) if is_same_end else math.inf)
     for name, factors in {"bytes": of_bytes, "times": of_seconds}.items():
         print(f"error factors of {name}: median {median(factors):.2f}, max {max(factors):.2f}", file=sys.stderr)
     return max(of_bytes) <= TOLERATED_BYTES and median(of_seconds) <= TOLERATED_MEDIAN_SECONDS
