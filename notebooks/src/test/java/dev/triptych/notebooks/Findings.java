@@ -297,11 +297,11 @@ final class Findings {
               }
             }),
         inTable(
-            "on day 8 it is within 0.01 of the half-life",
+            "on day 8 it is ahead of the half-life",
             losses,
             table ->
                 assertThat(loss(table, "estimated drift", 8))
-                    .isCloseTo(loss(table, "half-life 1", 8), within(0.01))),
+                    .isLessThan(loss(table, "half-life 1", 8))),
         inTable(
             "the loss rises by more than 0.1 from day 2 to day 8",
             losses,

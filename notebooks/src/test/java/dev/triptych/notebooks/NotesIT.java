@@ -45,7 +45,11 @@ class NotesIT {
   @BeforeAll
   static void open() throws Exception {
     Path classes = NoteRunner.classesFolder();
-    spark = SparkSessions.local2(Map.of("spark.repl.class.outputDir", classes.toString()));
+    // Zeppelin's Spark interpreter sets FAIR scheduling.
+    spark =
+        SparkSessions.local2(
+            Map.of(
+                "spark.repl.class.outputDir", classes.toString(), "spark.scheduler.mode", "FAIR"));
     runner = new NoteRunner(spark, classes);
     shell = runner.open();
   }
