@@ -39,7 +39,8 @@ def _costs(folder: Path) -> dict[str, Cost]:
         run = file["runs"][entry["run"]]
         epochs = run["trace"][-1]["epochs"]
         megabytes = run["counters"]["crossExecutorBytes"] / 1e6
-        costs[run["mode"]] = Cost("seconds" in entry, entry.get("seconds", run["trainSeconds"]), epochs, megabytes / epochs)
+        seconds = entry.get("seconds", run["trainSeconds"])
+        costs[run["mode"]] = Cost("seconds" in entry, seconds, epochs, megabytes / epochs)
     return costs
 
 
