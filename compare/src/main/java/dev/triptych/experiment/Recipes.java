@@ -55,7 +55,9 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
   /** Returns how to train a complete model with the plan of a run. */
   Recipe of(Variant variant, TrainingRun run) {
     Map<String, String> options = optionsOf(variant);
-    if (!run.hasReplicas()) {
+    if (run.hasReplicas()) {
+      options.replace("--model-replicas", "--model-replicas " + experiment.run().workers());
+    } else {
       options.remove("--model-replicas");
     }
     boolean alternates = problem.alternates(variant);

@@ -103,6 +103,20 @@ class SimulatedPlansIT {
   }
 
   @Test
+  @Tag("drill")
+  @Tag("secondary")
+  void adviceForFewerReplicasHasTheirNumberInItsCommands() {
+    CommandLineRun run =
+        CommandLineRun.of(
+            ("advise --no-calibrate --modes async --model-replicas 8 --network 1Mbit,1ms" + CLICKS)
+                .split(" +"));
+
+    assertThat(run.out())
+        .as(run.err())
+        .contains("2 workers are faster than 8", "--model-replicas 2", "numReplicas=2");
+  }
+
+  @Test
   void aSlowLinkMovesTheServersToTheExecutors() throws IOException {
     String command =
         "simulate --no-calibrate --modes async --model-replicas 4 --epochs 3 --network 0.1Mbit,0ms"
