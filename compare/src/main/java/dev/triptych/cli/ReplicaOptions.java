@@ -42,6 +42,8 @@ final class ReplicaOptions {
   @Nullable ReplicaRequest request(CommandLine command, @Nullable String obstacle) {
     String other =
         OF_WORKERS.stream()
+            // Once there are replicas, a straggler is one of them.
+            .filter(option -> count == null || !option.equals("--slow-worker"))
             .filter(option -> CommandText.isSet(command, option))
             .findFirst()
             .orElse(obstacle);

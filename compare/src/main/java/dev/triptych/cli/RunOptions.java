@@ -284,7 +284,7 @@ final class RunOptions {
               && (moves || Integer.parseInt(slow.group(1)) < workers)
               && Double.parseDouble(slow.group(2)) >= 1,
           "--slow-worker: expected WORKER:FACTORx with a worker below %d and a factor of at least"
-              + " 1, such as %d:10x, got \"%s\"; --workers sets their number",
+              + " 1, such as %d:10x, got \"%s\"; --workers or --model-replicas sets their number",
           workers,
           workers - 1,
           text);

@@ -189,7 +189,7 @@ final class TrainingOptions {
     }
     ReplicaRequest asked =
         replicas.request(spec.commandLine(), obstacleToReplicas(simulated != null));
-    if (simulated != null && replicas.count != null) {
+    if (replicas.count != null && (simulated != null || isSet("--slow-worker"))) {
       run.workers = replicas.count;
     }
     CommandText text = new CommandText(spec, conf);
