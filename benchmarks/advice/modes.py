@@ -1,11 +1,10 @@
-"""Times every mode on five models under three conditions, and tests the advice and the simulator there."""
+"""Times every mode on five models and four test hosts, and tests the advice and the simulator there."""
 
 from __future__ import annotations
 
 import importlib
 import json
 import math
-import re
 import sys
 from collections.abc import Iterable, Iterator
 from itertools import combinations, product
@@ -17,22 +16,23 @@ from typing import Any
 import clusters
 
 MODES = ["sync", "async", "gossip"]
+DOCUMENTS = 100_000
+# The penalties are 1 / rows. They and the ranks make a run last about a second or more.
 PROBLEMS = {
-    "Linear": "--data synthetic:clicklog,rows=200000,features=20000,nonzeros=30,test=0",
-    "Text": "--data {text} --lambda 1e-4 --validation 0.2",
-    "FM": "--problem fm --data synthetic:interactions,rows=100000,test=0",
-    "Matrix factorization": "--problem mf --data synthetic:ratings,rows=200000,users=2000,items=1000",
-    "MLP": "--problem mlp --layers 784,32,10 --data mnist",
+    "Linear": f"--problem softmax --data mnist --lambda {1 / 60_000}",
+    "Text": f"--data {{text}} --lambda {1 / DOCUMENTS}",
+    "FM": "--problem fm --factors 200 --data covtype20k --snapshots 10",
+    "Matrix factorization": "--problem mf --factors 64 --data ml_latest_small --snapshots 10",
+    "MLP": "--problem mlp --layers 784,32,10 --data mnist --snapshots 10",
 }
 FAST, SLOW, STRAGGLER = "Fast network", "Slow network", "Straggler"
 CONDITIONS = [FAST, SLOW, STRAGGLER]
-BITS_PER_SECOND = 100e6
-LATENCY_SECONDS = 0.005
-SIMULATED_NETWORKS = {SLOW: "100Mbit,5ms", STRAGGLER: "1000Gbit,0ms"}
-NUM_WORKERS = 2
-BUDGET = "120s"
+BITS_PER_SECOND = {FAST: 1e9, SLOW: 100e6}
+SIMULATED_NETWORKS = {SLOW: ["--network", "100Mbit,0.1ms"], STRAGGLER: []}
+NUM_HOSTS = 4
+BUDGET = "6m"
 # Compiles Spark's own code, which would otherwise take most of the first comparison's budget.
-WARM_UP = "train --mode async --epochs 1 --no-weights --workers 2 --data"
+WARM_UP = "compare --problem fm --data a9a --epochs 3 --no-weights"
 FIRST_SEED, NEW_SEED = 1, 101
 TOLERATED_RATIO = 1.15
 TOLERATED_ERROR = 1.4
@@ -48,14 +48,14 @@ def _text(out: Path) -> Path:
     if not folder.exists():
         folder.mkdir()
         sys.path.insert(0, str(clusters.HOME / "benchmarks" / "scale"))
-        importlib.import_module("problems").text(folder, FIRST_SEED)
+        importlib.import_module("problems").text(folder, FIRST_SEED, DOCUMENTS)
     return folder
 
 
 def _options(out: Path, problem: str, condition: str, seed: int) -> list[str]:
     words = [word.format(text=_text(out)) for word in PROBLEMS[problem].split()]
-    slowed = ["--slow-worker", "1:5x"] if condition == STRAGGLER else []
-    return [*words, *slowed, "--no-control", "--workers", str(NUM_WORKERS), "--seed", str(seed)]
+    slowed = ["--slow-worker", f"{NUM_HOSTS - 1}:5x"] if condition == STRAGGLER else []
+    return [*words, *slowed, "--no-control", "--model-replicas", str(NUM_HOSTS), "--seed", str(seed)]
 
 
 def _compare(out: Path, problems: list[str], seeds: list[int]) -> None:
@@ -69,9 +69,9 @@ def _compare(out: Path, problems: list[str], seeds: list[int]) -> None:
         }
         if not clusters.unfinished(steps):
             continue
-        hosts = clusters.on_hosts(BITS_PER_SECOND, LATENCY_SECONDS, NUM_WORKERS, "2g")
-        with hosts if SLOW in conditions else clusters.start("local-cluster") as cluster, TemporaryDirectory() as tmp:
-            first = {Path(tmp, "warm-up"): [*WARM_UP.split(), str(_text(out))]}
+        hosts = clusters.on_hosts(BITS_PER_SECOND[conditions[0]], None, NUM_HOSTS, "2g")
+        with hosts as cluster, TemporaryDirectory() as tmp:
+            first = {Path(tmp, "warm-up"): WARM_UP.split()}
             cluster.commands({**first, **steps}, _folder(out, "all", conditions[0], "log"))
 
 
@@ -89,10 +89,13 @@ def _seconds(contest: Any) -> dict[str, float]:
 def _cell(contest: Any, file: Any, mode: str) -> str:
     entry = next((each for each in contest["entries"] if each["label"] == mode), None)
     if entry is None:
-        return "not run"
+        return "no finished run"
     if "seconds" not in entry:
-        return f"not in {file['runs'][entry['run']]['trainSeconds']:.2g}"
-    return f"{entry['seconds']:#.2g}".rstrip(".") if entry["seconds"] < 10 else f"{entry['seconds']:.0f}"
+        return f"not in {file['runs'][entry['run']]['trainSeconds']:.2g} s"
+    seconds = f"{entry['seconds']:#.2g}".rstrip(".") if entry["seconds"] < 10 else f"{entry['seconds']:.0f}"
+    table = file["verdict"]["table"]
+    cells = next(row["cells"] for row in table["rows"] if row["label"] == mode)
+    return f"{seconds} s, {cells[table['columns'].index('Between executors')]['text']}"
 
 
 def table(out: Path, problems: list[str]) -> bool:
@@ -144,16 +147,14 @@ def simulation(out: Path, problems: list[str]) -> bool:
     for problem in problems:
         measured = _folder(out, problem, FAST, FIRST_SEED) / "costs.yaml"
         if measured.exists():
-            # The executors of local-cluster share a host, unlike those on the slow network.
-            costs[problem] = measured.with_name("costs-of-two-hosts.yaml")
-            costs[problem].write_text(re.sub(r"workersPerHost: \d+", "workersPerHost: 1", measured.read_text()))
+            costs[problem] = measured
         else:
             print(f"{problem}: skipped, because compare had no time to write costs.yaml", file=sys.stderr)
     cells = list(product(costs, SIMULATED_NETWORKS))
     steps = {
         _folder(out, problem, condition, "simulated"): [
             *("simulate", *_options(out, problem, condition, FIRST_SEED)),
-            *("--costs", str(costs[problem]), "--network", SIMULATED_NETWORKS[condition]),
+            *("--costs", str(costs[problem]), *SIMULATED_NETWORKS[condition]),
         ]
         for problem, condition in cells
     }

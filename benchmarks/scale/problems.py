@@ -244,9 +244,9 @@ def movielens(folder: Path, seed: int) -> Problem:
     return _recommender(folder, seed, table[table.item.isin(table.item.iloc[:num_rows])], num_rows, {})
 
 
-def text(folder: Path, seed: int) -> Problem:
-    """10,000 documents of 25 words as TF-IDF, of which 15% are about one of two topics."""
-    random, total, length, width = np.random.default_rng(seed), 14_000, 25, 1 << 17
+def text(folder: Path, seed: int, rows: int = 10_000) -> Problem:
+    """Documents of 25 words as TF-IDF, of which 15% are about one of two topics."""
+    random, total, length, width = np.random.default_rng(seed), rows + 4_000, 25, 1 << 17
 
     def zipf(size: int, exponent: float) -> Any:
         weights = np.arange(1, size + 1) ** -exponent
@@ -259,13 +259,13 @@ def text(folder: Path, seed: int) -> Problem:
     counts.sum_duplicates()
     x = sp.csr_matrix(counts @ sp.diags(np.log((total + 1) / (counts.getnnz(axis=0) + 1))))
     x.sort_indices()
-    _write_vectors(x[:10_000], y[:10_000], folder)
+    _write_vectors(x[:rows], y[:rows], folder)
     return Problem(
         "classification.LogisticRegression",
         {"regParam": 0.01},
         "error",
-        lambda scores: float(np.mean((scores > 0) != y[10_000:])),
-        lambda model: x[10_000:] @ model.coefficients.toArray() + model.intercept,
+        lambda scores: float(np.mean((scores > 0) != y[rows:])),
+        lambda model: x[rows:] @ model.coefficients.toArray() + model.intercept,
     )
 
 
