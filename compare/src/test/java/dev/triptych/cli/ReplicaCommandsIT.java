@@ -54,6 +54,20 @@ class ReplicaCommandsIT {
 
   @Test
   @Tag("drill")
+  void aStragglerIsOneOfTheGivenReplicas() throws IOException {
+    String train = "train --mode async --epochs 4 --model-replicas 2 " + CLICKS;
+    assertThat(run(train + "--slow-worker 2:5x").err()).contains("a worker below 2");
+
+    succeed(train + "--slow-worker 1:5x --out " + folder + "/out");
+
+    JsonNode run = CommandLineRun.run(folder.resolve("out"), "async");
+    assertThat(run.get("settings").has(LocalSteps.CORES)).isTrue();
+    assertThat(run.get("workers")).hasSize(2);
+    assertThat(run.get("slowdown").toString()).contains("5");
+  }
+
+  @Test
+  @Tag("drill")
   void trainPlansReplicasOnManySlotsUnlessAnOptionRefersToWorkers() {
     String explain = "train --explain --master local[8] --mode async ";
     assertThat(succeed(explain + CLICKS)).contains("Replicas:    2", "Traffic:");
