@@ -1,7 +1,5 @@
 package dev.triptych.cli;
 
-import static dev.triptych.core.InvalidInputException.require;
-
 import dev.triptych.cli.output.Location;
 import dev.triptych.cli.output.PredictionWriter;
 import dev.triptych.cli.output.SavedPipeline;
@@ -65,14 +63,11 @@ final class PredictCommand extends Subcommand {
   @Override
   public Integer call() throws IOException {
     ReadOptions reading = reader.values();
-    require(
-        !out.matches("(?i).*\\.(tsv|txt|jsonl?|xlsx?|orc|gz|libsvm)"),
-        "--out: expected a .csv file or a Parquet folder, got %s",
-        out);
+
+    Location target = PredictionWriter.target(out, spark.settings.conf());
     SavedPipeline saved =
         SavedPipeline.find(Location.of("--model", model, spark.settings.conf()), mode);
-    Location target = Location.of("--out", out, spark.settings.conf());
-    target.requireNew();
+
     try (SparkSession session = spark.open(null)) {
       SharedFolderCheck.run(session.sparkContext(), target.parent(), MAX_WAIT);
       InputNotes notes = new InputNotes();

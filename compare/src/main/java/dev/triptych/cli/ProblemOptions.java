@@ -57,7 +57,7 @@ final class ProblemOptions {
       description =
           "logistic, linear, hinge, squared-hinge, smooth-hinge, huber, poisson, softmax,"
               + " fm and fm-regression (factorization machine), mf (matrix factorization of"
-              + " ratings), mlp (multilayer perceptron), or class:NAME for a custom Loss or Model"
+              + " ratings or events), mlp (multilayer perceptron), or class:NAME for a custom Loss or Model"
               + " on the class path (default: ${DEFAULT-VALUE}).")
   String problem = "logistic";
 
@@ -238,6 +238,7 @@ final class ProblemOptions {
         reader.values(),
         table.columns(labelColumn),
         table.holdoutShare,
+        table.feedback == null ? null : (Boolean) table.feedback.equals("implicit"),
         classWeights,
         scale,
         features,

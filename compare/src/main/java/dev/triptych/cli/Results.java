@@ -10,12 +10,15 @@ import dev.triptych.cli.measure.NetworkProbe;
 import dev.triptych.cli.output.ModelFiles;
 import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.cli.output.SparseModelFiles;
+import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.LoadedProblem;
+import dev.triptych.experiment.ProblemSpec;
 import dev.triptych.experiment.ResultSink;
 import dev.triptych.experiment.TimeBudget;
 import dev.triptych.ml.training.ConvergencePolicy;
@@ -26,6 +29,8 @@ import dev.triptych.report.RunsFile;
 import dev.triptych.report.Verdict;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -228,16 +233,18 @@ final class Results implements ResultSink {
     Verdict verdict = Verdict.of(file);
     if (experiment.compares()) {
       verdict.lines().forEach(console::println);
-      if (experiment.problem().test() != null || experiment.problem().holdoutShare() != null) {
+      ProblemSpec spec = experiment.problem();
+      if (problem.facts().testRows() != null
+          && (spec.test() != null || spec.holdoutShare() != null || problem.ranksItems())) {
+        Map<Metric, Double> popular = problem.ranksItems() ? problem.constantMetrics() : Map.of();
         console.println();
         kept.forEach(
-            (label, position) ->
-                console.println(
-                    label
-                        + ": "
-                        + Scorecard.of(file.runs().get(position).finalTestMetrics(), Map.of())
-                            .text()
-                        + " on the test set"));
+            (label, position) -> {
+              String scores =
+                  Scorecard.of(file.runs().get(position).finalTestMetrics(), popular).text();
+              console.println(
+                  label + ": " + (scores.isEmpty() ? "no metrics" : scores) + " on the test set");
+            });
       }
     } else {
       for (RunsFile.Run run : file.runs()) {
@@ -246,7 +253,7 @@ final class Results implements ResultSink {
         String warning = scores.warning();
         if (warning != null && !run.diverged()) {
           console.flush();
-          complain("warning: " + warning);
+          complain("warning: " + warning + remedy());
         }
       }
     }
@@ -255,6 +262,18 @@ final class Results implements ResultSink {
       console.println("Report: " + out.shown(ReportFiles.REPORT_HTML));
     }
     verdict.commandLines().forEach(console::println);
+  }
+
+  /** Names a stronger penalty if a linear model has few rows per feature. */
+  private String remedy() {
+    RunsFile.Data data = problem.facts();
+    if (!ModelFamily.of(problem.objective().model()).has(ModelFamily.Trait.CONVEX)
+        || data.rows() > 10L * data.features()) {
+      return "";
+    }
+    double lambda = 10 * Math.max(problem.objective().lambda(), 1.0 / (double) data.rows());
+    return "; rare categories or features may overfit it, so try --lambda "
+        + new BigDecimal(lambda, new MathContext(1)).stripTrailingZeros().toPlainString();
   }
 
   /** Such as {@code sync: objective 0.3245 after 0.35 s; accuracy 0.85 on the test set}. */

@@ -2,6 +2,7 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.Suggestion;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.table.ColumnOptions;
@@ -74,9 +75,17 @@ final class TableOptions {
   @Nullable String item;
 
   @Option(
+      names = "--feedback",
+      paramLabel = "KIND",
+      description =
+          "mf: explicit for ratings, implicit for plays, clicks or purchases (default: implicit if the ratings are absent or constant).")
+  @Nullable String feedback;
+
+  @Option(
       names = "--holdout",
       paramLabel = "SHARE",
-      description = "Hold out a random share of the rows, such as 0.2, as the test set.")
+      description =
+          "Hold out a random share of the rows, such as 0.2, as the test set (default: none; 0.2 for mf, which also takes 0).")
   @Nullable Double holdoutShare;
 
   /** Rejects options that do not apply to the problem. */
@@ -93,7 +102,11 @@ final class TableOptions {
         "--exposure-column: applies only to --problem poisson");
     require(!isRatings || text.isEmpty(), "--text-columns: not supported for --problem mf");
     ColumnOptions unusedColumns = columns(null);
-    Holdout unusedHoldout = holdout(0);
+    if (feedback != null) {
+      require(isRatings, "--feedback: applies only to --problem mf");
+      Suggestion.requireOneOf("--feedback", feedback, List.of("explicit", "implicit"));
+    }
+    Holdout unusedHoldout = isRatings && Double.valueOf(0).equals(holdoutShare) ? null : holdout(0);
   }
 
   ColumnOptions columns(@Nullable String label) {

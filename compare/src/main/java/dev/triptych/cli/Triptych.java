@@ -28,6 +28,7 @@ import picocli.CommandLine.ParseResult;
       CompareCommand.class,
       TrainCommand.class,
       PredictCommand.class,
+      RecommendCommand.class,
       MeasureCommand.class,
       SimulateCommand.class,
       AdviseCommand.class,

@@ -251,8 +251,8 @@ public final class ComparedEstimator {
     Request request = new Requests(experiment, problem.generalization()).ofLayout(workers);
     QualityTarget target = experiment.run().qualityTarget();
     require(
-        target == null || !ModelFamily.of(objective.model()).has(ModelFamily.Trait.NO_VALIDATION),
-        "--target %s: this model has no held-out loss; name an objective, or no target",
+        target == null || !ModelFamily.of(objective.model()).has(ModelFamily.Trait.RANKS_ITEMS),
+        "--target %s: implicit feedback takes no such target; name an objective, or no target",
         target);
     experiment.checkTarget(objective.model().labelKind(), name());
     RatingProblem ratings =

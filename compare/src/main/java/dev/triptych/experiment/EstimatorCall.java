@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Transport;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Phase;
@@ -174,11 +175,21 @@ record EstimatorCall(
       case "poisson" -> "GeneralizedLinearRegression(..., family=\"poisson\"";
       case ModelSpec.MACHINE -> "FMClassifier(..., factorSize=" + model.factors();
       case ModelSpec.MACHINE_REGRESSION -> "FMRegressor(..., factorSize=" + model.factors();
-      case ModelSpec.RATINGS ->
-          (problem.ratings() == null ? "ALS(rank=" : "ALS(..., rank=") + model.factors();
+      case ModelSpec.RATINGS -> als(model.factors());
       case ModelSpec.NETWORK -> "MultilayerPerceptronClassifier(..., layers=" + model.layers();
       default -> null;
     };
+  }
+
+  private String als(int rank) {
+    if (problem.objective().model() instanceof ItemFactors items && problem.ranksItems()) {
+      return "ALS(..., implicitPrefs=True, alpha=%s, regParam=%s, rank=%d"
+          .formatted(
+              Recipes.plain(items.loss().alpha()),
+              Recipes.plain(items.loss().decay().ofFactors()),
+              rank);
+    }
+    return (problem.ratings() == null ? "ALS(rank=" : "ALS(..., rank=") + rank;
   }
 
   private static String literal(Object value) {

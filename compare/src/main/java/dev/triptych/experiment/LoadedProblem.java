@@ -15,7 +15,6 @@ import dev.triptych.ml.TrainingProblem;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.data.LoadedInput;
-import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
@@ -38,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param notes what to tell the user about the input
  * @param problem its facts for {@code runs.json}
  * @param facts the data's facts for {@code runs.json}
- * @param testRatings the test set of {@link TrainingProblem#ratings}, or null
+ * @param log the tables of {@code --problem mf}, or null
  * @param release frees the caches
  */
 public record LoadedProblem(
@@ -47,7 +46,7 @@ public record LoadedProblem(
     InputNotes notes,
     RunsFile.Problem problem,
     RunsFile.Data facts,
-    @Nullable RatingTable testRatings,
+    @Nullable LoadedRatings log,
     Runnable release) {
   /** Describes data for {@code runs.json}. The rows of ratings by user are counted as ratings. */
   static RunsFile.Data facts(
@@ -106,6 +105,11 @@ public record LoadedProblem(
             .isEmpty();
   }
 
+  /** Returns true for implicit feedback, which is judged by its top items. */
+  public boolean ranksItems() {
+    return Metric.of(objective().model()).isRanking();
+  }
+
   /** Returns the users and items of a factorization that steps on single ratings, else null. */
   public @Nullable Ratings ratings() {
     return input.ratings();
@@ -114,8 +118,8 @@ public record LoadedProblem(
   /** Returns the metrics of the best constant on the test set, or none without one; a Spark job. */
   public Map<Metric, Double> constantMetrics() {
     JavaRDD<ExampleBlock> test = data().test();
-    if (testRatings != null) {
-      return Map.of(Metric.RMSE, testRatings.standardDeviation(), Metric.R2, 0.0);
+    if (log != null && log.test() != null) {
+      return log.baseline(log.test());
     } else if (test != null && !input.schema().exposure().isEmpty()) {
       return test.aggregate(new ExposureSums(), LoadedProblem::addCounts, ExposureSums::merge)
           .constantMetrics();

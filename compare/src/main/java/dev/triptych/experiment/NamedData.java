@@ -166,7 +166,7 @@ record NamedData(
    *
    * @throws InvalidInputException if they cannot be had, or the data has no ratings
    */
-  RatingSource openRatings(InputLoader loader) {
+  RatingSource openRatings(InputLoader loader, @Nullable String test) {
     require(
         hasRatings(true),
         "--problem mf: --data %s has no ratings; expected ml_latest_small, synthetic:ratings or a"
@@ -174,14 +174,16 @@ record NamedData(
         data);
     if (generated != null) {
       require(
-          loader.holdout() == null,
-          "--holdout: not for generated data; test=ROWS in the spec sets its test set");
+          loader.holdout() == null && test == null,
+          (test == null ? "--holdout" : "--test")
+              + ": not for generated data; test=ROWS in the spec sets its test set");
       return loader.openRatings(generated.generator(), generated.rows(), generated.testRows());
     }
     return loader.openRatings(
         catalogued == null
             ? DataSource.of(data)
-            : source(progress.fetch(catalogued, "all"), loader));
+            : source(progress.fetch(catalogued, "all"), loader),
+        test == null ? null : testSource(test, loader));
   }
 
   /** F* of a problem on this data, where it is known. */

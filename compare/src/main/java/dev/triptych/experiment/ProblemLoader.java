@@ -74,7 +74,9 @@ record ProblemLoader(
                 problem.columns().label()),
             problem.reading(),
             problem.columns(),
-            problem.holdoutShare() == null ? null : new Holdout(problem.holdoutShare(), run.seed()),
+            problem.holdoutShare() == null || problem.holdoutShare() == 0
+                ? null
+                : new Holdout(problem.holdoutShare(), run.seed()),
             new InputNotes(),
             new LoadPlan(
                 request,
@@ -145,7 +147,8 @@ record ProblemLoader(
         new LoadedInput(data, input.schema(), input.scaling(), null, input.validation()),
         List.of(),
         optimum,
-        Map.of("scale", scaling));
+        Map.of("scale", scaling),
+        null);
   }
 
   private static void requireKnownClasses(LoadedInput input, Model model) {
@@ -161,7 +164,8 @@ record ProblemLoader(
       LoadedInput input,
       List<Decision> earlier,
       @Nullable Double optimum,
-      Map<String, String> found) {
+      Map<String, String> found,
+      @Nullable LoadedRatings ratings) {
     ModelSpec spec = experiment.problem().model();
     TrainingProblem training =
         new TrainingProblem(
@@ -173,7 +177,18 @@ record ProblemLoader(
             earlier,
             false,
             null);
-    return problem(training, input, optimum, found, null, input.data()::unpersist);
+    return problem(
+        training,
+        input,
+        optimum,
+        found,
+        ratings,
+        () -> {
+          input.data().unpersist();
+          if (ratings != null) {
+            ratings.close();
+          }
+        });
   }
 
   LoadedProblem problem(
@@ -181,8 +196,9 @@ record ProblemLoader(
       LoadedInput input,
       @Nullable Double optimum,
       Map<String, String> found,
-      @Nullable RatingTable testRatings,
+      @Nullable LoadedRatings ratings,
       Runnable release) {
+    RatingTable testRatings = ratings == null ? null : ratings.test();
     ProblemSpec problem = experiment.problem();
     ModelSpec spec = problem.model();
     JavaRDD<ExampleBlock> tests = input.data().test();
@@ -191,10 +207,15 @@ record ProblemLoader(
             ? (Long) testRatings.numRatings()
             : tests == null ? null : tests.map(block -> (long) block.numRows()).reduce(Long::sum);
     if (numTestRows != null && !problem.isGenerated()) {
-      boolean isHeldOut = problem.holdoutShare() != null || spec.isRatings();
+      boolean isHeldOut =
+          problem.holdoutShare() != null || (spec.isRatings() && problem.test() == null);
       loader
           .notes()
-          .add("Test set", InputNotes.count(numTestRows, "row") + (isHeldOut ? " held out" : ""));
+          .add(
+              "Test set",
+              InputNotes.count(
+                      numTestRows, ratings != null && ratings.isImplicit() ? "pair" : "row")
+                  + (isHeldOut ? " held out" : ""));
     }
     Map<String, String> details = new LinkedHashMap<>(problem.details());
     details.putAll(found);
@@ -210,7 +231,7 @@ record ProblemLoader(
             optimum),
         LoadedProblem.facts(
             problem.shownName(), input.data(), training.objective().model(), numTestRows, details),
-        testRatings,
+        ratings,
         release);
   }
 

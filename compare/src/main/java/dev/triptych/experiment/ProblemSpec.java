@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param data a catalog name, a path, a table or a generator
  * @param shownName {@code data} without secrets
  * @param validationData the rows that {@code --validation} names, unless it is a share
+ * @param isImplicit whether the ratings of a matrix factorization are implicit feedback
  * @param numClasses of softmax, if the data may lack some
  * @param details the options that change the objective, for {@code runs.json}
  */
@@ -28,6 +29,7 @@ public record ProblemSpec(
     ReadOptions reading,
     ColumnOptions columns,
     @Nullable Double holdoutShare,
+    @Nullable Boolean isImplicit,
     @Nullable String classWeights,
     @Nullable String scale,
     @Nullable Integer numFeatures,

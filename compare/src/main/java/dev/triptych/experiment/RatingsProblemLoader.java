@@ -2,9 +2,12 @@ package dev.triptych.experiment;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.FeedbackPlan;
+import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.ml.EarlierCheckpoints;
 import dev.triptych.ml.RatingProblem;
@@ -13,13 +16,16 @@ import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.RatingSource;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Ratings;
-import dev.triptych.spark.data.SummarizedData;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.spark.SparkContext;
 import org.apache.spark.ml.recommendation.ALS;
+import org.jspecify.annotations.Nullable;
 
 /** Loads {@code --problem mf} for the solver that the planner chooses. */
 record RatingsProblemLoader(ProblemLoader load, Choice<Integer> workers) {
@@ -42,43 +48,134 @@ record RatingsProblemLoader(ProblemLoader load, Choice<Integer> workers) {
   LoadedProblem problem() {
     Experiment experiment = load.experiment();
     ProblemSpec problem = experiment.problem();
-    require(
-        problem.test() == null,
-        "--test: not supported by mf, which holds out a fifth of the ratings (sampled with --seed) or generates test=ROWS");
-    RatingSource source = load.named().openRatings(load.loader());
+    RatingSource source = load.named().openRatings(load.loader(), problem.test());
     double share =
         problem.isGenerated() ? 0 : Objects.requireNonNullElse(problem.holdoutShare(), HELD_OUT);
-    Choice<RatingsPlan.Solver> solver = solver();
-    if (solver.value() == RatingsPlan.Solver.BY_RATING) {
-      return byRating(source, share, solver);
-    }
     RatingSource.Tables tables = source.asTables(experiment.run().seed(), share);
-    RatingTable table = tables.training();
-    Choice<RatingsPlan.Solver> sync =
-        RatingProblem.syncSolver(table, problem.model().factors(), false, spark());
-    if (sync.value() != RatingsPlan.Solver.ALTERNATING && experiment.modes().contains(Mode.SYNC)) {
-      tables.close();
-      return byRating(source, share, new Choice<>(RatingsPlan.Solver.BY_RATING, sync.reason()));
+    RatingTable read = tables.training();
+    FeedbackPlan feedback =
+        FeedbackPlan.of(problem.isImplicit(), read.min(), read.mean(), read.max());
+    LoadedRatings ratings =
+        LoadedRatings.of(load.loader().spark(), source, tables, feedback, load.loader().notes());
+    try {
+      Choice<RatingsPlan.Solver> solver =
+          ratings.isImplicit() ? implicitSolver(ratings) : explicitSolver(ratings, feedback);
+      return solver.value() == RatingsPlan.Solver.BY_RATING
+          ? byRating(source, ratings, share, solver)
+          : grouped(source, ratings, feedback);
+    } catch (InvalidInputException e) {
+      ratings.close();
+      throw e;
     }
-    ALS als = new ALS().setRank(problem.model().factors()).setSeed(experiment.run().seed());
+  }
+
+  private Choice<RatingsPlan.Solver> explicitSolver(LoadedRatings ratings, FeedbackPlan feedback) {
+    if (feedback.looksLikeCounts() && load.experiment().problem().isImplicit() == null) {
+      load.loader()
+          .notes()
+          .warn(
+              String.format(
+                  Locale.ROOT,
+                  "the ratings look like counts (mean %.3g, largest %.0f); to recommend from plays, clicks or purchases, use --feedback implicit",
+                  ratings.training().mean(),
+                  ratings.training().max()));
+    }
+    Choice<RatingsPlan.Solver> solver = solver();
+    String obstacle = obstacleToAlternating(ratings);
+    return obstacle == null || solver.value() == RatingsPlan.Solver.BY_RATING
+        ? solver
+        : new Choice<>(RatingsPlan.Solver.BY_RATING, obstacle);
+  }
+
+  /** Refuses what needs single ratings, or an error on them. */
+  private Choice<RatingsPlan.Solver> implicitSolver(LoadedRatings ratings) {
+    Experiment experiment = load.experiment();
+    String setting =
+        experiment.simulated() != null
+            ? "a simulation"
+            : experiment.run().qualityTarget() != null
+                ? "--target " + experiment.run().qualityTarget()
+                : !experiment.compares() && experiment.problem().hasValidation()
+                    ? "--validation"
+                    : settingOfSingleRatings(Set.of("--lambda"));
+    require(
+        setting == null,
+        "%s: not supported with implicit feedback; omit it, or fit ratings with --feedback explicit",
+        setting);
+    String obstacle = obstacleToAlternating(ratings);
+    require(
+        obstacle == null,
+        "--problem mf: %s in sync mode; add memory, or lower --factors",
+        obstacle);
+    return RatingsPlan.byUser(true);
+  }
+
+  private @Nullable String obstacleToAlternating(LoadedRatings ratings) {
+    Choice<RatingsPlan.Solver> sync =
+        RatingProblem.syncSolver(
+            ratings.training(), load.experiment().problem().model().factors(), false, spark());
+    return sync.value() != RatingsPlan.Solver.ALTERNATING
+            && load.experiment().modes().contains(Mode.SYNC)
+        ? sync.reason()
+        : null;
+  }
+
+  private LoadedProblem grouped(RatingSource source, LoadedRatings loaded, FeedbackPlan feedback) {
+    Experiment experiment = load.experiment();
+    ModelSpec model = experiment.problem().model();
+    RatingTable table = loaded.training();
+    ALS als = new ALS().setRank(model.factors()).setSeed(experiment.run().seed());
+    Generalization generalization = Requests.generalization(experiment);
+    Map<String, String> facts = new LinkedHashMap<>(sizes(table.numUsers(), table.numItems()));
+    if (loaded.isImplicit()) {
+      boolean hasLambda = experiment.arguments().options().containsKey("--lambda");
+      als.setImplicitPrefs(true)
+          .setAlpha(FeedbackPlan.ALPHA)
+          .setRegParam(hasLambda ? model.lambda() : FeedbackPlan.REG_PARAM);
+      generalization =
+          new Generalization(
+              false,
+              false,
+              experiment.mayValidate() ? experiment.problem().validationShare() : (Double) 0.0,
+              null,
+              true,
+              true,
+              null,
+              null);
+      facts.put("feedback", "implicit");
+      load.loader().notes().add("Feedback", feedback.decisions().get(0).value());
+    }
     if (experiment.run().epochs() != null) {
       als.setMaxIter((int) Math.ceil(experiment.run().epochs()));
     }
     RatingProblem ratings =
         new RatingProblem(
-            als, table, RatingsPlan.workers(workers, 0, table.numUsers()), load.request());
-    TrainingProblem training = ratings.problem(Requests.generalization(experiment));
-    SummarizedData rows = training.rows().apply(load.request());
+                als, table, RatingsPlan.workers(workers, 0, table.numUsers()), load.request())
+            .after(loaded.isImplicit() ? feedback.decisions() : List.of());
+    TrainingProblem training = ratings.problem(generalization);
     return load.problem(
         training,
-        new LoadedInput(rows, source.schema(), null, null),
+        new LoadedInput(training.rows().apply(load.request()), source.schema(), null, null),
         null,
-        sizes(table.numUsers(), table.numItems()),
-        tables.test(),
+        facts,
+        loaded,
         () -> {
           ratings.close();
-          tables.close();
+          loaded.close();
         });
+  }
+
+  private @Nullable String settingOfSingleRatings(Set<String> except) {
+    Experiment experiment = load.experiment();
+    return experiment.modes().contains(Mode.MLLIB)
+        ? "mode mllib"
+        : OF_SINGLE_RATINGS.stream()
+            .filter(
+                option ->
+                    experiment.arguments().options().containsKey(option)
+                        && !except.contains(option))
+            .findFirst()
+            .orElse(null);
   }
 
   private SparkContext spark() {
@@ -87,13 +184,7 @@ record RatingsProblemLoader(ProblemLoader load, Choice<Integer> workers) {
 
   private Choice<RatingsPlan.Solver> solver() {
     Experiment experiment = load.experiment();
-    String setting =
-        experiment.modes().contains(Mode.MLLIB)
-            ? "mode mllib"
-            : OF_SINGLE_RATINGS.stream()
-                .filter(experiment.arguments().options()::containsKey)
-                .findFirst()
-                .orElse(null);
+    String setting = settingOfSingleRatings(Set.of());
     String resumed = experiment.async().durability().resumeFrom();
     Requests requests = new Requests(experiment);
     List<Variant> variants = Variant.all(experiment);
@@ -111,7 +202,7 @@ record RatingsProblemLoader(ProblemLoader load, Choice<Integer> workers) {
   }
 
   private LoadedProblem byRating(
-      RatingSource source, double share, Choice<RatingsPlan.Solver> solver) {
+      RatingSource source, LoadedRatings loaded, double share, Choice<RatingsPlan.Solver> solver) {
     Experiment experiment = load.experiment();
     ModelSpec spec = experiment.problem().model();
     LoadedInput input = source.asRows(load.loader().options(), share);
@@ -129,7 +220,8 @@ record RatingsProblemLoader(ProblemLoader load, Choice<Integer> workers) {
         input,
         List.of(RatingsPlan.line(solver)),
         null,
-        sizes(ratings.users().length, ratings.items().length));
+        sizes(ratings.users().length, ratings.items().length),
+        loaded);
   }
 
   /** Adds an option with which another command of {@code mf} also steps on single ratings. */

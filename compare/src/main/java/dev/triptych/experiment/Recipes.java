@@ -116,7 +116,9 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
     options.put("--no-weights", "--no-weights");
     options.put("--aggregation", "--aggregation all-reduce");
     String command = experiment.simulated() == null ? "compare " : "simulate ";
-    return hasSharedData ? "bin/triptych " + command + String.join(" ", options.values()) : null;
+    return hasSharedData && !problem.ranksItems()
+        ? "bin/triptych " + command + String.join(" ", options.values())
+        : null;
   }
 
   /** Returns the user's options without those of comparisons and of other variants. */

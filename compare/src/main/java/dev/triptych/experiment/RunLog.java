@@ -9,6 +9,7 @@ import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
+import dev.triptych.ml.RatingProblem;
 import dev.triptych.ml.training.ReplicaTraining;
 import dev.triptych.peer.MllibEvaluation;
 import dev.triptych.report.Contest;
@@ -21,7 +22,6 @@ import dev.triptych.report.Runs;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.Slowdown;
 import dev.triptych.report.Verdict;
-import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.evaluate.TestMetric;
 import dev.triptych.spark.worker.TaskSlots;
@@ -131,9 +131,7 @@ final class RunLog {
             ? run.withSetting(Question.SETTING, variant.question().optionName())
             : run;
     if (heldOut != RunLimits.HeldOutUse.NONE) {
-      result =
-          result.withSetting(
-              HeldOut.METRIC, Metric.usualFor(problem.objective().model().labelKind()).label);
+      result = result.withSetting(HeldOut.METRIC, Metric.of(problem.objective().model()).label);
     }
     if (metricOfConstant != null && Double.isFinite(metricOfConstant)) {
       result =
@@ -237,13 +235,18 @@ final class RunLog {
     boolean withAll = trained != null;
     double[] weights = run.weights();
     Double metric = run.trace().get(run.trace().size() - 1).testMetric();
-    RatingTable testRatings = problem.testRatings();
+    LoadedRatings log = problem.log();
+    RatingProblem grouped = problem.training().ratings();
     if (trained != null
-        && testRatings != null
+        && grouped != null
+        && log != null
+        && log.test() != null
         && weights != null
         && DivergenceRule.isFinite(weights)) {
-      metric =
-          Objects.requireNonNull(problem.training().ratings()).rmse(trained, weights, testRatings);
+      Map<String, Double> metrics = new LinkedHashMap<>();
+      log.metrics(grouped, trained, weights, log.test())
+          .forEach((name, value) -> metrics.put(name.fieldName, value));
+      return metrics;
     }
     if (metric == null) {
       return Map.of();

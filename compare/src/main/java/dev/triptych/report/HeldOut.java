@@ -1,6 +1,7 @@
 package dev.triptych.report;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
@@ -27,6 +28,9 @@ public final class HeldOut {
 
   /** Of the way from the best loss to that of a constant; about the spread between good runs. */
   private static final double SHARE = 0.03;
+
+  /** The same from the best NDCG to that of the most popular items, since few hits decide it. */
+  private static final double SHARE_OF_RANKINGS = 0.1;
 
   /** Of the best loss, which can be a small part of the initial one. */
   private static final double MAX_EXCESS = 0.2;
@@ -79,13 +83,31 @@ public final class HeldOut {
                         .toArray()[each.runs().size() / 2])
             .min()
             .orElseThrow();
-    double near = best + Math.min(SHARE * (start - best), MAX_EXCESS * Math.abs(best));
+    double near =
+        best
+            + Math.min(
+                (isRanking(all) ? SHARE_OF_RANKINGS : SHARE) * (start - best),
+                MAX_EXCESS * Math.abs(best));
     double loss = typical < start ? Math.max(near, typical) : near;
     return new Level(
         0,
         loss,
-        "reached a held-out loss of " + Words.significant(loss, 4),
+        "reached a held-out %s of %s".formatted(quantity(all), value(all, loss)),
         Level.Quantity.HELD_OUT_LOSS);
+  }
+
+  /** Returns true if the loss is 1 − NDCG. */
+  static boolean isRanking(List<Series> all) {
+    return Metric.NDCG.label.equals(setting(all, METRIC));
+  }
+
+  static String quantity(List<Series> all) {
+    return isRanking(all) ? Metric.NDCG.label : "loss";
+  }
+
+  /** Writes a loss as the {@link #quantity}. */
+  static String value(List<Series> all, double loss) {
+    return Words.significant(isRanking(all) ? 1 - loss : loss, 4);
   }
 
   /** Returns the lowest loss of the runs that set the level. */

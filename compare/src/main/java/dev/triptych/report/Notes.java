@@ -44,8 +44,7 @@ final class Notes {
     int mostRuns = all.stream().mapToInt(series -> series.runs().size()).max().orElse(1);
     notes.add(
         mostRuns == 1
-            ? "One run per mode: only differences of 1.5 times or more count. Use --seeds 5 to"
-                + " resolve smaller ones."
+            ? "One run per mode: only differences of 1.5 times or more count. More --seeds resolve smaller ones."
             : "Times are medians of up to " + mostRuns + " runs with different seeds.");
     addNoise(notes, contests);
     if (main != null) {
@@ -67,12 +66,15 @@ final class Notes {
     }
     if (HeldOut.NEAR_BEST.equals(HeldOut.setting(all, HeldOut.RANKING)) && main != null) {
       notes.add(
-          "The level is near the best held-out loss of any run, "
-              + Words.significant(HeldOut.bestLoss(all), 4)
-              + ".");
+          "The level is near the best held-out %s of any run, %s."
+              .formatted(HeldOut.quantity(all), HeldOut.value(all, HeldOut.bestLoss(all))));
     }
     if (ranking != null && ranking.isReachedByConstant(file.problem())) {
-      notes.add("A constant prediction reaches this level too.");
+      notes.add(
+          (HeldOut.isRanking(all)
+                  ? "The most popular items reach"
+                  : "A constant prediction reaches")
+              + " this level too.");
     }
     if (HeldOut.setting(all, HeldOut.RANKING) == null) {
       addBound(notes, runs);

@@ -67,7 +67,11 @@ public record ResultTable(String caption, List<String> columns, List<Row> rows) 
       String constant = HeldOut.setting(all, HeldOut.CONSTANT);
       columns.add(
           (metric != null ? "Held-out " + metric : "Final test " + tested)
-              + (constant == null ? "" : " (constant: " + constant + ")"));
+              + (constant == null
+                  ? ""
+                  : (HeldOut.isRanking(all) ? " (most popular: " : " (constant: ")
+                      + constant
+                      + ")"));
     }
     boolean hasQuestions = contests.stream().anyMatch(each -> each.question() != base.question());
     Map<List<String>, Row> rows = new LinkedHashMap<>();

@@ -24,6 +24,7 @@ import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
+import dev.triptych.spark.evaluate.ValidationRows;
 import dev.triptych.sync.AlternatingCheckpoints;
 import dev.triptych.sync.AlternatingLeastSquares;
 import dev.triptych.sync.AlternatingTrainer;
@@ -35,6 +36,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.SparkSession;
@@ -88,7 +90,10 @@ final class AlternatingRun implements Training {
   public List<Decision> decisions() {
     RatingTable table = ratings.table;
     return ListUtils.union(
-        plan.decisions(table.numRatings(), table.numUsers(), table.numItems(), ratings.workers),
+        ListUtils.union(
+            ratings.earlier,
+            plan.decisions(
+                table.numRatings(), table.numUsers(), table.numItems(), ratings.workers)),
         ratings.initial == null
             ? RatingsPlan.userLines(ratings.keepsUsers)
             : List.of(Planner.TRAINED_START));
@@ -122,17 +127,26 @@ final class AlternatingRun implements Training {
 
   @Override
   public double heldOutMetricOfConstant() {
-    return Math.sqrt(2 * heldOutLossOfConstant());
+    double loss = heldOutLossOfConstant();
+    return ratings.als.getImplicitPrefs() ? 1 - loss : Math.sqrt(2 * loss);
   }
 
   @Override
   public Double heldOutLossOfConstant() {
+    AlternatingTrainer.Rows rows = ratings.split(plan.heldOut().value());
+    JavaRDD<ExampleBlock> heldOut = Objects.requireNonNull(rows.validation());
+    if (ratings.als.getImplicitPrefs()) {
+      return ValidationRows.ofPopular(
+              ratings.itemFactors(ratings.mllibLoss(), 1),
+              rows.byUser(),
+              RatingMatrix.withContext(rows.byUser(), heldOut))
+          .loss();
+    }
     double mean = ratings.table.mean();
     double[] sums =
         SnapshotEvaluator.total(
-            Objects.requireNonNull(ratings.split(plan.heldOut().value()).validation())
-                .map(
-                    block -> new double[] {squaredErrors(block, mean), (double) block.numStored()}),
+            heldOut.map(
+                block -> new double[] {squaredErrors(block, mean), (double) block.numStored()}),
             2);
     return sums[0] / sums[1] / 2;
   }

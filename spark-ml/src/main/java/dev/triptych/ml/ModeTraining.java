@@ -182,7 +182,7 @@ record ModeTraining(ModeParams<?> params, @Nullable ShardedTrainer sharded) {
    */
   Generalization generalization(Model model, @Nullable WeightDecay weightDecay) {
     ModelFamily family = ModelFamily.of(model);
-    return family.has(ModelFamily.Trait.NO_VALIDATION)
+    return family.has(ModelFamily.Trait.RANKS_ITEMS)
         ? Generalization.NONE
         : new Generalization(
             family.has(ModelFamily.Trait.OVERFITS),

@@ -1,7 +1,6 @@
 package dev.triptych.ml;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.data.RatingRows;
 import dev.triptych.core.data.RatingSplit;
 import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
@@ -13,6 +12,7 @@ import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
+import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.ml.training.Training;
 import dev.triptych.spark.checkpoint.Checkpoints;
@@ -26,7 +26,7 @@ import dev.triptych.sync.AlternatingTrainer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.commons.collections4.ListUtils;
+import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.recommendation.ALS;
@@ -50,6 +50,9 @@ public final class RatingProblem implements AutoCloseable {
   private final @Nullable JavaRDD<ExampleBlock> given;
   private final Map<Double, AlternatingTrainer.Rows> splits = new HashMap<>();
   private @Nullable JavaRDD<ExampleBlock> byItem;
+
+  /** Decisions that precede every plan. */
+  List<Decision> earlier = List.of();
 
   /**
    * Takes the rank, penalty, iterations and seed from MLlib's params. Runs no job.
@@ -98,6 +101,12 @@ public final class RatingProblem implements AutoCloseable {
     return new RatingProblem(als, table, validation, workers, request, initial);
   }
 
+  /** Shows these lines before every plan, and returns this problem. */
+  public RatingProblem after(List<Decision> decisions) {
+    earlier = decisions;
+    return this;
+  }
+
   /** Chooses the solver of sync mode for ratings of this size. */
   public static Choice<RatingsPlan.Solver> syncSolver(
       RatingTable table, int rank, boolean hasInitialModel, SparkContext spark) {
@@ -138,15 +147,14 @@ public final class RatingProblem implements AutoCloseable {
             : objective.startingFrom(known.start(model, als.getSeed(), matrix.items())),
         request -> rows(),
         null,
-        () ->
-            given == null
-                ? null
-                : matrix.byWorker(
-                    byUser.zip(given).map(both -> RatingRows.withContext(both._1(), both._2()))),
+        () -> given == null ? null : matrix.byWorker(RatingMatrix.withContext(byUser, given)),
         generalization,
-        ListUtils.union(
-            List.of(RatingsPlan.line(RatingsPlan.byUser(als.getImplicitPrefs()))),
-            RatingsPlan.userLines(keepsUsers)),
+        Stream.of(
+                earlier,
+                List.of(RatingsPlan.line(RatingsPlan.byUser(als.getImplicitPrefs()))),
+                RatingsPlan.userLines(keepsUsers))
+            .flatMap(List::stream)
+            .toList(),
         known != null,
         this);
   }
@@ -225,8 +233,8 @@ public final class RatingProblem implements AutoCloseable {
   }
 
   /**
-   * Returns the RMSE on other ratings, as a saved pipeline predicts them: within the range of the
-   * training ratings, and their mean for an unknown user or item. Runs Spark jobs.
+   * Returns the RMSE on other ratings, with predictions within the range of the training ratings,
+   * and their mean for an unknown user or item. Runs Spark jobs.
    */
   public double rmse(Model model, double[] weights, RatingTable test) {
     ItemFactors trained = (ItemFactors) model;

@@ -5,10 +5,13 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.Setting;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.metrics.Validation;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.model.RatingSolver;
 import dev.triptych.core.training.Stragglers;
+import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
+import dev.triptych.spark.evaluate.ValidationRows;
 import dev.triptych.spark.rdd.Broadcasts;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.Pacer;
@@ -122,6 +125,12 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
       JavaRDD<ExampleBlock> others,
       float @Nullable [] users,
       float[] items) {
+    if (loss.isImplicit()) {
+      return ValidationRows.evaluate(
+          new ItemFactors(loss, items.length / rank, rank, 1),
+          doubles(items),
+          RatingMatrix.withContext(training, others));
+    }
     double[] sums =
         sum(training, others, users, items, (predicted, rating) -> Math.pow(predicted - rating, 2));
     require(

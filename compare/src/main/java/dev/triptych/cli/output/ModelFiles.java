@@ -5,15 +5,17 @@ import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.FittedModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.experiment.LoadedProblem;
+import dev.triptych.experiment.LoadedRatings;
 import dev.triptych.ml.RatingProblem;
-import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Ratings;
+import dev.triptych.spark.model.ColdStart;
 import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.table.InputSchema;
 import dev.triptych.spark.table.ServingPipeline;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.spark.ml.PipelineModel;
@@ -57,32 +59,24 @@ public final class ModelFiles {
     Ratings ratings = problem.ratings();
     Supplier<PipelineModel> pipeline;
     RatingProblem grouped = problem.training().ratings();
-    if (grouped != null) {
+    LoadedRatings log = problem.log();
+    if (log != null) {
       ALSModel als =
-          grouped
-              .model(fitted, weights, spark)
-              .setUserCol("user")
-              .setItemCol("item")
-              .setColdStartStrategy("nan");
+          grouped != null
+              ? grouped
+                  .model(fitted, weights, spark)
+                  .setUserCol("user")
+                  .setItemCol("item")
+                  .setColdStartStrategy("nan")
+              : MllibModels.als(
+                  Identifiable.randomUID("triptych"),
+                  (FactorizationMachine) model,
+                  weights,
+                  Objects.requireNonNull(ratings).users(),
+                  ratings.items(),
+                  spark);
       als.write().overwrite().save(path);
-      RatingTable table = grouped.table();
-      pipeline =
-          () ->
-              ServingPipeline.ofRatings(spark, schema, als, table.mean(), table.min(), table.max());
-    } else if (ratings != null) {
-      ALSModel als =
-          MllibModels.als(
-              Identifiable.randomUID("triptych"),
-              (FactorizationMachine) model,
-              weights,
-              ratings.users(),
-              ratings.items(),
-              spark);
-      als.write().overwrite().save(path);
-      pipeline =
-          () ->
-              ServingPipeline.ofRatings(
-                  spark, schema, als, ratings.mean(), ratings.min(), ratings.max());
+      pipeline = () -> pipeline(spark, schema, als, log);
     } else if (MllibModels.of(model, weights).isPresent()) {
       FittedModel trained = new FittedModel(model, weights);
       FittedModel raw = scaling == null ? trained : trained.unscaled(scaling);
@@ -107,8 +101,27 @@ public final class ModelFiles {
     if (withPipeline) {
       Location folder = out.resolve(SavedPipeline.FOLDER).resolve(run);
       pipeline.get().write().overwrite().save(folder.url());
-      new SavedPipeline(folder, schema).writeSchema();
+      if (log != null) {
+        SavedInteractions.writeOnce(log, schema, out);
+      }
+      new SavedPipeline(folder, problem.ranksItems() ? schema.withoutLabel() : schema)
+          .writeSchema();
     }
+  }
+
+  /** Ratings stay within their range, and preferences have none. */
+  private static PipelineModel pipeline(
+      SparkSession spark, InputSchema schema, ALSModel als, LoadedRatings log) {
+    ColdStart cold = log.coldStart();
+    return ServingPipeline.ofRatings(
+        spark,
+        schema,
+        als,
+        cold.otherwise(),
+        log.isImplicit() ? -Float.MAX_VALUE : log.training().min(),
+        log.isImplicit() ? Float.MAX_VALUE : log.training().max(),
+        cold.model(true),
+        cold.model(false));
   }
 
   static PredictionModel<?, ?> mllib(FittedModel fitted) {

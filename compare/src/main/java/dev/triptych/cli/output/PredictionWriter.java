@@ -16,6 +16,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.spark.SparkConf;
 import org.apache.spark.api.java.function.MapFunction;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -29,6 +30,17 @@ import org.apache.spark.sql.types.StructField;
 /** Writes predictions in parallel, and publishes them complete or not at all. */
 public final class PredictionWriter {
   private PredictionWriter() {}
+
+  /** Checks the value of {@code --out}. */
+  public static Location target(String out, SparkConf conf) throws IOException {
+    require(
+        !out.matches("(?i).*\\.(tsv|txt|jsonl?|xlsx?|orc|gz|libsvm)"),
+        "--out: expected a .csv file or a Parquet folder, got %s",
+        out);
+    Location target = Location.of("--out", out, conf);
+    target.requireNew();
+    return target;
+  }
 
   /** Writes one CSV file if the name ends in {@code .csv}, else a Parquet folder. */
   public static void write(Dataset<Row> table, Location target) throws IOException {

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.spark.table.DateParts;
+import dev.triptych.spark.table.FeatureColumn;
 import dev.triptych.spark.table.InputSchema;
 import dev.triptych.spark.table.Words;
 import java.io.IOException;
@@ -27,10 +28,10 @@ public record SavedPipeline(Location folder, InputSchema schema) {
   private static final String SCHEMA_FILE = "input.json";
 
   /**
-   * Version 2 adds units, text, dates and the exposure, and version 3 dates that refuse instants. A
-   * schema is written with the lowest version that holds it.
+   * Version 2 adds units, text, dates and the exposure, version 3 dates that refuse instants, and
+   * version 4 tags and nested fields. A schema is written with the lowest version that holds it.
    */
-  private static final int VERSION = 3;
+  private static final int VERSION = 4;
 
   private static final ObjectMapper JSON =
       new ObjectMapper()
@@ -52,7 +53,11 @@ public record SavedPipeline(Location folder, InputSchema schema) {
               "words",
               Words.NONE,
               "refusesInstants",
-              false));
+              false,
+              "separator",
+              "",
+              "path",
+              List.of()));
 
   /** Writes the schema. Call it last: it marks the pipeline as complete. */
   void writeSchema() throws IOException {
@@ -62,7 +67,11 @@ public record SavedPipeline(Location folder, InputSchema schema) {
     boolean fitsFirstVersion =
         Stream.of("exposure", "unit", "date", "words")
             .allMatch(field -> tree.findValue(field) == null);
-    int version = tree.findValue("refusesInstants") != null ? 3 : fitsFirstVersion ? 1 : 2;
+    boolean needsFourth =
+        schema.features().stream()
+            .anyMatch(each -> each.kind() == FeatureColumn.Kind.TAGS || !each.path().isEmpty());
+    int version =
+        needsFourth ? 4 : tree.findValue("refusesInstants") != null ? 3 : fitsFirstVersion ? 1 : 2;
     folder
         .resolve(SCHEMA_FILE)
         .write(
@@ -122,12 +131,17 @@ public record SavedPipeline(Location folder, InputSchema schema) {
         !modes.isEmpty(),
         "--model: expected the --out folder of train, but %s has no pipeline; train a built-in model without --no-weights",
         model);
+    return all.resolve(chosenMode(modes, mode));
+  }
+
+  /** Returns the given mode, the only one, or else sync. */
+  static String chosenMode(List<String> modes, @Nullable String mode) {
     String chosen = mode != null ? mode : modes.size() == 1 ? modes.get(0) : "sync";
     require(
         modes.contains(chosen),
         "--mode: expected one of the saved models: %s",
         String.join(", ", modes));
-    return all.resolve(chosen);
+    return chosen;
   }
 
   public PipelineModel load() {

@@ -73,4 +73,19 @@ class SavedPipelineTest {
         .containsExactly(true, false);
     assertThat(folder.resolve("input.json")).hasSameTextualContentAs(fixture.resolve("input.json"));
   }
+
+  @Test
+  void tagsAndNestedFieldsNeedTheFourthVersion(@TempDir Path folder) throws IOException {
+    Path fixture = Path.of("src/test/resources/input-schema-4");
+    InputSchema schema =
+        SavedPipeline.find(Location.of("--model", fixture.toString(), new SparkConf()), null)
+            .schema();
+
+    new SavedPipeline(Location.of("--model", folder.toString(), new SparkConf()), schema)
+        .writeSchema();
+
+    assertThat(schema.features().get(0).separator()).isEqualTo("|");
+    assertThat(schema.features().get(1).path()).containsExactly("shop", "size");
+    assertThat(folder.resolve("input.json")).hasSameTextualContentAs(fixture.resolve("input.json"));
+  }
 }

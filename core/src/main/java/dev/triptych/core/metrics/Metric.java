@@ -1,6 +1,8 @@
 package dev.triptych.core.metrics;
 
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.ModelFamily;
 
 /** The measures of a model's quality, in the order in which they are printed. */
 public enum Metric {
@@ -10,7 +12,10 @@ public enum Metric {
   RMSE("rmse", "rmse"),
   R2("r2", "R2"),
   /** The mean Poisson deviance. */
-  DEVIANCE("deviance", "deviance");
+  DEVIANCE("deviance", "deviance"),
+  PRECISION("precisionAt10", "precision@10"),
+  RECALL("recallAt10", "recall@10"),
+  NDCG("ndcgAt10", "NDCG@10");
 
   /** The name in {@code runs.json}, which is MLlib's where it has one. */
   public final String fieldName;
@@ -34,6 +39,25 @@ public enum Metric {
 
   /** Returns true if {@code value} is strictly better than {@code other}. */
   public boolean isBetter(double value, double other) {
-    return (this == ACCURACY || this == AUC || this == R2) ? value > other : value < other;
+    return (this == ACCURACY || this == AUC || this == R2 || isRanking())
+        ? value > other
+        : value < other;
+  }
+
+  /** Returns the metric that accompanies a model's validation loss. */
+  public static Metric of(Model model) {
+    return ModelFamily.of(model).has(ModelFamily.Trait.RANKS_ITEMS)
+        ? NDCG
+        : usualFor(model.labelKind());
+  }
+
+  /** Returns true if the baseline is the list of the most popular items, and not a constant. */
+  public boolean isRanking() {
+    return this == PRECISION || this == RECALL || this == NDCG;
+  }
+
+  /** Names the baseline. */
+  public String baseline() {
+    return isRanking() ? "most popular" : "constant";
   }
 }

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 public record Scorecard(Map<Metric, Double> model, Map<Metric, Double> constant) {
   /** The most sensitive metric comes first. Accuracy misses all progress on a rare class. */
   private static final List<Metric> DECISIVE =
-      List.of(Metric.LOG_LOSS, Metric.AUC, Metric.DEVIANCE, Metric.RMSE, Metric.ACCURACY);
+      List.of(
+          Metric.NDCG, Metric.LOG_LOSS, Metric.AUC, Metric.DEVIANCE, Metric.RMSE, Metric.ACCURACY);
 
   /** Takes metrics by their names in {@code runs.json}. */
   public static Scorecard of(Map<String, Double> byName, Map<Metric, Double> constant) {
@@ -38,7 +39,9 @@ public record Scorecard(Map<Metric, Double> model, Map<Metric, Double> constant)
               return each.getKey().label
                   + " "
                   + number(each.getValue())
-                  + (other == null ? "" : " (constant " + number(other) + ")");
+                  + (other == null
+                      ? ""
+                      : " (" + each.getKey().baseline() + " " + number(other) + ")");
             })
         .collect(Collectors.joining(", "));
   }
@@ -51,8 +54,12 @@ public record Scorecard(Map<Metric, Double> model, Map<Metric, Double> constant)
       if (own != null && other != null) {
         return metric.isBetter(own, other)
             ? null
-            : "the model is no better than a constant prediction: its %s is %s, versus %s"
-                .formatted(metric.label, number(own), number(other));
+            : "the model is no better than %s: its %s is %s, versus %s"
+                .formatted(
+                    metric.isRanking() ? "the most popular items" : "a constant prediction",
+                    metric.label,
+                    number(own),
+                    number(other));
       }
     }
     return null;

@@ -4,6 +4,8 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.PoissonLoss;
+import dev.triptych.core.model.HeldOutRanking;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.ModelFamily;
 import java.io.Serializable;
@@ -26,12 +28,25 @@ public final class ValidationSums implements Serializable {
   private double metricSum;
 
   public ValidationSums(LabelKind labels) {
-    metric = Metric.usualFor(labels);
+    this(Metric.usualFor(labels));
+  }
+
+  /** With NDCG, users take the place of rows, and the loss is 1 − NDCG. */
+  public ValidationSums(Metric metric) {
+    this.metric = metric;
     histogram = metric == Metric.AUC ? new ScoreHistogram() : null;
   }
 
   /** Adds the rows of a block. Penalties do not count. */
   public void add(Model model, ExampleBlock block, double[] weights) {
+    if (metric == Metric.NDCG) {
+      for (double ndcg : HeldOutRanking.ndcg((ItemFactors) model, block, weights)) {
+        weight++;
+        loss += 1 - ndcg;
+        metricSum += ndcg;
+      }
+      return;
+    }
     Loss ofScore = ModelFamily.of(model).scoreLoss();
     if (ofScore == null) {
       loss += model.lossSum(block, weights);

@@ -37,7 +37,9 @@ public record AlternatingPlan(
       long numRatings,
       int numItems,
       int maxIterations) {
-    Safeguards safeguards = Safeguards.ofRatings(request, numRatings, (long) numItems * mllib.rank);
+    Safeguards safeguards =
+        Safeguards.ofRatings(
+            request, numRatings, (long) numItems * mllib.rank, mllib.loss.isImplicit());
     Generalization asked = request.generalization();
     boolean isValidated = asked.hasValidationRows() || safeguards.heldOut().value() > 0;
     if (isValidated
@@ -61,8 +63,8 @@ public record AlternatingPlan(
     }
     // Without validation, a comparison ranks by the objective, which all modes must share.
     boolean hasBiases =
-        frontEnd == Request.FrontEnd.TRAIN
-            || (frontEnd.isTimed() && !isValidated && !mllib.loss.isImplicit());
+        !mllib.loss.isImplicit()
+            && (frontEnd == Request.FrontEnd.TRAIN || (frontEnd.isTimed() && !isValidated));
     Choice<List<Candidate>> only =
         hasBiases
             ? new Choice<>(

@@ -38,8 +38,8 @@ public interface ModelFamily {
     OVERFITS,
     /** Trains on {@link dev.triptych.core.data.RatingRows}, so ratings are held out, not rows. */
     RATINGS,
-    /** Has no loss on single held-out examples. */
-    NO_VALIDATION
+    /** Has no loss on single examples; only comparisons validate it, by its top items. */
+    RANKS_ITEMS
   }
 
   /** Returns the family of a model. This is the only lookup by class. */

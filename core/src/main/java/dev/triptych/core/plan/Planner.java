@@ -36,7 +36,11 @@ public final class Planner {
   /** The same for a model, with the weights that the layout counted. */
   public static Safeguards safeguards(Request request, Model model, long numRows, long numStored) {
     return ModelFamily.of(model).has(ModelFamily.Trait.RATINGS)
-        ? Safeguards.ofRatings(request, numStored, model.numParameters())
+        ? Safeguards.ofRatings(
+            request,
+            numStored,
+            model.numParameters(),
+            ModelFamily.of(model).has(ModelFamily.Trait.RANKS_ITEMS))
         : safeguards(request, numRows, numStored, model.numFeatureParameters());
   }
 

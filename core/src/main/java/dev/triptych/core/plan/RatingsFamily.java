@@ -27,7 +27,7 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
 
   @Override
   public Set<Trait> traits() {
-    return Set.of(Trait.RATINGS, model.loss().isImplicit() ? Trait.NO_VALIDATION : Trait.OVERFITS);
+    return Set.of(Trait.RATINGS, model.loss().isImplicit() ? Trait.RANKS_ITEMS : Trait.OVERFITS);
   }
 
   @Override

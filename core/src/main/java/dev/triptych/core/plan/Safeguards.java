@@ -22,13 +22,24 @@ public record Safeguards(
 
   private static final int MIN_VALIDATION_ROWS = 100;
 
+  /** Only a few percent of them reach a list, and each of their users scores all items. */
+  private static final int MAX_RANKED_EVENTS = 20_000;
+
   /** Creates safeguards whose held-out rows ignore the labels. */
   public Safeguards(Request request, Choice<Long> heldOut, boolean isActive) {
     this(request, heldOut, isActive, false);
   }
 
   /** Held-out ratings take the other ratings of their users along, so they cost more. */
-  static Safeguards ofRatings(Request given, long numRatings, long numWeights) {
+  static Safeguards ofRatings(Request given, long numRatings, long numWeights, boolean isImplicit) {
+    if (isImplicit
+        && given.frontEnd().isTimed()
+        && given.limits().target() == null
+        && given.generalization().validationFraction() == null
+        && numRatings >= MIN_ROWS) {
+      long heldOut = Math.min(numRatings / 10, MAX_RANKED_EVENTS);
+      return new Safeguards(given, new Choice<>(heldOut, "the modes are ranked by NDCG"), false);
+    }
     return of(given, numRatings, 10 * numRatings, numWeights, 1.0 / 500);
   }
 

@@ -52,6 +52,7 @@ public record ValidationPlan(
 
     boolean hasOtherEnd =
         !request.generalization().isFlexible()
+            && !work.family().has(ModelFamily.Trait.RANKS_ITEMS)
             && (request.frontEnd().isTimed() || request.generalization().target() != null);
     return new ValidationPlan(
         size.numRows,

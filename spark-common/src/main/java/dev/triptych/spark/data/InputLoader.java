@@ -22,12 +22,14 @@ import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.ColumnOptions;
 import dev.triptych.spark.table.InputSchema;
+import dev.triptych.spark.table.RatingsEncoder;
 import dev.triptych.spark.table.TableEncoder;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.Dataset;
@@ -151,7 +153,7 @@ public record InputLoader(
 
   /** Loads a table of users, items and ratings, and holds out a share of them. */
   public LoadedInput loadRatings(DataSource source, double testShare) {
-    return openRatings(source).asRows(options, testShare);
+    return openRatings(source, null).asRows(options, testShare);
   }
 
   /** Opens generated rows of a user and an item, and the test rows after them. */
@@ -163,33 +165,65 @@ public record InputLoader(
         Input.of(DataLoader.generated(context, generator, 0, numRows)),
         numTestRows == 0
             ? null
-            : DataLoader.generated(context, generator, numRows, numRows + numTestRows),
-        InputSchema.ofRatings());
+            : Input.of(DataLoader.generated(context, generator, numRows, numRows + numTestRows)),
+        InputSchema.ofRatings(),
+        null);
   }
 
-  /** Opens a table of users, items and ratings. */
-  public RatingSource openRatings(DataSource source) {
+  /** Opens a table of users, items and optional ratings, and any test table. */
+  public RatingSource openRatings(DataSource source, @Nullable DataSource test) {
     return ReadFailure.unwrapped(
         () -> {
           OpenSource opened = OpenSource.of(spark, source, reading);
+          OpenSource testing = test == null ? null : OpenSource.of(spark, test, reading);
           DataFiles libsvm = opened.libsvm();
+          DataFiles testLibsvm = testing == null ? null : testing.libsvm();
+          require(
+              testing == null || (libsvm == null) == (testLibsvm == null),
+              "--test: expected two tables or two LIBSVM files of ratings, got one of each");
           if (libsvm != null) {
-            Input input =
-                LibsvmInput.of(
-                    libsvm.name(),
-                    plan.limit().apply(libsvm.lines(), notes::sampled),
-                    options.labels(),
-                    null,
-                    false,
-                    Objects.requireNonNullElse(reading.indexBase(), 1));
-            return new RatingSource(input, null, InputSchema.ofRatings());
+            return new RatingSource(
+                ratings(libsvm, plan.limit(), notes::sampled),
+                testLibsvm == null ? null : ratings(testLibsvm, testLimit(), this::sampledTestSet),
+                InputSchema.ofRatings(),
+                null);
           }
+          RatingsEncoder encoder = new RatingsEncoder(reading, columns, notes);
           RawTable raw =
-              plan.limit().apply(opened.table(columns.expectedNames(), notes), notes::sampled);
-          TableEncoder.Encoded encoded = encoder().fitRatings(raw);
-          Input input = TableRows.input(raw.name(), encoded.training(), options.labels());
-          return new RatingSource(input, null, encoded.schema());
+              plan.limit().apply(opened.table(encoder.expectedNames(), notes), notes::sampled);
+          RawTable testRaw =
+              testing == null
+                  ? null
+                  : testLimit().apply(testing.table(raw.names(), notes), this::sampledTestSet);
+          RatingsEncoder.Encoded encoded = encoder.fit(raw, testRaw);
+          Dataset<Row> testRows = encoded.test();
+          return new RatingSource(
+              TableRows.input(raw.name(), encoded.training(), options.labels()),
+              testRows == null ? null : TableRows.input("--test", testRows, options.labels()),
+              encoded.schema(),
+              encoded.ids());
         });
+  }
+
+  private Input ratings(DataFiles libsvm, RowLimit limit, Consumer<String> sampled) {
+    return LibsvmInput.of(
+        libsvm.name(),
+        limit.apply(libsvm.lines(), sampled),
+        options.labels(),
+        null,
+        false,
+        Objects.requireNonNullElse(reading.indexBase(), 1));
+  }
+
+  /** Reads the IDs in a table's column of this name, or in a plain list. */
+  public static Dataset<Row> users(
+      SparkSession spark, DataSource source, ReadOptions reading, String name, InputNotes notes) {
+    OpenSource opened = OpenSource.of(spark, source, reading);
+    // A list of numbers is also a LIBSVM file without features.
+    OpenSource table =
+        opened.libsvm() == null ? opened : OpenSource.of(spark, source, reading.asCsv());
+    return new RatingsEncoder(reading, ColumnOptions.ofLabel(null), notes)
+        .users(table.table(List.of(name), notes), name);
   }
 
   /** Opens rows to predict. LIBSVM files become the columns {@code label} and {@code features}. */

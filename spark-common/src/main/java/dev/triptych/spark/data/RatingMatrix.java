@@ -131,6 +131,12 @@ public final class RatingMatrix implements AutoCloseable {
     return cached(TaskSlots.placed(rows, replicas), name);
   }
 
+  /** Joins the same users' training and held-out ratings; see {@link RatingRows#withContext}. */
+  public static JavaRDD<ExampleBlock> withContext(
+      JavaRDD<ExampleBlock> training, JavaRDD<ExampleBlock> heldOut) {
+    return training.zip(heldOut).map(both -> RatingRows.withContext(both._1(), both._2()));
+  }
+
   /** Caches rows until {@link #close}. */
   public JavaRDD<ExampleBlock> cached(JavaRDD<ExampleBlock> rows, String name) {
     caches.add(rows);

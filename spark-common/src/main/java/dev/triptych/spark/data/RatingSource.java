@@ -5,18 +5,23 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.spark.input.Input;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.table.InputSchema;
+import dev.triptych.spark.table.RatingsEncoder;
 import java.util.Arrays;
 import java.util.Objects;
 import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Ratings that have been opened but not read.
  *
  * @param input rows with the numbers of user and item, and the rating as label
- * @param test generated test rows, or null
+ * @param test test rows, or null
+ * @param ids as in {@link RatingsEncoder.Encoded}, or null if the IDs are the numbers
  */
-public record RatingSource(Input input, @Nullable JavaRDD<ExampleBlock> test, InputSchema schema) {
+public record RatingSource(
+    Input input, @Nullable Input test, InputSchema schema, @Nullable Dataset<Row> ids) {
   /** Cached training ratings, and test ratings unless there are none. */
   public record Tables(RatingTable training, @Nullable RatingTable test) implements AutoCloseable {
     @Override
@@ -32,14 +37,15 @@ public record RatingSource(Input input, @Nullable JavaRDD<ExampleBlock> test, In
   public Tables asTables(long seed, double testShare) {
     return ReadFailure.unwrapped(
         () -> {
-          try (PackedRows rows = RatingsLoader.read(input)) {
+          try (PackedRows rows = RatingsLoader.read(input);
+              PackedRows others = readTest()) {
             double share = test == null ? testShare : 0;
             Tables both =
                 new Tables(
                     table(rows.blocks(), seed, share, false),
-                    test == null
+                    others == null
                         ? table(rows.blocks(), seed, share, true)
-                        : table(test, seed, 0, false));
+                        : table(others.blocks(), seed, 0, false));
             RatingTable held = Objects.requireNonNull(both.test);
             boolean isValid = both.training.isValid() && held.isValid();
             if (!isValid || both.training.numRatings() == 0) {
@@ -86,8 +92,20 @@ public record RatingSource(Input input, @Nullable JavaRDD<ExampleBlock> test, In
   /** Reads the same split for the solver that steps on single ratings. */
   public LoadedInput asRows(LoadOptions options, double testShare) {
     return ReadFailure.unwrapped(
-        () ->
-            LoadedInput.of(
-                RatingsLoader.load(input, test, options, test == null ? testShare : 0), schema));
+        () -> {
+          try (PackedRows others = readTest()) {
+            return LoadedInput.of(
+                RatingsLoader.load(
+                    input,
+                    others == null ? null : others.blocks(),
+                    options,
+                    test == null ? testShare : 0),
+                schema);
+          }
+        });
+  }
+
+  private @Nullable PackedRows readTest() {
+    return test == null ? null : PackedRows.read(test, false);
   }
 }

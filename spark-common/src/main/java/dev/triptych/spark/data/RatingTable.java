@@ -1,19 +1,24 @@
 package dev.triptych.spark.data;
 
 import dev.triptych.spark.rdd.TreeReduction;
+import dev.triptych.spark.read.InternalRows;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.functions;
+import org.apache.spark.sql.types.StructType;
 import org.apache.spark.storage.StorageLevel;
 import org.roaringbitmap.RoaringBitmap;
 
@@ -85,6 +90,24 @@ public final class RatingTable implements AutoCloseable {
         return Arrays.copyOf(chunk, length);
       }
     }
+  }
+
+  /** Returns the columns {@code user}, {@code item} and {@code rating}. */
+  public Dataset<Row> rows(SparkSession spark) {
+    JavaRDD<InternalRow> rows =
+        triples.flatMap(
+            chunk ->
+                IteratorUtils.transformedIterator(
+                    IntStream.range(0, chunk.length / 3).iterator(),
+                    k ->
+                        new GenericInternalRow(
+                            new Object[] {
+                              chunk[3 * k], chunk[3 * k + 1], Float.intBitsToFloat(chunk[3 * k + 2])
+                            })));
+    return InternalRows.toTable(
+        spark,
+        rows,
+        StructType.fromDDL("user INT NOT NULL, item INT NOT NULL, rating FLOAT NOT NULL"));
   }
 
   /** Returns true if all IDs are integers and all ratings are finite floats. */

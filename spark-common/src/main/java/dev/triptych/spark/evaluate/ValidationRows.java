@@ -5,8 +5,10 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.RowParts;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.LabelSums;
+import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.metrics.ValidationSums;
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.plan.ValidationPlan;
@@ -65,6 +67,30 @@ public final class ValidationRows implements AutoCloseable {
     }
   }
 
+  /** Evaluates weights on rows that are not kept; a Spark job. */
+  public static Validation evaluate(Model model, double[] weights, JavaRDD<ExampleBlock> rows) {
+    return new ValidationRows(rows, new ValidationPlan.Size(0, 0), null).evaluate(model, weights);
+  }
+
+  /** Ranks the held-out items by their number of users in the training rows; Spark jobs. */
+  public static Validation ofPopular(
+      ItemFactors model, JavaRDD<ExampleBlock> training, JavaRDD<ExampleBlock> heldOut) {
+    double[] counts =
+        SnapshotEvaluator.total(training.map(ValidationRows::numUsers), model.numFeatures());
+    // With these as the only factor, every user's own factor is positive.
+    return evaluate(new ItemFactors(model.loss(), counts.length, 1, 1), counts, heldOut);
+  }
+
+  private static double[] numUsers(ExampleBlock block) {
+    double[] counts = new double[block.numFeatures()];
+    for (int row = 0; row < block.numRows(); row++) {
+      for (int k = 0; k < block.rowLength(row); k++) {
+        counts[block.columnAt(row, k)] += block.valueAt(row, k) > 0 ? 1 : 0;
+      }
+    }
+    return counts;
+  }
+
   public ValidationPlan.Size size() {
     return size;
   }
@@ -88,6 +114,14 @@ public final class ValidationRows implements AutoCloseable {
    * Reads only the weights of the features that each block stores; on a cluster, in a Spark job.
    */
   Validation evaluate(Model model, WeightSource weights) {
+    if (Metric.of(model).isRanking()) { // A list depends on all items.
+      return sum(
+          model,
+          local,
+          (sums, block) ->
+              sums.add(
+                  model, block, weights.read(IntStream.range(0, model.numParameters()).toArray())));
+    }
     return sum(
         model,
         cached.context().isLocal() ? local : null,
@@ -119,7 +153,7 @@ public final class ValidationRows implements AutoCloseable {
   }
 
   private Validation sum(Model model, @Nullable List<ExampleBlock> onDriver, Term term) {
-    LabelKind kind = model.labelKind();
+    Metric kind = Metric.of(model);
     if (onDriver != null) {
       return sum(kind, term, onDriver.iterator()).result();
     }
@@ -134,7 +168,7 @@ public final class ValidationRows implements AutoCloseable {
         .result();
   }
 
-  private static ValidationSums sum(LabelKind kind, Term term, Iterator<ExampleBlock> blocks) {
+  private static ValidationSums sum(Metric kind, Term term, Iterator<ExampleBlock> blocks) {
     ValidationSums sums = new ValidationSums(kind);
     try {
       while (blocks.hasNext()) {

@@ -61,7 +61,9 @@ public final class Validator {
     this.constantLoss =
         hasClasses
             ? constant.getOrDefault(Metric.LOG_LOSS, 0.0)
-            : Math.pow(constant.getOrDefault(Metric.RMSE, 0.0), 2) / 2;
+            : Metric.of(model).isRanking()
+                ? 1
+                : Math.pow(constant.getOrDefault(Metric.RMSE, 0.0), 2) / 2;
     this.patience = patience;
     this.checkpoints = checkpoints;
   }

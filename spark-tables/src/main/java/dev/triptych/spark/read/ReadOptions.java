@@ -67,4 +67,19 @@ public record ReadOptions(
         indexBase,
         null);
   }
+
+  /** Returns the same options for a file that is known to be CSV. */
+  public ReadOptions asCsv() {
+    return new ReadOptions(
+        FileFormat.CSV,
+        separator,
+        header,
+        skipRows,
+        encoding,
+        multiline,
+        decimal,
+        missingValues,
+        indexBase,
+        dateOrder);
+  }
 }

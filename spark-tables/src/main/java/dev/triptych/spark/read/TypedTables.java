@@ -37,6 +37,12 @@ final class TypedTables {
   static RawTable json(DataFiles files) throws IOException {
     FileSample sample = files.sample();
     String first = sample.text().stripLeading().lines().findFirst().orElse("").strip();
+    String second =
+        sample.text().lines().filter(line -> !line.isBlank()).skip(1).findFirst().orElse("{");
+    require(
+        !first.startsWith("{") || first.endsWith("}") || second.startsWith("{"),
+        "%s: expected one JSON object per line, but the objects span several lines; convert them with jq -c, or put them into one array",
+        files.name());
     boolean isArrayPerLine = first.endsWith("]") && sample.text().strip().contains("\n");
     boolean isDocument = first.startsWith("[") && !isArrayPerLine;
     DataFrameReader reader =

@@ -4,6 +4,7 @@ import dev.triptych.spark.read.Cells;
 import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.DecimalMark;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -90,7 +91,7 @@ final class CleaningSql {
 
   /** Reads a feature's dates. A value of a type that cannot hold them fails the job. */
   static String servedDate(FeatureColumn feature) {
-    String column = identifier(feature.name());
+    String column = identifier(feature);
     String complaint =
         "column %s: expected %s, got the type "
             .formatted(
@@ -112,11 +113,20 @@ final class CleaningSql {
     return WordFeatures.sql(lowerCaseInAnyLocale(column));
   }
 
-  /** Refers to a column with any name. */
-  static String identifier(String name) {
-    String quoted = "`" + name.replace("`", "``") + "`";
+  static String identifier(FeatureColumn feature) {
+    return feature.path().isEmpty()
+        ? identifier(feature.name())
+        : identifier(feature.path().toArray(String[]::new));
+  }
+
+  /** Refers to a column with any name, or to a field within it. */
+  static String identifier(String... path) {
+    String quoted =
+        Arrays.stream(path)
+            .map(name -> "`" + name.replace("`", "``") + "`")
+            .collect(Collectors.joining("."));
     // Spark substitutes ${...}, and SQLTransformer __THIS__, even between backticks.
-    return name.contains("${") || name.contains("__THIS__")
+    return quoted.contains("${") || quoted.contains("__THIS__")
         ? "IDENTIFIER(" + literal(quoted) + ")"
         : quoted;
   }

@@ -7,7 +7,6 @@ import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.table.TableProfile.Shape;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The roles that follow from the options and the column names, before any cell is read.
  *
- * @param weight -1 if there is none, as for the exposure
+ * @param weight -1 if there is none, as for the exposure and the label of a ratings table
  * @param dropped the reason, by column
  * @param ids user and item of a ratings table; otherwise empty
  */
@@ -32,13 +31,11 @@ record ColumnRoles(
     Set<Integer> categorical,
     Set<Integer> text,
     List<Integer> ids) {
+  static final String UNUSED = "not used by mf";
+
   private static final Pattern INDEX = Pattern.compile("__index_level_\\d+__|Unnamed: 0(\\.\\d+)*");
   private static final Set<String> FIRST_COLUMN_INDEX =
       Set.of("_c0", "rownames", "row.names", "...1");
-  private static final Pattern USER =
-      Pattern.compile("(?i)(user|customer|reviewer)[-_ ]?(id)?|uid");
-  private static final Pattern ITEM =
-      Pattern.compile("(?i)(item|movie|product|book|song|business)[-_ ]?(id)?|iid|isbn|asin");
 
   static ColumnRoles of(
       RawTable table, ColumnOptions options, boolean isRatings, InputNotes notes) {
@@ -68,7 +65,9 @@ record ColumnRoles(
     int label = label(table, options.label(), isRatings, dropped, notes);
     int weight = options.weight() == null ? -1 : find(table, options.weight(), "--weight-column");
     require(
-        label != weight && !dropped.containsKey(label) && !dropped.containsKey(weight),
+        (label < 0 || label != weight)
+            && !dropped.containsKey(label)
+            && !dropped.containsKey(weight),
         "%s: expected different columns for the label, --weight-column and --ignore-columns",
         table.name());
     int exposure =
@@ -86,8 +85,8 @@ record ColumnRoles(
         table.name(),
         table.width() == 1 && table.format() == FileFormat.CSV ? "; set --separator" : "");
     if (isRatings) {
-      List<Integer> ids = ids(table, options, others);
-      others.stream().filter(c -> !ids.contains(c)).forEach(c -> dropped.put(c, "not used by mf"));
+      List<Integer> ids = IdColumns.of(table, options, others, notes);
+      others.stream().filter(c -> !ids.contains(c)).forEach(c -> dropped.put(c, UNUSED));
       return new ColumnRoles(label, weight, exposure, dropped, categorical, text, ids);
     }
     int assembled = featuresColumn(table);
@@ -107,12 +106,10 @@ record ColumnRoles(
 
   /** Returns the candidates for features. */
   List<Integer> features(RawTable table) {
-    return ids.isEmpty()
-        ? IntStream.range(0, table.width())
-            .filter(c -> c != label && c != weight && c != exposure && !dropped.containsKey(c))
-            .boxed()
-            .toList()
-        : ids;
+    return IntStream.range(0, table.width())
+        .filter(c -> c != label && c != weight && c != exposure && !dropped.containsKey(c))
+        .boxed()
+        .toList();
   }
 
   /** Recognizes the row index that pandas and R write. */
@@ -136,8 +133,9 @@ record ColumnRoles(
       return find(table, requested, "--label-column");
     }
     String usual = !isRatings ? "label" : table.hasHeader() ? "rating" : "3";
-    if (isRatings
-        || table.indexOf(usual) >= 0
+    if (isRatings) {
+      return table.indexOf(usual);
+    } else if (table.indexOf(usual) >= 0
         || table.format() != FileFormat.CSV
         || dropped.containsKey(0)) {
       return find(table, usual, "--label-column");
@@ -148,42 +146,7 @@ record ColumnRoles(
     return 0;
   }
 
-  /** Finds user and item by option, else by a usual name, else by position. */
-  private static List<Integer> ids(RawTable table, ColumnOptions options, List<Integer> others) {
-    require(
-        others.size() >= 2,
-        "%s: expected columns of user and item beside the rating",
-        table.name());
-    int user =
-        options.user() == null
-            ? firstMatch(table, others, USER)
-            : find(table, options.user(), "--user-column");
-    int item =
-        options.item() == null
-            ? firstMatch(table, others, ITEM)
-            : find(table, options.item(), "--item-column");
-    require(
-        (user >= 0 && item >= 0) || others.size() == 2 || table.format() != FileFormat.JSON,
-        "%s: cannot tell user and item among the keys %s; set --user-column and --item-column",
-        table.name(),
-        table.shownNames());
-    Iterator<Integer> rest = others.stream().filter(c -> c != user && c != item).iterator();
-    List<Integer> ids = List.of(user < 0 ? rest.next() : user, item < 0 ? rest.next() : item);
-    require(
-        others.containsAll(ids) && !ids.get(0).equals(ids.get(1)),
-        "%s: expected different columns for user, item and rating",
-        table.name());
-    return ids;
-  }
-
-  private static int firstMatch(RawTable table, List<Integer> columns, Pattern name) {
-    return columns.stream()
-        .filter(c -> name.matcher(table.names().get(c)).matches())
-        .findFirst()
-        .orElse(-1);
-  }
-
-  private static int find(RawTable table, String name, String option) {
+  static int find(RawTable table, String name, String option) {
     int c = table.indexOf(name);
     require(
         c >= 0,

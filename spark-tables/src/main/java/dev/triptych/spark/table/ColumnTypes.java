@@ -1,7 +1,5 @@
 package dev.triptych.spark.table;
 
-import static dev.triptych.core.InvalidInputException.require;
-
 import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.table.TableProfile.Shape;
@@ -32,8 +30,8 @@ final class ColumnTypes {
     for (int c : roles.features(table.raw())) {
       String name = table.raw().names().get(c);
       String reason = roles.categorical().contains(c) ? null : reasonToDrop(table, c);
-      if (roles.ids().contains(c)) {
-        features.put(c, FeatureColumn.of(name, idKind(table, c), 1));
+      if (Tags.isArray(table.raw().type(c)) && !roles.categorical().contains(c)) {
+        features.put(c, FeatureColumn.ofTags(name, "", List.of()));
       } else if (reason != null) {
         roles.dropped().put(c, reason);
       } else if (roles.text().contains(c)) {
@@ -129,22 +127,5 @@ final class ColumnTypes {
         && (numbers.min == 0 || numbers.min == 1)
         && numbers.max - numbers.min == n - 1.0
         && Math.abs(numbers.sum / n - (numbers.min + numbers.max) / 2) < 1e-9 * n;
-  }
-
-  private static FeatureColumn.Kind idKind(ProfiledTable table, int c) {
-    table.requireType(c, table.shape(c) == Shape.TEXT || table.shape(c) == Shape.NUMBER, "ids");
-    table.reject(c, table.column(c).missing, "an id", "repair or remove the row");
-    ColumnProfile.Numbers numbers = table.numbers(c);
-    require(
-        !numbers.hasFractions || numbers.invalid.count > 0,
-        "%s: column %s: expected ids, got fractions; set --user-column and --item-column",
-        table.raw().name(),
-        table.raw().shownName(c));
-    return numbers.invalid.count == 0
-            && table.column(c).unit().isEmpty()
-            && numbers.min >= Integer.MIN_VALUE
-            && numbers.max <= Integer.MAX_VALUE
-        ? FeatureColumn.Kind.INTEGER_ID
-        : FeatureColumn.Kind.TEXT_ID;
   }
 }

@@ -117,6 +117,10 @@ record EncodingStages(List<Transformer> stages, List<List<String>> byFeature, Li
       encoding.added.add(HASHED);
     }
     ofKind(schema, FeatureColumn.Kind.TEXT).forEach(f -> encoding.addWords(f, features.get(f)));
+    for (int f : ofKind(schema, FeatureColumn.Kind.TAGS).toArray()) {
+      encoding.stages.add(
+          Tags.stage(features.get(f), input(f), encoding.replace(new int[] {f}, "_tags")[0]));
+    }
     encoding.addDates(spark, features, ofKind(schema, FeatureColumn.Kind.DATE).toArray());
     return encoding;
   }

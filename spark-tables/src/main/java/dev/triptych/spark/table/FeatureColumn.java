@@ -7,11 +7,13 @@ import java.util.List;
  *
  * @param size number of features; 0 for hashed columns, which share theirs
  * @param mean replaces missing values of a numeric column
- * @param categories values of a one-hot column or of textual ids, in feature order
+ * @param categories values of a one-hot column, tags or textual ids, in feature order
  * @param inUtc whether the categories or dates come from instants, and were written in UTC
  * @param unit the percent or currency sign of a numeric column, or an empty string
  * @param refusesInstants whether an instant does not tell which time was written, because the dates
  *     were {@code timestamp_ntz}, or text with zone names or with offsets in only some cells
+ * @param separator of tags in text, or an empty string
+ * @param path the names that lead to a field of a struct; empty for a column of the table
  */
 public record FeatureColumn(
     String name,
@@ -23,8 +25,9 @@ public record FeatureColumn(
     String unit,
     DateParts date,
     Words words,
-    boolean refusesInstants) {
-
+    boolean refusesInstants,
+    String separator,
+    List<String> path) {
   /** The encodings. The two kinds of id are for the users and items of a ratings table. */
   public enum Kind {
     NUMERIC,
@@ -35,7 +38,8 @@ public record FeatureColumn(
     INTEGER_ID,
     TEXT_ID,
     TEXT,
-    DATE;
+    DATE,
+    TAGS;
 
     boolean isCategorical() {
       return this == ONE_HOT || this == HASHED || this == TEXT_ID;
@@ -49,6 +53,34 @@ public record FeatureColumn(
 
   public FeatureColumn {
     categories = List.copyOf(categories);
+    path = List.copyOf(path);
+  }
+
+  /** Creates a column of the table that holds no tags. */
+  public FeatureColumn(
+      String name,
+      Kind kind,
+      int size,
+      double mean,
+      List<String> categories,
+      boolean inUtc,
+      String unit,
+      DateParts date,
+      Words words,
+      boolean refusesInstants) {
+    this(
+        name,
+        kind,
+        size,
+        mean,
+        categories,
+        inUtc,
+        unit,
+        date,
+        words,
+        refusesInstants,
+        "",
+        List.of());
   }
 
   /** Creates a column that accepts instants. */
@@ -95,5 +127,37 @@ public record FeatureColumn(
   FeatureColumn fitted(Kind newKind, int newSize, double newMean, List<String> newCategories) {
     return new FeatureColumn(
         name, newKind, newSize, newMean, newCategories, inUtc, unit, date, words, refusesInstants);
+  }
+
+  static FeatureColumn ofTags(String name, String separator, List<String> tags) {
+    return new FeatureColumn(
+        name,
+        Kind.TAGS,
+        tags.size(),
+        0,
+        tags,
+        false,
+        "",
+        DateParts.NONE,
+        Words.NONE,
+        false,
+        separator,
+        List.of());
+  }
+
+  FeatureColumn at(List<String> names) {
+    return new FeatureColumn(
+        name,
+        kind,
+        size,
+        mean,
+        categories,
+        inUtc,
+        unit,
+        date,
+        words,
+        refusesInstants,
+        separator,
+        names);
   }
 }

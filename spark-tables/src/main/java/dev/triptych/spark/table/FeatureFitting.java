@@ -47,6 +47,17 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
                     feature.name(),
                     WordFeatures.fit(trainingRows, table.cleaned(c, feature), numHashed))
                 : feature);
+    counted.features.forEach(
+        (c, feature) -> {
+          if (feature.kind() == FeatureColumn.Kind.TAGS) {
+            List<String> tags = Tags.fit(trainingRows, table.cleaned(c, feature));
+            fitted.put(c, FeatureColumn.ofTags(feature.name(), feature.separator(), tags));
+            if (tags.isEmpty()) {
+              fitted.remove(c);
+              roles.dropped().put(c, "no tag occurs twice");
+            }
+          }
+        });
     return new FeatureFitting(fitted, counted.numHashed);
   }
 
@@ -85,11 +96,9 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
             training,
             table.cells(),
             k ->
-                switch (open.get(k).getValue().kind()) {
-                  case TEXT_ID -> Integer.MAX_VALUE;
-                  case ONE_HOT -> MAX_ONE_HOT;
-                  default -> ColumnProfile.FEW_VALUES;
-                },
+                open.get(k).getValue().kind().isCategorical()
+                    ? MAX_ONE_HOT
+                    : ColumnProfile.FEW_VALUES,
             -1);
     ProfiledTable counted =
         new ProfiledTable(training, profile, table.cells(), table.decimal(), null);
@@ -103,11 +112,12 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
       FeatureColumn.Kind kind = feature.kind();
       DistinctValues values = profile.columns[k].values;
       List<String> categories = values.values().keySet().stream().sorted().toList();
-      if (kind != FeatureColumn.Kind.ONE_HOT) {
-        fitted.put(
-            c,
-            feature.fitted(
-                kind, 1, kind.isCategorical() ? 0 : counted.numbers(k).mean(), categories));
+      String separator =
+          roles.categorical().contains(c) ? null : Tags.separator(values.values().keySet());
+      if (kind == FeatureColumn.Kind.NUMERIC) {
+        fitted.put(c, feature.fitted(kind, 1, counted.numbers(k).mean(), categories));
+      } else if (separator != null) {
+        fitted.put(c, FeatureColumn.ofTags(feature.name(), separator, List.of()));
       } else if (!roles.categorical().contains(c)
           && isFreeText(table, c, values, profile.numRows)) {
         fitted.put(c, FeatureColumn.ofText(feature.name(), Words.NONE));

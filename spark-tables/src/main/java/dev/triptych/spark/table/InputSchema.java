@@ -90,6 +90,21 @@ public record InputSchema(
         1);
   }
 
+  /** Returns the schema of a model whose predictions do not estimate the label. */
+  public InputSchema withoutLabel() {
+    return new InputSchema(
+        columns,
+        hasHeader,
+        "",
+        classes,
+        features,
+        numHashed,
+        decimal,
+        missingValues,
+        indexBase,
+        exposure);
+  }
+
   public int numFeatures() {
     return features.stream().mapToInt(FeatureColumn::size).reduce(numHashed, Math::addExact);
   }
@@ -99,7 +114,9 @@ public record InputSchema(
     return exposure.isEmpty()
         && features.stream()
             .map(FeatureColumn::kind)
-            .noneMatch(kind -> kind.isCategorical() || kind.isOptional());
+            .noneMatch(
+                kind ->
+                    kind.isCategorical() || kind.isOptional() || kind == FeatureColumn.Kind.TAGS);
   }
 
   /** Returns whether all features come from one column called {@code features}. */

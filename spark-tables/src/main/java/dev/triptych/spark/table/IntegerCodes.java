@@ -22,6 +22,7 @@ final class IntegerCodes {
   // The largest ratios of squared errors that count as much better. Classes are noisier.
   private static final double RATIO_FOR_NUMBERS = 0.8;
   private static final double RATIO_FOR_CLASSES = 0.9;
+  private static final double RATIO_IF_LINE_FAILS = 0.98;
 
   private IntegerCodes() {}
 
@@ -39,6 +40,11 @@ final class IntegerCodes {
     /** Of the errors on new rows, where each mean has noise of its own. */
     double ratio() {
       return errorOfMeans() * (1 + (double) numValues / numRows) / errorOfLine();
+    }
+
+    /** No column explains much of a rare class, so it suffices that only the categories do. */
+    boolean isMuchBetterForClasses() {
+      return ratio() <= RATIO_FOR_CLASSES || (ratio() <= RATIO_IF_LINE_FAILS && line < means / 10);
     }
 
     boolean isSignificant() {
@@ -67,7 +73,9 @@ final class IntegerCodes {
         .filter(c -> !table.numbers(c).hasFractions)
         .map(c -> fit(c, rows, labels, classes.size()))
         .flatMap(Optional::stream)
-        .filter(fit -> fit.ratio() <= (classes.isEmpty() ? RATIO_FOR_NUMBERS : RATIO_FOR_CLASSES))
+        .filter(
+            fit ->
+                classes.isEmpty() ? fit.ratio() <= RATIO_FOR_NUMBERS : fit.isMuchBetterForClasses())
         .filter(Fit::isSignificant)
         .sorted(Comparator.comparingDouble(Fit::ratio))
         .limit(MAX_WARNINGS)

@@ -173,6 +173,13 @@ record MatchedTable(
             feature.size(),
             size);
       }
+      case TAGS ->
+          table.requireType(
+              c,
+              Tags.isArray(table.raw().type(c))
+                  || ((table.shape(c) == Shape.TEXT || table.shape(c) == Shape.NUMBER)
+                      && (!feature.separator().isEmpty() || table.column(c).numPresent == 0)),
+              "lists of tags as in the training data");
       case ONE_HOT, HASHED, TEXT_ID, TEXT ->
           table.requireType(c, !table.shape(c).isMultivalued(), "single values");
     }

@@ -18,9 +18,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.spark.ml.PipelineModel;
 import org.apache.spark.ml.PredictionModel;
+import org.apache.spark.ml.Transformer;
 import org.apache.spark.ml.linalg.SQLDataTypes;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.Vectors;
+import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.regression.GeneralizedLinearRegressionModel;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -37,8 +39,11 @@ public final class Predictions {
   private final InputSchema schema;
   private final Dataset<Row> scored;
   private final boolean predictsCounts;
+  private final String[] fields;
 
-  private Predictions(MatchedTable matched, Dataset<Row> scored, boolean predictsCounts) {
+  private Predictions(
+      MatchedTable matched, Dataset<Row> scored, boolean predictsCounts, String[] fields) {
+    this.fields = fields;
     this.predictsCounts = predictsCounts;
     this.matched = matched;
     this.schema = matched.schema();
@@ -53,9 +58,11 @@ public final class Predictions {
   public static Predictions of(
       PipelineModel pipeline,
       InputSchema schema,
-      RawTable raw,
+      RawTable given,
       ReadOptions options,
       InputNotes notes) {
+    NestedFields nested = NestedFields.appended(given, schema);
+    RawTable raw = nested.table();
     MatchedTable matched = MatchedTable.of(raw, schema, options, notes);
     notes.add("Format", matched.table().description());
     notes.add("Imputed", matched.imputed());
@@ -99,6 +106,7 @@ public final class Predictions {
       }
     }
     Dataset<Row> rows = matched.packed(raw.rows(), -1, true).select(columns.toArray(Column[]::new));
+    notes.add("Unknown", unknownIds(pipeline, schema, rows));
     Dataset<Row> scored =
         (model == null ? pipeline : ServingPipeline.ofCleaned(rows.sparkSession(), schema, model))
             .transform(rows);
@@ -118,14 +126,52 @@ public final class Predictions {
     return new Predictions(
         matched,
         InternalRows.planned(result),
-        model instanceof GeneralizedLinearRegressionModel glm && glm.getFamily().equals("poisson"));
+        model instanceof GeneralizedLinearRegressionModel glm && glm.getFamily().equals("poisson"),
+        nested.names());
+  }
+
+  /** Counts the users and items that a model of ratings lacks; Spark jobs for such a model. */
+  private static List<String> unknownIds(
+      PipelineModel pipeline, InputSchema schema, Dataset<Row> rows) {
+    List<Transformer> stages = List.of(pipeline.stages());
+    ALSModel als =
+        (ALSModel) stages.stream().filter(ALSModel.class::isInstance).findFirst().orElse(null);
+    if (als == null) {
+      return List.of();
+    }
+    Dataset<Row> encoded = rows;
+    for (Transformer stage : stages.subList(0, stages.indexOf(als))) {
+      encoded = stage.transform(encoded);
+    }
+    List<String> counts = new ArrayList<>();
+    for (int f = 0; f < 2; f++) {
+      Row found =
+          encoded
+              .select(
+                  functions.col(f == 0 ? als.getUserCol() : als.getItemCol()).cast("int").as("id"),
+                  functions
+                      .expr(CleaningSql.identifier(schema.features().get(f)))
+                      .cast("string")
+                      .as("name"))
+              .join(
+                  (f == 0 ? als.userFactors() : als.itemFactors()).select("id"), "id", "left_anti")
+              .selectExpr("count(DISTINCT coalesce(name, ''))", "count(*)")
+              .first();
+      if (found.getLong(1) > 0) {
+        counts.add(
+            InputNotes.count(found.getLong(0), f == 0 ? "user" : "item")
+                + " in "
+                + InputNotes.count(found.getLong(1), "row"));
+      }
+    }
+    return counts;
   }
 
   /** Converts a column from this table's notation to the type that the pipeline takes. */
   private static Column input(MatchedTable matched, int f, Column cleaned) {
     FeatureColumn feature = matched.schema().features().get(f);
     int c = matched.sources().get(f);
-    if (feature.kind().isOptional()) {
+    if (feature.kind().isOptional() || feature.kind() == FeatureColumn.Kind.TAGS) {
       return cleaned;
     }
     Shape shape = matched.table().shape(c);
@@ -161,7 +207,7 @@ public final class Predictions {
     if (!schema.classes().isEmpty()) {
       columns.add(confidence().as(freeName(hasProbability() ? "probability" : "score")));
     }
-    return PackedNumbers.unpacked(scored.select(columns.toArray(Column[]::new)), raw);
+    return PackedNumbers.unpacked(scored.select(columns.toArray(Column[]::new)), raw).drop(fields);
   }
 
   /** Computes the metrics over the labeled rows; none if there are no labels. */

@@ -242,6 +242,13 @@ record ProfiledTable(
       case ONE_HOT, HASHED, TEXT_ID ->
           functions.expr(CleaningSql.category(RawTable.column(c), cells, feature.inUtc()));
       case TEXT -> functions.expr(CleaningSql.words(RawTable.column(c)));
+      case TAGS ->
+          functions.expr(
+              Tags.sql(
+                  RawTable.column(c),
+                  Tags.isArray(raw.type(c))
+                      ? ""
+                      : StringUtils.defaultIfEmpty(feature.separator(), "|")));
       case DATE ->
           functions.expr(
               CleaningSql.date(

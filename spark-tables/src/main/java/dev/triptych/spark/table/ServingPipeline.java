@@ -33,6 +33,7 @@ public final class ServingPipeline {
 
   private static final String ASSEMBLED = "triptych_assembled";
   private static final String PREDICTED = "triptych_predicted";
+  private static final String ANYONE = "triptych_anyone";
   private static final String DECODED = "triptych_decoded";
 
   /** Spark resolves EXCEPT in quadratic time, so more intermediate columns stay in the output. */
@@ -62,7 +63,7 @@ public final class ServingPipeline {
     Map<String, List<String>> elements = new HashMap<>();
     for (int f = 0; f < schema.features().size(); f++) {
       FeatureColumn feature = schema.features().get(f);
-      String column = CleaningSql.identifier(feature.name());
+      String column = CleaningSql.identifier(feature);
       String name = EncodingStages.input(f);
       switch (feature.kind()) {
         case NUMERIC -> {
@@ -82,6 +83,7 @@ public final class ServingPipeline {
             cleaned.put(name, CleaningSql.category(column, cells, feature.inUtc()));
         case TEXT -> cleaned.put(name, CleaningSql.words(column));
         case DATE -> cleaned.put(name, CleaningSql.servedDate(feature));
+        case TAGS -> cleaned.put(name, Tags.sql(column, feature.separator()));
         case VECTOR -> cleaned.put(name, column);
         case ARRAY -> {
           // No MLlib stage accepts arrays, so each element becomes a column.
@@ -169,26 +171,38 @@ public final class ServingPipeline {
   }
 
   /**
-   * Wraps a recommendation model. An unknown user or item gets the mean rating, and predictions
-   * stay between the lowest and the highest one.
+   * Wraps a recommendation model, whose predictions stay between two bounds.
+   *
+   * @param fallbacks none, or two models whose other side has only the ID 0: for a known item of an
+   *     unknown user, and for a known user
+   * @param otherwise is predicted where no model knows the pair
    */
   public static PipelineModel ofRatings(
       SparkSession spark,
       InputSchema schema,
       ALSModel model,
-      double meanRating,
-      double minRating,
-      double maxRating) {
+      double otherwise,
+      double min,
+      double max,
+      ALSModel... fallbacks) {
     ServingPipeline pipeline = new ServingPipeline(schema).encodeRaw(spark);
-    pipeline.add(
-        model
-            .setUserCol(pipeline.features.get(0))
-            .setItemCol(pipeline.features.get(1))
-            .setPredictionCol(PREDICTED),
-        PREDICTED);
+    String user = pipeline.features.get(0);
+    String item = pipeline.features.get(1);
+    pipeline.add(model.setUserCol(user).setItemCol(item).setPredictionCol(PREDICTED), PREDICTED);
+    pipeline.add(select("*, 0 AS " + ANYONE), ANYONE);
+    String prediction = PREDICTED;
+    for (int k = 0; k < fallbacks.length; k++) {
+      pipeline.add(
+          fallbacks[k]
+              .setUserCol(k == 0 ? ANYONE : user)
+              .setItemCol(k == 0 ? item : ANYONE)
+              .setPredictionCol(PREDICTED + k),
+          PREDICTED + k);
+      prediction = "nanvl(%s, %s)".formatted(prediction, PREDICTED + k);
+    }
     return pipeline.finish(
         "least(greatest(nanvl(double(%s), %sD), %sD), %sD)"
-            .formatted(PREDICTED, meanRating, minRating, maxRating));
+            .formatted(prediction, otherwise, min, max));
   }
 
   private void add(Transformer stage, String output) {

@@ -36,16 +36,10 @@ public record TableEncoder(
   public record Encoded(InputSchema schema, Dataset<Row> training, @Nullable Dataset<Row> test) {}
 
   /** Learns the schema of a training table. Categories and imputed means ignore held-out rows. */
-  public Encoded fit(RawTable raw, @Nullable Holdout holdout) {
-    return fit(raw, ColumnRoles.of(raw, columns, false, notes), holdout);
-  }
-
-  /** Learns the schema of a ratings table, whose two features are the ids of user and item. */
-  public Encoded fitRatings(RawTable raw) {
-    return fit(raw, ColumnRoles.of(raw, columns, true, notes), null);
-  }
-
-  private Encoded fit(RawTable raw, ColumnRoles roles, @Nullable Holdout holdout) {
+  public Encoded fit(RawTable given, @Nullable Holdout holdout) {
+    NestedFields nested = NestedFields.replacing(given, columns.expectedNames());
+    RawTable raw = nested.table();
+    ColumnRoles roles = ColumnRoles.of(raw, columns, false, notes);
     boolean hasClasses = kind == LabelKind.BINARY || kind == LabelKind.CLASS;
     ProfiledTable table =
         ProfiledTable.of(
@@ -57,8 +51,7 @@ public record TableEncoder(
                     : roles.dropped().containsKey(c)
                             || (roles.categorical().contains(c)
                                 && c != roles.weight()
-                                && c != roles.exposure()
-                                && roles.ids().isEmpty())
+                                && c != roles.exposure())
                         ? 0
                         : ColumnProfile.FEW_VALUES,
             roles.label(),
@@ -73,6 +66,10 @@ public record TableEncoder(
         hasClasses ? label.classes(kind, columns.positiveClass()).names() : List.of();
     Column encodedLabel = label.encoded(classes, kind);
     label.warnIfMissing(notes);
+    // Fields often mix numbers and words, which must not make the whole table unusable.
+    nested.paths().keySet().stream()
+        .filter(c -> table.column(c).looksNumeric() && table.numbers(c).invalid.count > 0)
+        .forEach(roles.categorical()::add);
     Map<Integer, FeatureColumn> chosen = ColumnTypes.choose(table, roles, notes);
 
     if (roles.exposure() >= 0) {
@@ -102,7 +99,11 @@ public record TableEncoder(
             raw.hasHeader(),
             raw.names().get(roles.label()),
             classes,
-            List.copyOf(fitting.features().values()),
+            fitting.features().entrySet().stream()
+                .map(
+                    each ->
+                        each.getValue().at(nested.paths().getOrDefault(each.getKey(), List.of())))
+                .toList(),
             fitting.numHashed(),
             table.decimal(),
             reading.missingValues(),
@@ -124,7 +125,8 @@ public record TableEncoder(
   }
 
   /** Encodes a test table like the training data. Test rows are not weighted. */
-  public Dataset<Row> encodeTest(RawTable raw, InputSchema trained) {
+  public Dataset<Row> encodeTest(RawTable given, InputSchema trained) {
+    RawTable raw = NestedFields.appended(given, trained).table();
     boolean hasOtherLayout =
         trained.hasOnlyNumbers()
             && trained.hasFeaturesColumn() != (ColumnRoles.featuresColumn(raw) >= 0)

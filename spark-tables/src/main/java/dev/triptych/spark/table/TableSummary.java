@@ -16,13 +16,15 @@ final class TableSummary {
     RawTable raw = matched.table().raw();
     InputSchema schema = matched.schema();
     notes.add("Format", matched.table().description());
-    notes.add(
-        "Label",
-        (raw.hasHeader() ? "" : "column ")
-            + raw.shownName(roles.label())
-            + (schema.classes().isEmpty()
-                ? ""
-                : "; " + new ClassLabels(schema.classes()).description(kind)));
+    if (roles.label() >= 0) {
+      notes.add(
+          "Label",
+          (raw.hasHeader() ? "" : "column ")
+              + raw.shownName(roles.label())
+              + (schema.classes().isEmpty()
+                  ? ""
+                  : "; " + new ClassLabels(schema.classes()).description(kind)));
+    }
     if (roles.weight() >= 0) {
       notes.add("Weight", raw.shownName(roles.weight()));
     }
@@ -53,6 +55,8 @@ final class TableSummary {
                     + (feature.categories().contains(CleaningSql.MISSING_CATEGORY)
                         ? " including missing)"
                         : ")"));
+        case TAGS ->
+            categorical.add(name + " (lists of " + InputNotes.count(feature.size(), "tag") + ")");
         case HASHED ->
             categorical.add(
                 name + " (hashed into " + InputNotes.count(schema.numHashed(), "feature") + ")");

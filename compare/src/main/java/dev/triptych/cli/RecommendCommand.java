@@ -1,0 +1,158 @@
+package dev.triptych.cli;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.cli.output.Location;
+import dev.triptych.cli.output.PredictionWriter;
+import dev.triptych.cli.output.SavedInteractions;
+import dev.triptych.cli.output.SharedFolderCheck;
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.data.DataSource;
+import dev.triptych.spark.data.InputLoader;
+import dev.triptych.spark.model.TopLists;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.table.RatingsEncoder;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.UnaryOperator;
+import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Encoders;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.functions;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Writes each user's best items from a saved matrix factorization. */
+@Command(
+    name = "recommend",
+    description = "Write each user's best new items from a model of --problem mf.")
+final class RecommendCommand extends Subcommand {
+  private static final Duration MAX_WAIT = Duration.ofMinutes(10);
+
+  @Option(
+      names = "--model",
+      required = true,
+      paramLabel = "DIR",
+      description = "The --out folder of train --problem mf.")
+  String model = "";
+
+  @Option(
+      names = "--mode",
+      paramLabel = "MODE",
+      description = "Which model to use if the folder has several (default: sync).")
+  @Nullable String mode;
+
+  @Option(
+      names = "--top",
+      paramLabel = "K",
+      description = "Items per user (default: ${DEFAULT-VALUE}).")
+  int top = 10;
+
+  @Option(
+      names = "--users",
+      split = ",",
+      paramLabel = "ID",
+      description = "Only these users; unknown ones get the most popular items (default: all).")
+  List<String> users = List.of();
+
+  @Option(
+      names = "--data",
+      paramLabel = "PATH",
+      description =
+          "Only the users in these files or in table:NAME: a column named as in training, or a plain list.")
+  @Nullable String data;
+
+  @Option(
+      names = "--out",
+      required = true,
+      paramLabel = "FILE|DIR",
+      description =
+          "New path or Hadoop URL: one CSV file if it ends in .csv, else a Parquet folder.")
+  String out = "";
+
+  @Mixin final ReaderOptions reader = new ReaderOptions();
+  @Mixin final SparkOptions spark = new SparkOptions();
+
+  @Override
+  public Integer call() throws IOException {
+    ReadOptions reading = reader.values();
+    require(top >= 1, "--top: expected at least 1, got %d", top);
+    require(
+        data == null || users.isEmpty(), "--users: expected either --users or --data, got both");
+    Location target = PredictionWriter.target(out, spark.settings.conf());
+    SavedInteractions saved =
+        SavedInteractions.find(Location.of("--model", model, spark.settings.conf()));
+    Location weights = saved.weights(mode);
+    try (SparkSession session = spark.open(null)) {
+      SharedFolderCheck.run(session.sparkContext(), target.parent(), MAX_WAIT);
+      InputNotes notes = new InputNotes();
+      notes.add("Model", weights.toString());
+      ALSModel als = load(weights);
+      Dataset<Row> given =
+          data != null
+              ? InputLoader.users(session, DataSource.of(data), reading, saved.userColumn(), notes)
+              : users.isEmpty() ? null : session.createDataset(users, Encoders.STRING()).toDF();
+      Dataset<Row> known = saved.table(session, "users");
+      Dataset<Row> asked =
+          TopLists.joined(
+              given == null ? known.withColumnRenamed("name", "key") : matched(given, known),
+              als.userFactors());
+      Row counts = asked.selectExpr("count(*)", "count_if(features IS NULL)").first();
+      notes.add("Users", String.format(Locale.ROOT, "%,d", counts.getLong(0)));
+      if (counts.getLong(1) > 0) {
+        notes.add(
+            "Unknown",
+            InputNotes.count(counts.getLong(1), "user") + ", given the most popular items");
+      }
+      print(notes);
+      PredictionWriter.write(lists(asked, als, saved), target);
+      out().println();
+      out().println("Recommendations: " + target);
+    }
+    return ExitStatus.OK;
+  }
+
+  private static ALSModel load(Location weights) {
+    try {
+      return ALSModel.load(weights.url());
+    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
+      throw InvalidInputException.because("--model: cannot read " + weights, e);
+    }
+  }
+
+  private static Dataset<Row> matched(Dataset<Row> given, Dataset<Row> known) {
+    return given
+        .toDF("name")
+        .groupBy(RatingsEncoder.normalized("name").as("match"))
+        .agg(functions.min("name").as("key"))
+        .join(
+            known.withColumn("match", RatingsEncoder.normalized("name")).hint("merge"),
+            "match",
+            "left");
+  }
+
+  private Dataset<Row> lists(Dataset<Row> asked, ALSModel als, SavedInteractions saved) {
+    Dataset<Row> items = saved.table(asked.sparkSession(), "items");
+    Dataset<Row> sorted =
+        asked
+            .repartitionByRange(
+                asked.sparkSession().sparkContext().defaultParallelism(),
+                functions.col("id"),
+                functions.col("key"))
+            .sortWithinPartitions("id", "key");
+    List<String> names = List.of(saved.userColumn(), saved.itemColumn());
+    UnaryOperator<String> free =
+        name -> names.stream().anyMatch(name::equalsIgnoreCase) ? "triptych_" + name : name;
+    return TopLists.exploded(TopLists.of(sorted, als.itemFactors(), items, top))
+        .join(functions.broadcast(items.selectExpr("id AS item", "name")), "item")
+        .select("key", "name", "rank", "score")
+        .toDF(names.get(0), names.get(1), free.apply("rank"), free.apply("score"));
+  }
+}

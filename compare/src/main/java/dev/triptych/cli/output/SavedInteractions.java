@@ -1,0 +1,98 @@
+package dev.triptych.cli.output;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.experiment.LoadedRatings;
+import dev.triptych.spark.model.TopLists;
+import dev.triptych.spark.table.InputSchema;
+import java.io.IOException;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SaveMode;
+import org.apache.spark.sql.SparkSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The users and items of a matrix factorization, as Parquet tables in {@code OUT/interactions}.
+ * Both have the model's {@code id} and the input's {@code name}. Users also have the items that
+ * they have {@code seen}, and items their {@code popularity}.
+ *
+ * @param userColumn its name in the training data, as for the item
+ */
+public record SavedInteractions(Location folder, String userColumn, String itemColumn) {
+  private static final String FOLDER = "interactions";
+  private static final String COLUMNS_FILE = "columns.json";
+  private static final int VERSION = 1;
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** Writes the tables, which all modes of a comparison share. */
+  static void writeOnce(LoadedRatings log, InputSchema schema, Location out) throws IOException {
+    Location folder = out.resolve(FOLDER);
+    if (folder.resolve(COLUMNS_FILE).exists()) {
+      return;
+    }
+    SparkSession spark = log.pairs().sparkSession();
+    TopLists.joined(TopLists.seen(log.pairs()), log.names("user"))
+        .write()
+        .mode(SaveMode.Overwrite)
+        .parquet(folder.resolve("users").url());
+    Dataset<Row> users = spark.read().parquet(folder.resolve("users").url());
+    TopLists.joined(TopLists.popularity(users), log.names("item"))
+        .write()
+        .mode(SaveMode.Overwrite)
+        .parquet(folder.resolve("items").url());
+    // Last, because it marks the tables as complete.
+    folder
+        .resolve(COLUMNS_FILE)
+        .write(
+            JSON.createObjectNode()
+                    .put("version", VERSION)
+                    .put("user", schema.hasHeader() ? schema.features().get(0).name() : "user")
+                    .put("item", schema.hasHeader() ? schema.features().get(1).name() : "item")
+                    .toPrettyString()
+                + "\n");
+  }
+
+  /** Finds them in the output folder of a training. */
+  public static SavedInteractions find(Location model) {
+    Location file = model.resolve(FOLDER).resolve(COLUMNS_FILE);
+    try {
+      require(model.exists(), "--model: %s: no such folder", model);
+      require(
+          file.exists(),
+          "--model: expected the --out folder of train --problem mf, but %s has no interactions; if an earlier release wrote it, train again",
+          model);
+      JsonNode columns = JSON.readTree(file.read());
+      require(
+          columns.path("version").asInt() == VERSION
+              && columns.hasNonNull("user")
+              && columns.hasNonNull("item"),
+          "--model: %s: expected format version %d; upgrade Triptych, or train again",
+          file,
+          VERSION);
+      return new SavedInteractions(
+          file.parent(), columns.get("user").asText(), columns.get("item").asText());
+    } catch (IOException e) {
+      throw InvalidInputException.because("--model: cannot read " + model, e);
+    }
+  }
+
+  /** Returns the folder of a mode's factors; null stands for the only mode, or else sync. */
+  public Location weights(@Nullable String mode) throws IOException {
+    Location weights = folder.parent().resolve(ModelFiles.WEIGHTS);
+    require(weights.exists(), "--model: %s: no such folder", weights);
+    return weights.resolve(SavedPipeline.chosenMode(weights.list(), mode));
+  }
+
+  /** Reads {@code users} or {@code items}. */
+  public Dataset<Row> table(SparkSession spark, String name) {
+    try {
+      return spark.read().parquet(folder.resolve(name).url());
+    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
+      throw InvalidInputException.because("--model: cannot read " + folder.resolve(name), e);
+    }
+  }
+}

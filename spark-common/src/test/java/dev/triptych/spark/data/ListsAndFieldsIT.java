@@ -1,0 +1,140 @@
+package dev.triptych.spark.data;
+
+import static dev.triptych.spark.data.InputFolder.load;
+import static dev.triptych.spark.data.InputFolder.loader;
+import static dev.triptych.spark.data.InputFolder.rows;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.table.ColumnOptions;
+import dev.triptych.spark.table.FeatureColumn;
+import dev.triptych.spark.table.InputSchema;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tags, nested fields, rare integer codes and the columns of a log. */
+class ListsAndFieldsIT {
+  @TempDir Path folder;
+
+  private InputFolder files() {
+    return new InputFolder(folder);
+  }
+
+  @Test
+  void fieldsAndArraysOfTagsBecomeFeatures() throws IOException {
+    Path training =
+        files()
+            .write(
+                "a.json",
+                """
+        {"label": 1, "a": {"b": {"x": 2}, "tags": ["p", "q", "p"]}}
+        {"label": 0, "a": {"b": {"x": 4}, "tags": ["q", "p", "once"]}}
+        {"label": 0, "a": {"tags": ["q"]}}
+        {"label": 1}
+        """);
+    Path test =
+        files()
+            .write(
+                "b.json", "{\"label\": 1, \"a\": {\"b\": {\"x\": 7}, \"tags\": [\"new\", \"p\"]}}");
+
+    TrainingData data = load(loader(), training, test).data();
+
+    assertThat(rows(data.blocks()))
+        .containsExactly("-1 [3, 1, 0]", "-1 [4, 1, 1]", "1 [2, 1, 1]", "1 [3, 0, 0]");
+    assertThat(rows(data.test())).containsExactly("1 [7, 0, 1]");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ':',
+      quoteCharacter = '~',
+      value = {
+        "t%d|t%d:t%d:TAGS",
+        "t%d; t%d:t%d:TAGS",
+        "~\"['t%d', 't%d']\"~:['t%d']:TAGS",
+        "t%d|u%d:t%d|v:ONE_HOT"
+      })
+  void listsInTextHaveVaryingLengths(String two, String one, FeatureColumn.Kind kind)
+      throws IOException {
+    Path file =
+        files()
+            .write(
+                "f.csv",
+                "label,x",
+                70,
+                i -> i % 2 + "," + (i < 35 ? two : one).formatted(i % 7, i % 5));
+
+    FeatureColumn feature = load(loader(), file, null).schema().features().get(0);
+
+    assertThat(feature.kind()).isEqualTo(kind);
+    assertThat(feature.size()).isEqualTo(kind == FeatureColumn.Kind.TAGS ? 7 : 42);
+  }
+
+  @Test
+  void indentedObjectsAreRefusedForThatReason() throws IOException {
+    Path file =
+        files()
+            .write(
+                "f.json", "{\n  \"label\": 1,\n  \"x\": 2\n}\n{\n  \"label\": 0,\n  \"x\": 3\n}\n");
+
+    assertThatThrownBy(() -> rows(file)).hasMessageContainingAll("span several lines", "jq -c");
+  }
+
+  @Test
+  void codesThatPredictARareClassAreNamed() throws IOException {
+    SplittableRandom random = new SplittableRandom(1);
+    InputLoader loader = loader();
+
+    load(
+        loader,
+        files()
+            .write(
+                "f.csv",
+                "label,app,os",
+                6000,
+                i ->
+                    (random.nextDouble() < (i % 12 == 6 ? 0.08 : 0.001) ? 1 : 0)
+                        + ","
+                        + i % 60
+                        + ","
+                        + random.nextInt(30)),
+        null);
+
+    assertThat(loader.notes().warnings())
+        .singleElement()
+        .asString()
+        .endsWith("--categorical-columns app");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "InvoiceNo;StockCode;rating;CustomerID, CustomerID, StockCode, ''",
+    "order_date;who;rating;what, who, what, --item-column",
+    "user;a;b;rating, user, a, --item-column",
+    "timestamp;artist;plays;user, user, artist, if plays holds ratings or counts"
+  })
+  void findsUserAndItemOrSaysThatItGuessed(String header, String user, String item, String warning)
+      throws IOException {
+    InputLoader loader =
+        loader(LabelKind.REAL, ReadOptions.DETECT, ColumnOptions.ofLabel(null), null);
+
+    InputSchema schema =
+        loader
+            .openRatings(
+                DataSource.of(files().write("f.csv", header + "\n1;2;3;4\n5;6;7;8").toString()),
+                null)
+            .schema();
+
+    assertThat(schema.features()).extracting(FeatureColumn::name).containsExactly(user, item);
+    assertThat(loader.notes().warnings())
+        .hasSize(warning.isEmpty() ? 0 : 1)
+        .allMatch(text -> text.contains(warning));
+  }
+}

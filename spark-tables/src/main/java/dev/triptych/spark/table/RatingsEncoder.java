@@ -1,0 +1,232 @@
+package dev.triptych.spark.table;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.table.TableProfile.Shape;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
+import org.apache.commons.collections4.ListUtils;
+import org.apache.spark.ml.Transformer;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Encoders;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.functions;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns tables of users, items and optional ratings into numbers. Without ratings, each row has 1.
+ */
+public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNotes notes) {
+  /**
+   * The rows are those of {@link TableEncoder.Encoded}, with user and item as features.
+   *
+   * @param ids the training rows' {@code user} and {@code item}, and as they were written, {@code
+   *     userName} and {@code itemName}
+   */
+  public record Encoded(
+      InputSchema schema, Dataset<Row> training, @Nullable Dataset<Row> test, Dataset<Row> ids) {}
+
+  /** A checked table, and its complete rows. */
+  private record Checked(ProfiledTable table, ColumnRoles roles, Column label, Dataset<Row> rows) {
+    Column id(int side, FeatureColumn feature) {
+      return table.cleaned(roles.ids().get(side), feature);
+    }
+
+    MatchedTable matched(InputSchema schema) {
+      return new MatchedTable(table, schema, roles.ids(), roles.label(), -1);
+    }
+
+    Dataset<Row> encoded(InputSchema schema) {
+      return matched(schema).encode(rows, label, functions.lit(1.0), -1);
+    }
+  }
+
+  /** Returns the names that identify a header row. */
+  public List<String> expectedNames() {
+    return ListUtils.union(columns.expectedNames(), IdColumns.HEADER_WORDS);
+  }
+
+  /** Encodes a table and any test table. Textual IDs that only the latter has get numbers too. */
+  public Encoded fit(RawTable raw, @Nullable RawTable testRaw) {
+    Checked training = checked(raw, ColumnRoles.of(raw, columns, true, notes));
+    ColumnRoles roles = training.roles;
+    List<Integer> unused =
+        IdColumns.withoutEventDetails(
+            raw,
+            roles.dropped().keySet().stream()
+                .filter(c -> ColumnRoles.UNUSED.equals(roles.dropped().get(c)))
+                .toList());
+    if (roles.label() < 0 && !unused.isEmpty()) {
+      notes.warn(
+          "no column is called rating, so each row is one event; if %s holds ratings or counts, set --label-column"
+              .formatted(
+                  (unused.size() > 1 ? "one of " : "")
+                      + InputNotes.list(unused.stream().map(raw::shownName).toList())));
+    }
+    Checked test = testRaw == null ? null : checked(testRaw, sameRoles(training, testRaw));
+    List<Checked> both = test == null ? List.of(training) : List.of(training, test);
+    InputSchema schema =
+        new InputSchema(
+            raw.names(),
+            raw.hasHeader(),
+            roles.label() < 0 ? "" : raw.names().get(roles.label()),
+            List.of(),
+            List.of(feature(both, 0), feature(both, 1)),
+            0,
+            training.table.decimal(),
+            reading.missingValues(),
+            1);
+    TableSummary.describe(training.matched(schema), roles, LabelKind.REAL, notes);
+    return new Encoded(
+        schema,
+        training.encoded(schema),
+        test == null ? null : test.encoded(schema),
+        ids(training, schema));
+  }
+
+  /** Matches by name, or by position if either table has no header. */
+  private ColumnRoles sameRoles(Checked training, RawTable test) {
+    RawTable raw = training.table.raw();
+    IntFunction<String> name =
+        c ->
+            raw.hasHeader() && test.hasHeader()
+                ? raw.names().get(c)
+                : c < test.width() ? test.names().get(c) : String.valueOf(c + 1);
+    int label = training.roles.label();
+    return new ColumnRoles(
+        label < 0 ? -1 : ColumnRoles.find(test, name.apply(label), "--label-column"),
+        -1,
+        -1,
+        Map.of(),
+        Set.of(),
+        Set.of(),
+        List.of(
+            ColumnRoles.find(test, name.apply(training.roles.ids().get(0)), "--user-column"),
+            ColumnRoles.find(test, name.apply(training.roles.ids().get(1)), "--item-column")));
+  }
+
+  private Checked checked(RawTable raw, ColumnRoles roles) {
+    ProfiledTable table = profiled(raw, c -> c == roles.label() || roles.ids().contains(c));
+    Column encoded = functions.lit(1.0);
+    Dataset<Row> rows = raw.rows();
+    if (roles.label() >= 0) {
+      LabelColumn label = new LabelColumn(table, roles.label());
+      encoded = label.encoded(List.of(), LabelKind.REAL);
+      label.warnIfMissing(notes);
+      rows = label.labeled(rows, encoded);
+    }
+    for (int c : roles.ids()) {
+      rows = withIds(table, c, rows);
+    }
+    return new Checked(table, roles, encoded, rows);
+  }
+
+  private ProfiledTable profiled(RawTable raw, IntPredicate isUsed) {
+    return ProfiledTable.of(
+        raw,
+        new Cells(reading.missingValues()),
+        c -> isUsed.test(c) ? ColumnProfile.FEW_VALUES : 0,
+        -1,
+        reading,
+        false);
+  }
+
+  /** Checks a column of IDs, and leaves out the rows without one. */
+  private Dataset<Row> withIds(ProfiledTable table, int c, Dataset<Row> rows) {
+    RawTable raw = table.raw();
+    table.requireType(c, table.shape(c) == Shape.TEXT || table.shape(c) == Shape.NUMBER, "ids");
+    ColumnProfile.Numbers numbers = table.numbers(c);
+    require(
+        table.column(c).numPresent > 0 && (!numbers.hasFractions || numbers.invalid.count > 0),
+        "%s: column %s: expected ids, got %s; set --user-column and --item-column",
+        raw.name(),
+        raw.shownName(c),
+        numbers.hasFractions ? "fractions" : "only missing values");
+    Occurrences missing = table.column(c).missing;
+    if (missing.count == 0) {
+      return rows;
+    }
+    notes.warn(
+        "%s: column %s: no id; leaving out %s without one"
+            .formatted(
+                table.profile().place(raw, missing),
+                raw.shownName(c),
+                InputNotes.count(missing.count, "row")));
+    return rows.filter(
+        functions
+            .expr(CleaningSql.category(RawTable.column(c), table.cells(), false))
+            .notEqual(CleaningSql.MISSING_CATEGORY));
+  }
+
+  private static FeatureColumn feature(List<Checked> tables, int side) {
+    String name = tables.get(0).table.raw().names().get(tables.get(0).roles.ids().get(side));
+    if (tables.stream().allMatch(each -> areIntegers(each.table, each.roles.ids().get(side)))) {
+      return FeatureColumn.of(name, FeatureColumn.Kind.INTEGER_ID, 1);
+    }
+    FeatureColumn text = FeatureColumn.of(name, FeatureColumn.Kind.TEXT_ID, 1);
+    List<String> values =
+        tables.stream()
+            .map(each -> each.rows.select(each.id(side, text)))
+            .reduce(Dataset::union)
+            .orElseThrow()
+            .distinct()
+            .as(Encoders.STRING())
+            .collectAsList();
+    return text.fitted(text.kind(), 1, 0, values.stream().sorted().toList());
+  }
+
+  private static boolean areIntegers(ProfiledTable table, int c) {
+    ColumnProfile.Numbers numbers = table.numbers(c);
+    return numbers.invalid.count == 0
+        && table.column(c).unit().isEmpty()
+        && numbers.min >= Integer.MIN_VALUE
+        && numbers.max <= Integer.MAX_VALUE;
+  }
+
+  private static Dataset<Row> ids(Checked training, InputSchema schema) {
+    Dataset<Row> rows =
+        training.rows.select(
+            training.id(0, schema.features().get(0)).as(EncodingStages.input(0)),
+            training.id(1, schema.features().get(1)).as(EncodingStages.input(1)),
+            functions.col(RawTable.column(training.roles.ids().get(0))).as("userName"),
+            functions.col(RawTable.column(training.roles.ids().get(1))).as("itemName"));
+    EncodingStages encoding =
+        EncodingStages.of(rows.sparkSession(), schema, EncodingStages.Numbers.PACKED);
+    for (Transformer stage : encoding.stages()) {
+      rows = stage.transform(rows);
+    }
+    return rows.selectExpr(
+        "int(%s) AS user".formatted(encoding.outputs().get(0)),
+        "int(%s) AS item".formatted(encoding.outputs().get(1)),
+        "userName",
+        "itemName");
+  }
+
+  /**
+   * Returns the IDs in the column of this name, or in the only column of a file without a header.
+   */
+  public Dataset<Row> users(RawTable raw, String name) {
+    int c = raw.width() == 1 && !raw.hasHeader() ? 0 : raw.indexOf(name);
+    require(
+        c >= 0,
+        "%s: expected the column %s, or only IDs with --header false, got %s",
+        raw.name(),
+        name,
+        raw.shownNames());
+    return withIds(profiled(raw, each -> each == c), c, raw.rows()).select(RawTable.column(c));
+  }
+
+  /** Spells the IDs of a column so that 7, 7.0 and 007 are equal, as they are in training. */
+  public static Column normalized(String column) {
+    return functions.expr(CleaningSql.category(column, new Cells(List.of()), false));
+  }
+}

@@ -1,0 +1,95 @@
+package dev.triptych.spark.table;
+
+import dev.triptych.spark.read.Cells;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.commons.lang3.StringUtils;
+import org.apache.spark.ml.Transformer;
+import org.apache.spark.ml.feature.CountVectorizerModel;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.functions;
+import org.apache.spark.sql.types.ArrayType;
+import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.StringType;
+import org.jspecify.annotations.Nullable;
+
+/** Turns lists of tags, as arrays or as delimited text, into one indicator per tag. */
+final class Tags {
+  private static final int MAX_TAGS = 1 << 16;
+  private static final double MAX_SHARE_OF_UNIQUE_TAGS = 0.2;
+
+  /** pandas writes a list as ['a', 'b']. */
+  private static final String PADDING = Cells.PADDING + "[]'\"";
+
+  private Tags() {}
+
+  static boolean isArray(DataType type) {
+    return type instanceof ArrayType array && array.elementType() instanceof StringType;
+  }
+
+  /**
+   * Returns the separator if the values are lists of varying length whose parts recur, else null.
+   */
+  static @Nullable String separator(Set<String> values) {
+    return Stream.of("|", ";", ",")
+        .filter(each -> values.size() > ColumnProfile.FEW_VALUES && areLists(values, each))
+        .findFirst()
+        .orElse(null);
+  }
+
+  private static boolean areLists(Set<String> values, String separator) {
+    Map<String, Integer> counts = new HashMap<>();
+    Set<Integer> lengths = new HashSet<>();
+    int total = 0;
+    for (String value : values) {
+      String[] tags = StringUtils.split(value, separator);
+      Arrays.stream(tags)
+          .forEach(tag -> counts.merge(StringUtils.strip(tag, PADDING), 1, Integer::sum));
+      lengths.add(value.equals(CleaningSql.MISSING_CATEGORY) ? -1 : tags.length);
+      total += tags.length;
+    }
+    lengths.remove(-1);
+    return lengths.size() > 1
+        && Collections.frequency(counts.values(), 1) <= MAX_SHARE_OF_UNIQUE_TAGS * total;
+  }
+
+  /** Reads a column as a non-null array; it already is one if the separator is empty. */
+  static String sql(String column, String separator) {
+    String list =
+        separator.isEmpty()
+            ? column
+            : "split(string(%s), %s)".formatted(column, CleaningSql.literal("[" + separator + "]"));
+    return "filter(transform(coalesce(%s, array('')), tag -> btrim(tag, %s)), tag -> length(tag) > 0)"
+        .formatted(list, CleaningSql.literal(PADDING));
+  }
+
+  /** Returns the most frequent of the tags that several rows have. Runs a Spark job. */
+  static List<String> fit(Dataset<Row> rows, Column tags) {
+    return rows
+        .select(functions.explode(functions.array_distinct(tags)).as("tag"))
+        .groupBy("tag")
+        .count()
+        .filter("count > 1")
+        .sort(functions.desc("count"), functions.asc("tag"))
+        .limit(MAX_TAGS)
+        .collectAsList()
+        .stream()
+        .map(row -> row.getString(0))
+        .toList();
+  }
+
+  static Transformer stage(FeatureColumn feature, String input, String output) {
+    return new CountVectorizerModel(feature.categories().toArray(String[]::new))
+        .setBinary(true)
+        .setInputCol(input)
+        .setOutputCol(output);
+  }
+}
