@@ -18,8 +18,9 @@ from pyspark.sql.utils import is_remote
 
 from triptych import _jar, ml  # ml registers the class names that saved estimators have
 from triptych._comparison import Comparison, compare
+from triptych._recommend import recommend
 
-__all__ = ["Comparison", "compare", "jar", "plan", "session", "trace"]
+__all__ = ["Comparison", "compare", "jar", "plan", "recommend", "session", "trace"]
 
 
 def jar() -> str:
