@@ -7,6 +7,8 @@ scaling     predicts the bytes and times on four and eight test hosts from two; 
 stability   repeats the default comparison in new processes and looks for contradictions
 stragglers  measures what a straggler costs async, on real cores, on test hosts and simulated; needs root
 parallelism times model parallelism against the data-parallel modes as the features grow
+logs        compares precision@10 on the files of --logs with that of the implicit package
+top-lists   times the ten best items of 100,000 users beside MLlib and the implicit package
 """
 
 from __future__ import annotations
@@ -19,9 +21,11 @@ import sys
 import time
 from itertools import combinations
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 import clusters
+import logs
 import modes
 import parallelism
 import scaling
@@ -84,18 +88,32 @@ def stability(repeats: int, out: Path) -> bool:
     return passed and contradictions == 0
 
 
+def time_top_lists(log: Path) -> None:
+    with clusters.start("local") as cluster, TemporaryDirectory() as tmp:
+        cluster.run(["--jars", str(clusters.JAR), str(Path(__file__).with_name("top_lists.py")), tmp], log)
+    print(log.read_text(), end="")
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(
         "benchmark-advice", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    tests = ["modes", "follow", "simulation", "scaling", "stability", "stragglers", "parallelism"]
+    tests = ["modes", "follow", "simulation", "scaling", "stability", "stragglers", "parallelism", "logs", "top-lists"]
     parser.add_argument("test", choices=tests)
     parser.add_argument("--out", type=Path, default=clusters.HOME / "target" / "advice" / "results")
     parser.add_argument("--only", default="", help="part of a model's name, such as MLP; or cores, hosts or simulated")
     parser.add_argument("--repeats", type=int, default=10, help="of stability")
+    parser.add_argument("--logs", type=Path, nargs="+", default=[], help="CSV files of user, item and count")
     options = parser.parse_args()
     out = options.out.resolve()
     out.mkdir(parents=True, exist_ok=True)
+    if options.test == "logs":
+        if not options.logs:
+            parser.error("logs: expected --logs with at least one file")
+        return 0 if logs.benchmark(out, options.logs) else 1
+    if options.test == "top-lists":
+        time_top_lists(out / "top-lists.log")
+        return 0
     if options.test == "stragglers":
         return 0 if stragglers.benchmark(out, options.only) else 1
     chosen = [name for name in modes.PROBLEMS if options.only in name]
