@@ -13,6 +13,7 @@ public final class SnapshotSchedule<S> {
   private final int maxKept;
   private final List<Entry<S>> kept = new ArrayList<>();
   private long interval;
+  private boolean keepsOldest;
 
   /**
    * @param interval first spacing, in updates
@@ -59,7 +60,14 @@ public final class SnapshotSchedule<S> {
   /** Doubles the interval and forgets what does not lie on it. */
   public void thin() {
     interval *= 2;
-    kept.removeIf(entry -> entry.updates() % interval != 0);
+    kept.subList(keepsOldest ? Math.min(1, kept.size()) : 0, kept.size())
+        .removeIf(entry -> entry.updates() % interval != 0);
+  }
+
+  /** Exempts the oldest snapshot from thinning, and returns this schedule. */
+  public SnapshotSchedule<S> keepingOldest() {
+    keepsOldest = true;
+    return this;
   }
 
   /** Forgets the snapshots at some numbers of updates. */

@@ -7,6 +7,7 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
+import org.junit.jupiter.api.Test;
 
 class SnapshotSchedulePropertyTest {
   @Property(tries = 500, seed = "1")
@@ -78,5 +79,18 @@ class SnapshotSchedulePropertyTest {
     for (int i = 2; i < kept.size(); i++) {
       assertThat(kept.get(i) - kept.get(i - 1)).as("%s", kept).isEqualTo(kept.get(1));
     }
+  }
+
+  @Test
+  void theOldestCanSurviveThinningOffTheInterval() {
+    SnapshotSchedule<Integer> schedule = new SnapshotSchedule<Integer>(1, 4).keepingOldest();
+
+    for (int updates = 3; updates <= 64; updates++) {
+      if (schedule.isDue(updates)) {
+        schedule.keep(updates, updates);
+      }
+    }
+
+    assertThat(schedule.kept()).startsWith(3).endsWith(64).hasSizeLessThanOrEqualTo(4);
   }
 }

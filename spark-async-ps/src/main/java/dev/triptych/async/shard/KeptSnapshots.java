@@ -24,7 +24,9 @@ final class KeptSnapshots {
   private long copiedBytesThen;
 
   private KeptSnapshots(long interval, ShardSettings settings, PagedVector live) {
-    schedule = new SnapshotSchedule<>(interval, settings.snapshotLimit());
+    // After a drop, the oldest one has the best validation loss, and may be the result.
+    schedule =
+        new SnapshotSchedule<KeptSnapshot>(interval, settings.snapshotLimit()).keepingOldest();
     this.live = live;
   }
 
