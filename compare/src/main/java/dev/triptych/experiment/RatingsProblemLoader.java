@@ -90,14 +90,15 @@ record RatingsProblemLoader(ProblemLoader load, Choice<Integer> workers) {
   /** Refuses what needs single ratings, or an error on them. */
   private Choice<RatingsPlan.Solver> implicitSolver(LoadedRatings ratings) {
     Experiment experiment = load.experiment();
+    require(
+        experiment.simulated() == null,
+        "--problem mf: implicit feedback cannot be simulated; use compare, or fit ratings with --feedback explicit");
     String setting =
-        experiment.simulated() != null
-            ? "a simulation"
-            : experiment.run().qualityTarget() != null
-                ? "--target " + experiment.run().qualityTarget()
-                : !experiment.compares() && experiment.problem().hasValidation()
-                    ? "--validation"
-                    : settingOfSingleRatings(Set.of("--lambda"));
+        experiment.run().qualityTarget() != null
+            ? "--target " + experiment.run().qualityTarget()
+            : !experiment.compares() && experiment.problem().hasValidation()
+                ? "--validation"
+                : settingOfSingleRatings(Set.of("--lambda"));
     require(
         setting == null,
         "%s: not supported with implicit feedback; omit it, or fit ratings with --feedback explicit",

@@ -79,6 +79,19 @@ class InteractionLogIT {
 
   @ParameterizedTest
   @Tag("drill")
+  @ValueSource(strings = {"when,customer/1,ann/2,ann/3,17", "17/ann"})
+  void usersComeFromATableOrAPlainList(String lines) throws IOException {
+    Files.writeString(folder.resolve("users.txt"), lines.replace('/', '\n'));
+
+    succeed("recommend --model " + FIXTURE + " --top 1 --data @users.txt --out @top.csv");
+
+    assertThat(read("top.csv"))
+        .extracting(row -> row[0] + " " + row[1])
+        .containsExactly("17 tea", "ann milk");
+  }
+
+  @ParameterizedTest
+  @Tag("drill")
   @ValueSource(strings = {"sync", "async", "gossip"})
   void purchasesGiveNewItemsOfTheUsersGroupWithTheFilesIds(String mode) throws IOException {
     List<String> log = writeLog("customer,product", row -> "");

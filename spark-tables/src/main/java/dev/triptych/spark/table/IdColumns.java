@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /** Finds the columns of user and item by option, else by name, else by position. */
 final class IdColumns {
@@ -50,8 +49,14 @@ final class IdColumns {
         candidates.size() >= 2,
         "%s: expected columns of user and item beside the rating",
         table.name());
-    int user = named(table, candidates, options.user(), "--user-column", USER);
-    int item = named(table, candidates, options.item(), "--item-column", ITEM);
+    int user =
+        options.user() == null
+            ? named(table, candidates, USER)
+            : ColumnRoles.find(table, options.user(), "--user-column");
+    int item =
+        options.item() == null
+            ? named(table, candidates, ITEM)
+            : ColumnRoles.find(table, options.item(), "--item-column");
     require(
         (user >= 0 && item >= 0) || candidates.size() == 2 || table.format() != FileFormat.JSON,
         "%s: cannot tell user and item among the keys %s; set --user-column and --item-column",
@@ -67,7 +72,10 @@ final class IdColumns {
         candidates.containsAll(ids) && !ids.get(0).equals(ids.get(1)),
         "%s: expected different columns for user, item and rating",
         table.name());
-    if (table.hasHeader() && numOpen > 0 && rest.size() > numOpen) {
+    boolean hasRival =
+        (options.user() == null && named(table, rest, USER) >= 0)
+            || (options.item() == null && named(table, rest, ITEM) >= 0);
+    if (hasRival || (table.hasHeader() && numOpen > 0 && rest.size() > numOpen)) {
       notes.warn(
           "guessing that %s is the user and %s the item; otherwise set --user-column and --item-column"
               .formatted(table.shownName(ids.get(0)), table.shownName(ids.get(1))));
@@ -82,18 +90,10 @@ final class IdColumns {
         .toList();
   }
 
-  private static int named(
-      RawTable table,
-      List<Integer> columns,
-      @Nullable String given,
-      String option,
-      List<Pattern> names) {
-    return given != null
-        ? ColumnRoles.find(table, given, option)
-        : names.stream()
-            .flatMap(
-                name -> columns.stream().filter(c -> name.matcher(table.names().get(c)).matches()))
-            .findFirst()
-            .orElse(-1);
+  private static int named(RawTable table, List<Integer> columns, List<Pattern> names) {
+    return names.stream()
+        .flatMap(name -> columns.stream().filter(c -> name.matcher(table.names().get(c)).matches()))
+        .findFirst()
+        .orElse(-1);
   }
 }
