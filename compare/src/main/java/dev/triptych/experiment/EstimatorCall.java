@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Transport;
-import dev.triptych.core.model.ItemFactors;
+import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Phase;
@@ -182,12 +182,10 @@ record EstimatorCall(
   }
 
   private String als(int rank) {
-    if (problem.objective().model() instanceof ItemFactors items && problem.ranksItems()) {
+    if (problem.ranksItems()) {
+      RatingLoss loss = Objects.requireNonNull(problem.training().ratings()).mllibLoss();
       return "ALS(..., implicitPrefs=True, alpha=%s, regParam=%s, rank=%d"
-          .formatted(
-              Recipes.plain(items.loss().alpha()),
-              Recipes.plain(items.loss().decay().ofFactors()),
-              rank);
+          .formatted(Recipes.plain(loss.alpha()), Recipes.plain(loss.decay().ofFactors()), rank);
     }
     return (problem.ratings() == null ? "ALS(rank=" : "ALS(..., rank=") + rank;
   }

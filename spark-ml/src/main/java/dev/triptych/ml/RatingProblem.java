@@ -118,7 +118,8 @@ public final class RatingProblem implements AutoCloseable {
         TaskSlots.resources(spark, spark.defaultParallelism()));
   }
 
-  RatingLoss mllibLoss() {
+  /** Returns the objective that the params of {@code ALS} define. */
+  public RatingLoss mllibLoss() {
     return RatingLoss.ofMllib(als.getImplicitPrefs(), als.getAlpha(), als.getRegParam());
   }
 
