@@ -6,13 +6,12 @@ import json
 from pathlib import Path
 from typing import Any
 
+import clusters
 import numpy as np
 import pandas as pd
 import scipy.sparse as sp
 from implicit.als import AlternatingLeastSquares
 from threadpoolctl import threadpool_limits
-
-import clusters
 
 MODES = ["sync", "async", "gossip"]
 RANK = 10
