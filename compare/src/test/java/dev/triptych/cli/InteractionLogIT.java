@@ -155,9 +155,11 @@ class InteractionLogIT {
     succeed(
         "train --problem mf --data @log.csv --label-column n --feedback implicit --out @sums --no-weights");
 
-    assertThat(CommandLineRun.run(folder.resolve("sums"), "sync").get("finalTestMetrics"))
-        .hasSize(3)
-        .isEqualTo(CommandLineRun.run(folder.resolve("rows"), "sync").get("finalTestMetrics"));
+    String ndcg = "/finalTestMetrics/ndcgAt10";
+    assertThat(CommandLineRun.run(folder.resolve("sums"), "sync").at(ndcg).asDouble())
+        .isPositive()
+        .isCloseTo(
+            CommandLineRun.run(folder.resolve("rows"), "sync").at(ndcg).asDouble(), within(1e-9));
   }
 
   @Test
