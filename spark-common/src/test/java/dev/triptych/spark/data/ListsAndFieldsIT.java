@@ -118,6 +118,7 @@ class ListsAndFieldsIT {
     "InvoiceNo;StockCode;rating;CustomerID, CustomerID, StockCode, ''",
     "order_date;who;rating;what, who, what, --item-column",
     "user;a;b;rating, user, a, --item-column",
+    "Unnamed: 0;InvoiceNo;rating;user, user, InvoiceNo, --item-column",
     "user;artist;track;rating, user, artist, --item-column",
     "timestamp;artist;plays;user, user, artist, if plays holds ratings or counts"
   })

@@ -75,7 +75,8 @@ final class IdColumns {
     boolean hasRival =
         (options.user() == null && named(table, rest, USER) >= 0)
             || (options.item() == null && named(table, rest, ITEM) >= 0);
-    if (hasRival || (table.hasHeader() && numOpen > 0 && rest.size() > numOpen)) {
+    boolean isGuess = numOpen > 0 && (rest.size() > numOpen || likely.size() < numOpen);
+    if (hasRival || (table.hasHeader() && isGuess)) {
       notes.warn(
           "guessing that %s is the user and %s the item; otherwise set --user-column and --item-column"
               .formatted(table.shownName(ids.get(0)), table.shownName(ids.get(1))));
