@@ -101,6 +101,25 @@ class ReplicaCommandsIT {
             whole.get("finalObjective").asDouble(), within(mode.equals("async") ? 0.01 : 1e-12));
   }
 
+  /** Its only interval ends with the run, when no worker comes to the gate any more. */
+  @ParameterizedTest
+  @ValueSource(strings = {"--workers 2 --shards 2", "--model-replicas 2"})
+  @Tag("drill")
+  void aShortAsyncRunLeavesACheckpoint(String workers) throws IOException {
+    String train =
+        "train --master local[2] --mode async --problem fm --epochs 1 " + CLICKS + workers;
+    Path saved = folder.resolve("saved");
+    succeed(
+        "%s --checkpoint-dir %s --checkpoint-every 0.99epochs --out %s"
+            .formatted(train, saved, folder.resolve("a")));
+    succeed("%s --resume %s --out %s".formatted(train, saved, folder.resolve("b")));
+
+    assertThat(CommandLineRun.run(folder.resolve("b"), "async").get("finalObjective").asDouble())
+        .isCloseTo(
+            CommandLineRun.run(folder.resolve("a"), "async").get("finalObjective").asDouble(),
+            within(0.01));
+  }
+
   @Test
   @Tag("drill")
   void aComparisonOnAClusterTimesAReplicaPerExecutorAndFullPassesOnEverySlot() throws IOException {

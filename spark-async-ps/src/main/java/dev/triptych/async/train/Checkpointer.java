@@ -9,8 +9,10 @@ import dev.triptych.spark.checkpoint.Checkpoints;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.spark.util.ThreadUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,7 +61,8 @@ final class Checkpointer implements AutoCloseable {
     this.fingerprint = settings.manifest(fingerprint);
     this.maxWait = maxWait;
     lastExamples = examplesBefore;
-    timer.scheduleWithFixedDelay(this::saveIfDue, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    timer.scheduleWithFixedDelay(
+        () -> saveIfDue(false), LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   /** Checkpoints written so far. */
@@ -67,12 +70,26 @@ final class Checkpointer implements AutoCloseable {
     return numWritten;
   }
 
-  private void saveIfDue() {
+  /**
+   * Call it when the workers have ended a job, which may have passed the first interval between two
+   * looks.
+   */
+  void catchUp() throws InterruptedException {
+    try {
+      if (numWritten == 0) {
+        timer.submit(() -> saveIfDue(true)).get(maxWait.toNanos(), TimeUnit.NANOSECONDS);
+      }
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.warn("a checkpoint could not be written: {}", e.toString());
+    }
+  }
+
+  private void saveIfDue(boolean haveWorkersEnded) {
     try {
       if (isDue()) {
         lastSave = System.nanoTime();
         number++;
-        save();
+        save(haveWorkersEnded);
       }
     } catch (RuntimeException e) { // a file system's too: the next checkpoint is tried again
       if (!timer.isShutdown()) {
@@ -93,13 +110,13 @@ final class Checkpointer implements AutoCloseable {
         >= settings.everyEpochs();
   }
 
-  private void save() throws InterruptedException {
+  private void save(boolean haveWorkersEnded) throws InterruptedException {
     long start = System.nanoTime();
     long examples;
     List<Long> bytes;
     client.hold();
     try {
-      if (!awaitCut()) {
+      if (haveWorkersEnded ? !isDone() : !awaitCut()) {
         return;
       }
       examples = client.status().get(0).numExamples();
@@ -121,6 +138,10 @@ final class Checkpointer implements AutoCloseable {
           (double) examples / numRows,
           TimeUnit.NANOSECONDS.toMillis(stoodStill));
     }
+  }
+
+  private boolean isDone() throws InterruptedException {
+    return client.cut().stream().allMatch(shard -> shard.progress() == RunPhase.DONE);
   }
 
   /** Whether everybody waits at the same place; false if the run is over or it takes too long. */

@@ -259,20 +259,25 @@ final class ServedParameters implements Parameters {
 
   private List<List<WorkerTally>> runWorkers(
       Supervisor supervisor, ReplicaRounds.@Nullable Stores stores) throws InterruptedException {
-    return gang.run(
-        (workers, launch) -> {
-          WorkerTask task =
-              new WorkerTask(
-                  objective,
-                  run,
-                  servers.location(),
-                  settings.traffic(),
-                  data.numRows(),
-                  stealing == null && settings.balances(),
-                  stealing == null ? null : stealing.client(),
-                  stores);
-          return supervisor.await(workers.results(task).collectAsync(), launch);
-        });
+    List<List<WorkerTally>> done =
+        gang.run(
+            (workers, launch) -> {
+              WorkerTask task =
+                  new WorkerTask(
+                      objective,
+                      run,
+                      servers.location(),
+                      settings.traffic(),
+                      data.numRows(),
+                      stealing == null && settings.balances(),
+                      stealing == null ? null : stealing.client(),
+                      stores);
+              return supervisor.await(workers.results(task).collectAsync(), launch);
+            });
+    if (checkpointer != null && !done.isEmpty()) {
+      checkpointer.catchUp();
+    }
+    return done;
   }
 
   @Override
