@@ -46,7 +46,7 @@ public final class BlockBuilder {
    * @param indices 0-based and ascending
    */
   public void addSparse(double label, int[] indices, double[] rowValues, int length) {
-    dense = false;
+    leaveDense();
     reserve(length);
     System.arraycopy(indices, 0, columns, numEntries, length);
     System.arraycopy(rowValues, 0, values, numEntries, length);
@@ -66,7 +66,7 @@ public final class BlockBuilder {
           "expected " + numFeatures + " values, got " + rowValues.length);
     }
     reserve(rowValues.length);
-    for (int j = 0; j < rowValues.length; j++) {
+    for (int j = 0; !dense && j < rowValues.length; j++) {
       columns[numEntries + j] = j;
     }
     System.arraycopy(rowValues, 0, values, numEntries, rowValues.length);
@@ -114,6 +114,16 @@ public final class BlockBuilder {
     numRows = 0;
     numEntries = 0;
     return block;
+  }
+
+  /** Dense rows get their column numbers only now. */
+  private void leaveDense() {
+    for (int r = 0; dense && r < numRows; r++) {
+      for (int e = rowOffsets[r]; e < rowOffsets[r + 1]; e++) {
+        columns[e] = e - rowOffsets[r];
+      }
+    }
+    dense = false;
   }
 
   private void reserve(int length) {

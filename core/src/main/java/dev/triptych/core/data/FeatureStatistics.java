@@ -1,5 +1,6 @@
 package dev.triptych.core.data;
 
+import dev.triptych.core.kernel.Kernels;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -62,6 +63,9 @@ public final class FeatureStatistics implements FeatureMoments, Serializable {
       merge(ofOnes(block.numRows(), stored));
       return;
     }
+    double[] dense =
+        new double
+            [block.isDense() && block.numFeatures() >= Kernels.BLOCK ? block.numFeatures() : 0];
     for (int r = 0; r < block.numRows(); r++) {
       double weight = block.weight(r);
       if (weight == 0) {
@@ -71,9 +75,27 @@ public final class FeatureStatistics implements FeatureMoments, Serializable {
       weightSum += weight;
       squaredWeightSum += weight * weight;
       int length = block.rowLength(r);
+      if (dense.length > 0) {
+        block.rows().values.copyTo(r * length, dense, 0, length);
+        addDense(dense, weight);
+        continue;
+      }
       for (int k = 0; k < length; k++) {
         add(block.columnAt(r, k), block.valueAt(r, k), 1, weight);
       }
+    }
+  }
+
+  /** Adds each value of a row, with the divisions in a loop that the JIT compiler vectorizes. */
+  private void addDense(double[] row, double weight) {
+    for (int j = 0; j < row.length; j++) {
+      count(j, row[j], 1, weight);
+    }
+    for (int j = 0; j < row.length; j++) {
+      double delta = row[j] - means[j];
+      weights[j] += weight;
+      means[j] += delta * (weight / weights[j]);
+      squares[j] += weight * delta * (row[j] - means[j]);
     }
   }
 
@@ -132,15 +154,19 @@ public final class FeatureStatistics implements FeatureMoments, Serializable {
 
   /** Adds {@code count} equal values of this total weight. */
   private void add(int j, double x, long count, double weight) {
-    if (x == 0) {
-      addZeros(j, count, weight);
-    }
-    counts[j] += count;
+    count(j, x, count, weight);
     double delta = x - means[j];
     weights[j] += weight;
     // The quotient first: it is 1 for the first value, so that constants have deviation 0.
     means[j] += delta * (weight / weights[j]);
     squares[j] += weight * delta * (x - means[j]);
+  }
+
+  private void count(int j, double x, long count, double weight) {
+    if (x == 0) {
+      addZeros(j, count, weight);
+    }
+    counts[j] += count;
     if (x < minima[j]) {
       minima[j] = x;
     }

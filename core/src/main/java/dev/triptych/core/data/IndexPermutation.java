@@ -44,6 +44,22 @@ public final class IndexPermutation implements Serializable {
     return value;
   }
 
+  /** π⁻¹(position), for a position in range. */
+  public long invert(long position) {
+    long value = position;
+    do {
+      long left = value >>> halfBits;
+      long right = value & mask;
+      for (int r = ROUNDS - 1; r >= 0; r--) {
+        long previous = right ^ (mix(left ^ keys[r]) & mask);
+        right = left;
+        left = previous;
+      }
+      value = left << halfBits | right;
+    } while (value >= size);
+    return value;
+  }
+
   private long encipher(long value) {
     long left = value >>> halfBits;
     long right = value & mask;

@@ -15,6 +15,7 @@ class IndexPermutationPropertyTest {
     BitSet hit = new BitSet(size);
     for (int i = 0; i < size; i++) {
       hit.set((int) permutation.apply(i));
+      assertThat(permutation.invert(permutation.apply(i))).isEqualTo(i);
     }
     assertThat(hit.cardinality()).isEqualTo(size);
     assertThat(hit.length()).isEqualTo(size);

@@ -44,7 +44,7 @@ public final class RatingTable implements AutoCloseable {
                 .map(name -> functions.col(name).cast("double"))
                 .toArray(Column[]::new));
     return of(
-        VectorRows.withoutTinyTasks(doubles)
+        VectorRows.withoutTinyTasks(doubles, InternalRows.of(doubles))
             .mapPartitions(
                 rows -> IteratorUtils.transformedIterator(rows, first -> chunk(first, rows))));
   }

@@ -37,7 +37,7 @@ public final class VectorRows implements InputBlocks.RecordParser {
 
   /**
    * Reads and caches a table of these three columns in one Spark job. Rows of weight 0 are left
-   * out.
+   * out. A fourth column of finite numbers becomes a last feature.
    *
    * @param largestClass infinite if the labels are numbers
    * @param summarizers gives the summarizer for a number of partitions
@@ -50,7 +50,7 @@ public final class VectorRows implements InputBlocks.RecordParser {
       IntFunction<BlockSummarizer<T>> summarizers,
       Consumer<T> summaries) {
     JavaRDD<InputBlock> blocks =
-        withoutTinyTasks(table)
+        withoutTinyTasks(table, InternalRows.withVectorViews(table))
             .mapPartitions(
                 rows -> new InputBlocks(rows, () -> new VectorRows(largestClass), false));
     return PackedRows.read(
@@ -63,8 +63,7 @@ public final class VectorRows implements InputBlocks.RecordParser {
   /**
    * On a cluster, large input keeps its partitions: pending tasks make dynamic allocation scale up.
    */
-  static JavaRDD<InternalRow> withoutTinyTasks(Dataset<Row> table) {
-    JavaRDD<InternalRow> rows = InternalRows.of(table);
+  static JavaRDD<InternalRow> withoutTinyTasks(Dataset<Row> table, JavaRDD<InternalRow> rows) {
     int cores = rows.context().defaultParallelism();
     if (rows.getNumPartitions() <= cores) {
       return rows;
@@ -98,7 +97,12 @@ public final class VectorRows implements InputBlocks.RecordParser {
     ArrayData stored = vector.getArray(3);
     ArrayData places = vector.getByte(0) == 0 ? vector.getArray(2) : null;
     int size = places == null ? stored.numElements() : vector.getInt(1);
-    int count = readNonZeros(stored, places, size);
+    int count = readNonZeros(stored, places, size, row.numFields() - 3);
+    if (row.numFields() > 3) {
+      indices[count] = size++;
+      values[count] = row.getDouble(3);
+      count += values[count] != 0 ? 1 : 0;
+    }
     if (weight == 0) {
       return;
     }
@@ -108,32 +112,43 @@ public final class VectorRows implements InputBlocks.RecordParser {
     numFeatures = size;
     rows.widen(size);
     if (places == null && 2L * count > size) {
-      rows.addDense(label, count == values.length ? values : stored.toDoubleArray());
+      rows.addDense(label, expand(count, size));
     } else {
       rows.addSparse(label, indices, values, count);
     }
     rows.weigh(weight);
   }
 
-  private int readNonZeros(ArrayData stored, @Nullable ArrayData places, int size) {
+  private int readNonZeros(ArrayData stored, @Nullable ArrayData places, int size, int spare) {
     int length = stored.numElements();
     requireValid(length <= size && (places == null || places.numElements() == length));
-    if (length > values.length) {
-      indices = new int[length];
-      values = new double[length];
+    if (length + spare > values.length) {
+      indices = new int[length + spare];
+      values = new double[length + spare];
     }
     int count = 0;
     for (int k = 0, previous = -1; k < length; k++) {
-      double value = stored.getDouble(k);
+      double value = stored.isNullAt(k) ? 0 : stored.getDouble(k);
       int index = places == null ? k : places.getInt(k);
       requireValid(Double.isFinite(value) && index > previous && index < size);
       previous = index;
-      if (value != 0) {
-        indices[count] = index;
-        values[count++] = value;
-      }
+      indices[count] = index;
+      values[count] = value;
+      count += value != 0 ? 1 : 0;
     }
     return count;
+  }
+
+  /** Returns the latest row with its zeros. */
+  private double[] expand(int count, int size) {
+    if (count == size && size == values.length) {
+      return values;
+    }
+    double[] row = new double[size];
+    for (int k = 0; k < count; k++) {
+      row[indices[k]] = values[k];
+    }
+    return row;
   }
 
   @Override

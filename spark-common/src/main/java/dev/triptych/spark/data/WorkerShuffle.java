@@ -86,6 +86,23 @@ record WorkerShuffle(
       BlockTransform transform,
       int aggregationDepth,
       @Nullable Replicas replicas) {
+    boolean isIid = options.distribution().kind() == DataDistribution.Kind.IID;
+    JavaRDD<ExampleBlock> blocks =
+        isIid && blocksPerWorker > 1 && InMemoryShuffle.suits(input, index)
+            ? InMemoryShuffle.apply(input, index, this, options.seed(), transform)
+            : throughFiles(input, index, options, transform);
+    return new WorkerBlocks(
+        TaskSlots.placed(blocks, replicas),
+        new BlockLayout(
+            interleaves ? BlockLayout.Kind.INTERLEAVED : BlockLayout.Kind.CONSECUTIVE,
+            GroupedRdd.consecutive(numBlocks(), blocksPerWorker),
+            IntStream.range(0, numBlocks()).mapToLong(this::numRows).toArray(),
+            aggregationDepth),
+        List.of());
+  }
+
+  JavaRDD<ExampleBlock> throughFiles(
+      JavaRDD<InputBlock> input, InputIndex index, LoadOptions options, BlockTransform transform) {
     RowOrder order =
         switch (options.distribution().kind()) {
           case IID -> new IndexPermutation(index.numRows(), options.seed())::apply;
@@ -107,26 +124,23 @@ record WorkerShuffle(
                             (block, row) -> order.position(numbers.next(block, row)),
                             transform)));
     // The hash of an Integer is its value, so partition b receives block b.
-    JavaRDD<ExampleBlock> blocks =
-        JavaPairRDD.fromJavaRDD(pieces)
-            .partitionBy(new HashPartitioner(numBlocks()))
-            .values()
-            .mapPartitionsWithIndex(this::assemble, true);
-    return new WorkerBlocks(
-        TaskSlots.placed(blocks, replicas),
-        new BlockLayout(
-            interleaves ? BlockLayout.Kind.INTERLEAVED : BlockLayout.Kind.CONSECUTIVE,
-            GroupedRdd.consecutive(numBlocks(), blocksPerWorker),
-            IntStream.range(0, numBlocks()).mapToLong(this::numRows).toArray(),
-            aggregationDepth),
-        List.of());
+    return JavaPairRDD.fromJavaRDD(pieces)
+        .partitionBy(new HashPartitioner(numBlocks()))
+        .values()
+        .mapPartitionsWithIndex(this::assemble, true);
   }
 
-  private int numBlocks() {
+  int numBlocks() {
     return workers.count() * blocksPerWorker;
   }
 
-  private int numRows(int block) {
+  /** Returns the position of a block's first row, unless blocks are interleaved. */
+  long start(int block) {
+    int worker = block / blocksPerWorker;
+    return workers.start(worker) + blocksOf(worker).start(block % blocksPerWorker);
+  }
+
+  int numRows(int block) {
     return Math.toIntExact(blocksOf(block / blocksPerWorker).size(block % blocksPerWorker));
   }
 

@@ -5,8 +5,20 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.expressions.Alias;
+import org.apache.spark.sql.catalyst.expressions.Attribute;
+import org.apache.spark.sql.catalyst.expressions.Expression;
+import org.apache.spark.sql.catalyst.expressions.InterpretedProjection;
+import org.apache.spark.sql.execution.ColumnarToRowExec;
+import org.apache.spark.sql.execution.ProjectExec;
+import org.apache.spark.sql.execution.SQLExecutionRDD;
+import org.apache.spark.sql.execution.SparkPlan;
+import org.apache.spark.sql.execution.WholeStageCodegenExec;
 import org.apache.spark.sql.internal.SQLConf;
+import org.apache.spark.sql.types.NumericType;
 import org.apache.spark.sql.types.StructType;
+import scala.collection.immutable.Seq;
+import scala.jdk.javaapi.CollectionConverters;
 
 /** Converts between DataFrames and Spark's internal rows, which avoids an object per cell. */
 public final class InternalRows {
@@ -22,6 +34,51 @@ public final class InternalRows {
                 .queryExecution()
                 .toRdd()
                 .toJavaRDD());
+  }
+
+  /**
+   * Like {@link #of}, but if the table only selects from a columnar scan, its vectors are views of
+   * the scan's batches. They are valid until the next row is requested, and null elements have
+   * undefined values.
+   */
+  public static JavaRDD<InternalRow> withVectorViews(Dataset<Row> table) {
+    SQLConf conf = table.sparkSession().sessionState().conf();
+    return SQLConf.withExistingConf(
+        conf,
+        () -> {
+          SparkPlan plan = table.queryExecution().executedPlan();
+          if (!((plan instanceof WholeStageCodegenExec stage ? stage.child() : plan)
+                  instanceof ProjectExec select
+              && select.child() instanceof ColumnarToRowExec scan
+              && select.subqueries().isEmpty()
+              && select.expressions().forall(InternalRows::suitsInterpreter))) {
+            return of(table);
+          }
+          Seq<Expression> columns = select.expressions();
+          Seq<Attribute> input = scan.output();
+          JavaRDD<InternalRow> rows =
+              scan.child()
+                  .executeColumnar()
+                  .toJavaRDD()
+                  .mapPartitions(
+                      batches -> {
+                        InterpretedProjection projection =
+                            new InterpretedProjection(columns, input);
+                        return CollectionConverters.asJava(
+                            CollectionConverters.asScala(batches)
+                                .<InternalRow>flatMap(
+                                    batch -> CollectionConverters.asScala(batch.rowIterator()))
+                                .map(projection::apply));
+                      });
+          return new SQLExecutionRDD(rows.rdd(), conf).toJavaRDD();
+        });
+  }
+
+  /** Generated code would copy each vector, but computes new ones faster. */
+  private static boolean suitsInterpreter(Expression column) {
+    Expression value = column instanceof Alias alias ? alias.child() : column;
+    return value instanceof Attribute
+        || (value.deterministic() && value.dataType() instanceof NumericType);
   }
 
   /** Returns the same rows behind a fixed plan, which later queries do not optimize again. */

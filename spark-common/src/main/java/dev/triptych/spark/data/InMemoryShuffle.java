@@ -1,0 +1,124 @@
+package dev.triptych.spark.data;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.IndexPermutation;
+import dev.triptych.spark.input.InputBlock;
+import dev.triptych.spark.input.InputIndex;
+import dev.triptych.spark.input.RowNumbers;
+import dev.triptych.spark.rdd.GroupedRdd;
+import java.lang.ref.SoftReference;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.apache.commons.collections4.IteratorUtils;
+import org.apache.spark.SparkEnv;
+import org.apache.spark.api.java.JavaRDD;
+import org.jspecify.annotations.Nullable;
+import scala.Tuple2;
+
+/**
+ * Makes the blocks of an IID {@link WorkerShuffle} without shuffle files, by copying their rows
+ * straight from the cached input. Every task reads all of the input, so this suits only local mode.
+ */
+final class InMemoryShuffle implements GroupedRdd.Reader<Tuple2<Long, ExampleBlock>, ExampleBlock> {
+  private static final long serialVersionUID = 1L;
+
+  /** The input and its copy must both stay in memory. */
+  private static final double MAX_SHARE_OF_STORAGE = 0.45;
+
+  private final WorkerShuffle shape;
+  private final IndexPermutation order;
+  private final BlockTransform transform;
+
+  // Each task has its own reader, and computes many blocks with it.
+  private transient volatile @Nullable SoftReference<Sources> opened;
+
+  /** The input's blocks, and the ascending number of the first row of each. */
+  @SuppressWarnings("ArrayRecordComponent")
+  private record Sources(List<ExampleBlock> blocks, long[] starts) {}
+
+  private InMemoryShuffle(WorkerShuffle shape, IndexPermutation order, BlockTransform transform) {
+    this.shape = shape;
+    this.order = order;
+    this.transform = transform;
+  }
+
+  static boolean suits(JavaRDD<InputBlock> input, InputIndex index) {
+    return input.context().isLocal()
+        && index.rowsPerLabel().length == 1
+        && (double) index.numBytes()
+            <= MAX_SHARE_OF_STORAGE
+                * (double) SparkEnv.get().blockManager().memoryManager().maxOnHeapStorageMemory();
+  }
+
+  /** Returns one block per partition. */
+  static JavaRDD<ExampleBlock> apply(
+      JavaRDD<InputBlock> input,
+      InputIndex index,
+      WorkerShuffle shape,
+      long seed,
+      BlockTransform transform) {
+    int[] all = IntStream.range(0, input.getNumPartitions()).toArray();
+    return new GroupedRdd<>(
+            index.mapNumbered(
+                input,
+                (blocks, numbers) ->
+                    IteratorUtils.transformedIterator(blocks, block -> numbered(block, numbers))),
+            Collections.nCopies(shape.numBlocks(), all).toArray(int[][]::new),
+            new InMemoryShuffle(shape, new IndexPermutation(index.numRows(), seed), transform),
+            List.of())
+        .toJavaRDD();
+  }
+
+  private static Tuple2<Long, ExampleBlock> numbered(ExampleBlock block, RowNumbers numbers) {
+    long first = numbers.next(block, 0);
+    for (int row = 1; row < block.numRows(); row++) {
+      numbers.next(block, row);
+    }
+    return new Tuple2<>(first, block);
+  }
+
+  private Sources open(List<Iterable<Tuple2<Long, ExampleBlock>>> partitions) {
+    SoftReference<Sources> known = opened;
+    Sources sources = known == null ? null : known.get();
+    if (sources == null) {
+      Map<Long, ExampleBlock> byStart = new TreeMap<>();
+      partitions.forEach(blocks -> blocks.forEach(each -> byStart.put(each._1(), each._2())));
+      sources =
+          new Sources(
+              List.copyOf(byStart.values()),
+              byStart.keySet().stream().mapToLong(start -> start).toArray());
+      opened = new SoftReference<>(sources);
+    }
+    return sources;
+  }
+
+  @Override
+  public Iterator<ExampleBlock> read(
+      int block, List<Iterable<Tuple2<Long, ExampleBlock>>> partitions) {
+    Sources sources = open(partitions);
+    long first = shape.start(block);
+    int[] sourceOf = new int[shape.numRows(block)];
+    int[] rowOf = new int[sourceOf.length];
+    for (int i = 0; i < rowOf.length; i++) {
+      long row = order.invert(first + i);
+      int found = Arrays.binarySearch(sources.starts, row);
+      sourceOf[i] = found < 0 ? -found - 2 : found;
+      rowOf[i] = (int) (row - sources.starts[sourceOf[i]]);
+    }
+    ExampleBlock rows =
+        ExampleBlock.gatherEncoded(
+            sources.blocks.stream().mapToInt(ExampleBlock::numFeatures).max().orElseThrow(),
+            sources.blocks,
+            sourceOf,
+            rowOf,
+            sources.blocks.stream().allMatch(ExampleBlock::isDense));
+    return List.of(
+            transform.apply(rows).withLayout(shape.numFeatures(), shape.dense()).compressed())
+        .iterator();
+  }
+}
