@@ -22,6 +22,10 @@
       <artifactId>blas</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.ludovic.netlib</groupId>
+      <artifactId>lapack</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
@@ -52,7 +56,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>core may depend only on the JDK, netlib BLAS, slf4j and JSpecify (docs/architecture.md).</message>
+                  <message>core may depend only on the JDK, netlib, slf4j and JSpecify (docs/architecture.md).</message>
                   <excludes>
                     <exclude>*:*:*:*:compile</exclude>
                     <exclude>*:*:*:*:provided</exclude>
@@ -60,6 +64,7 @@
                   </excludes>
                   <includes>
                     <include>dev.ludovic.netlib:blas</include>
+                    <include>dev.ludovic.netlib:lapack</include>
                     <include>net.sourceforge.f2j:arpack_combined_all</include>
                     <include>org.slf4j:slf4j-api</include>
                     <include>org.jspecify:jspecify</include>

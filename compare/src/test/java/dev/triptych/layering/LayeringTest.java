@@ -96,6 +96,7 @@ class LayeringTest {
                 "com.sun.management..",
                 "jdk.incubator.vector..",
                 "dev.ludovic.netlib..",
+                "org.netlib.util..",
                 "org.slf4j..",
                 "org.jspecify.."))
         .check(ProjectClasses.MAIN);

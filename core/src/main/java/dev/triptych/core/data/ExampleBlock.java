@@ -405,6 +405,18 @@ public final class ExampleBlock implements Serializable {
     return sum;
   }
 
+  /**
+   * Sets bit j, as {@link java.util.BitSet#valueOf(long[])} counts them, for each column that a row
+   * stores.
+   */
+  public void markColumns(int row, long[] words) {
+    RowStorage rows = rows();
+    for (int start = rows.start(row), e = start, end = rows.start(row + 1); e < end; e++) {
+      int column = rows.columns == null ? e - start : rows.columns[e];
+      words[column >>> 6] |= 1L << column;
+    }
+  }
+
   /** counts[j] += number of rows that store column j. */
   public void countStored(int[] counts) {
     for (int r = 0; r < numRows(); r++) {

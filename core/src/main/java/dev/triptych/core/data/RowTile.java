@@ -14,6 +14,7 @@ public final class RowTile {
 
   private final Sparse byRow = new Sparse();
   private final Sparse byFeature = new Sparse();
+  private final FloatMatrix rounded = new FloatMatrix();
   private int numRows;
   private int numFeatures;
 
@@ -25,8 +26,8 @@ public final class RowTile {
     void reserve(int numStarts, int numEntries) {
       starts = starts.length < numStarts ? new int[numStarts] : starts;
       if (indices.length < numEntries) {
-        indices = new int[numEntries];
-        values = new double[numEntries];
+        indices = new int[numEntries + Math.min(numEntries / 8, 1 << 16)];
+        values = new double[indices.length];
       }
     }
 
@@ -107,7 +108,8 @@ public final class RowTile {
   /** Like {@link #addOuter}, in single precision. */
   public void addRoundedOuter(double[] factors, int width, double[] target) {
     transpose();
-    byFeature.addProduct(numFeatures, new FloatMatrix(factors, numRows, width), width, target);
+    rounded.set(factors, numRows, width);
+    byFeature.addProduct(numFeatures, rounded, width, target);
   }
 
   private void transpose() {

@@ -37,11 +37,11 @@ public final class FactorKernel {
 
   /** Sums the row's factors, and returns Σ_j x_j² ‖v_j‖². */
   public double sum(double[] weights) {
-    int f = 0;
-    for (int end = Kernels.vectorized(sums.length); f < end; f += VectorKernels.LANES) {
+    int end = Kernels.vectorized(sums.length);
+    for (int f = 0; f < end; f += 2 * VectorKernels.LANES) {
       VectorKernels.sumFactors(this, weights, f);
     }
-    for (; f < sums.length; f++) {
+    for (int f = end; f < sums.length; f++) {
       double sum = 0;
       double sumOfSquares = 0;
       for (int e = 0; e < length; e++) {
@@ -70,11 +70,11 @@ public final class FactorKernel {
 
   /** After {@link #sum}, adds x_j (slope · Σ_i x_i v_i + own · x_j v_j) to the gradient of v_j. */
   public void addGradient(double[] weights, double slope, double own, double[] gradient) {
-    int f = 0;
-    for (int end = Kernels.vectorized(sums.length); f < end; f += VectorKernels.LANES) {
+    int end = Kernels.vectorized(sums.length);
+    for (int f = 0; f < end; f += 2 * VectorKernels.LANES) {
       VectorKernels.addFactorGradient(this, weights, f, slope, own, gradient);
     }
-    for (; f < sums.length; f++) {
+    for (int f = end; f < sums.length; f++) {
       double sum = sums[f] * slope;
       for (int e = 0; e < length; e++) {
         int at = offsets[e] + f;

@@ -9,20 +9,39 @@ import java.util.Arrays;
 public final class FloatMatrix {
   private static final int BLOCK = 2 * Kernels.BLOCK;
 
-  private final int width;
-  private final int stride;
-  private final float[] values;
-  private final float[] sums;
+  private int width;
+  private int stride;
+  private float[] values = {};
+  private float[] sums = {};
+
+  /** Creates a matrix without rows. */
+  public FloatMatrix() {}
+
+  /** See {@link #set}. */
+  public FloatMatrix(double[] matrix, int numRows, int width) {
+    set(matrix, numRows, width);
+  }
 
   /** Copies the first rows of a row-major matrix, and pads each to whole vectors. */
-  public FloatMatrix(double[] matrix, int numRows, int width) {
-    this.width = width;
-    stride = (width + BLOCK - 1) / BLOCK * BLOCK;
-    values = new float[Math.multiplyExact(numRows, stride)];
-    sums = new float[stride];
+  public void set(double[] matrix, int numRows, int numColumns) {
+    resize(numRows, numColumns);
     for (int row = 0; row < numRows; row++) {
       round(matrix, row * width, row * stride);
     }
+  }
+
+  static FloatMatrix zeros(int numRows, int width) {
+    FloatMatrix zeros = new FloatMatrix();
+    zeros.resize(numRows, width);
+    return zeros;
+  }
+
+  private void resize(int numRows, int numColumns) {
+    width = numColumns;
+    stride = (width + BLOCK - 1) / BLOCK * BLOCK;
+    values =
+        values.length < Math.multiplyExact(numRows, stride) ? new float[numRows * stride] : values;
+    sums = new float[stride];
   }
 
   private void round(double[] matrix, int from, int at) {
@@ -33,25 +52,47 @@ public final class FloatMatrix {
 
   /** into[at + p] += Σ_k x[k] · this[rows[k], p] for k in from..to and each column p. */
   public void addCombination(int[] rows, double[] x, int from, int to, double[] into, int at) {
-    if (Kernels.HAS_VECTORS) {
-      FloatVectors.combine(rows, x, from, to, values, sums);
-    } else {
-      combine(rows, x, from, to);
-    }
+    combine(rows, x, from, to, sums);
     for (int p = 0; p < width; p++) {
       into[at + p] += sums[p];
     }
   }
 
-  private void combine(int[] rows, double[] x, int from, int to) {
-    Arrays.fill(sums, 0);
+  /** Returns zeros of the padded length of a row. */
+  float[] newRow() {
+    return new float[stride];
+  }
+
+  void setRow(int row, float[] source) {
+    System.arraycopy(source, 0, values, row * stride, stride);
+  }
+
+  /** Returns the product of a row with a {@link #newRow}. Thread-safe. */
+  float dot(int row, float[] vector) {
+    if (Kernels.HAS_VECTORS) {
+      return FloatVectors.dot(values, row * stride, vector);
+    }
+    float sum = 0;
+    for (int p = 0; p < width; p++) {
+      sum += values[row * stride + p] * vector[p];
+    }
+    return sum;
+  }
+
+  /** Overwrites a {@link #newRow} with the sum of {@link #addCombination}. Thread-safe. */
+  void combine(int[] rows, double[] x, int from, int to, float[] into) {
+    if (Kernels.HAS_VECTORS) {
+      FloatVectors.combine(rows, x, from, to, values, into);
+      return;
+    }
+    Arrays.fill(into, 0);
     // The JIT compiler vectorizes only loops whose arrays have the same index.
     float[] row = new float[stride];
     for (int k = from; k < to; k++) {
       float factor = (float) x[k];
       System.arraycopy(values, rows[k] * stride, row, 0, stride);
       for (int p = 0; p < row.length; p++) {
-        sums[p] += factor * row[p];
+        into[p] += factor * row[p];
       }
     }
   }

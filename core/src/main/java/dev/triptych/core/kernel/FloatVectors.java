@@ -5,6 +5,7 @@ import static jdk.incubator.vector.FloatVector.fromArray;
 import static jdk.incubator.vector.FloatVector.zero;
 
 import jdk.incubator.vector.FloatVector;
+import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorSpecies;
 
 /** The vectorized loops of {@link FloatMatrix}; loaded only where the Vector API is. */
@@ -13,6 +14,21 @@ final class FloatVectors {
   private static final int LANES = S.length();
 
   private FloatVectors() {}
+
+  static float dot(float[] matrix, int at, float[] vector) {
+    FloatVector even = zero(S);
+    FloatVector odd = zero(S);
+    int p = 0;
+    for (; p <= vector.length - 2 * LANES; p += 2 * LANES) {
+      even = fromArray(S, matrix, at + p).fma(fromArray(S, vector, p), even);
+      odd = fromArray(S, matrix, at + p + LANES).fma(fromArray(S, vector, p + LANES), odd);
+    }
+    float sum = even.add(odd).reduceLanes(VectorOperators.ADD);
+    for (; p < vector.length; p++) {
+      sum += matrix[at + p] * vector[p];
+    }
+    return sum;
+  }
 
   /** Sets the sums, which are as long as a row of the matrix, keeping them in registers. */
   static void combine(int[] rows, double[] x, int from, int to, float[] matrix, float[] sums) {

@@ -4,7 +4,6 @@ import java.util.Arrays;
 
 /** Accumulates and solves A x = b for a small positive semidefinite A. Not thread-safe. */
 public final class NormalEquations {
-  private static final int TILE_ROWS = 64;
 
   /** A pivot below this share of its diagonal entry is rounding error. */
   private static final double SINGULAR = 1e-12;
@@ -14,16 +13,16 @@ public final class NormalEquations {
   // Only the upper triangle counts.
   final double[] matrix;
   final double[] right;
-  final double[] tile;
+  final GramTile tile;
   private final double[] diagonal;
 
   public NormalEquations(int size) {
     this.size = size;
-    stride = (size + Kernels.BLOCK - 1) & -Kernels.BLOCK;
+    tile = new GramTile(size);
+    stride = tile.stride();
     matrix = new double[Math.multiplyExact(stride, stride)];
     right = new double[size];
     diagonal = new double[size];
-    tile = new double[TILE_ROWS * stride];
   }
 
   /** Starts again with b = 0 and the matrix of other equations. */
@@ -39,8 +38,8 @@ public final class NormalEquations {
    */
   public void add(double[] source, MatrixRows rows, int length) {
     int vectorized = Kernels.vectorized(length);
-    for (int from = 0; from < rows.count; from += TILE_ROWS) {
-      int to = Math.min(rows.count, from + TILE_ROWS);
+    for (int from = 0; from < rows.count; from += GramTile.ROWS) {
+      int to = Math.min(rows.count, from + GramTile.ROWS);
       for (int f = 0; f < vectorized; f += VectorKernels.LANES) {
         VectorKernels.gather(source, rows, from, to, f, this);
       }
@@ -48,35 +47,23 @@ public final class NormalEquations {
         double sum = 0;
         for (int e = from; e < to; e++) {
           double y = f < length ? source[rows.offsets[e] + f] : 1;
-          tile[(e - from) * stride + f] = y * rows.first[e];
+          tile.values[GramTile.indexOf(e - from, f)] = y * rows.first[e];
           sum += y * rows.second[e];
         }
         right[f] += sum;
       }
-      addGram(to - from);
+      tile.addProducts(tile, to - from, matrix);
     }
   }
 
   /** Adds y yᵀ to A for the first rows y of a matrix with {@code size} columns. */
   public void addAll(double[] source, int numRows) {
-    for (int from = 0; from < numRows; from += TILE_ROWS) {
-      int count = Math.min(TILE_ROWS, numRows - from);
+    for (int from = 0; from < numRows; from += GramTile.ROWS) {
+      int count = Math.min(GramTile.ROWS, numRows - from);
       for (int e = 0; e < count; e++) {
-        System.arraycopy(source, (from + e) * size, tile, e * stride, size);
+        tile.set(e, 1, source, (from + e) * size);
       }
-      addGram(count);
-    }
-  }
-
-  private void addGram(int numRows) {
-    if (Kernels.HAS_VECTORS) {
-      VectorKernels.addGram(tile, numRows, stride, matrix);
-      return;
-    }
-    for (int at = 0; at < numRows * stride; at += stride) {
-      for (int i = 0; i < size; i++) {
-        Kernels.axpy(tile[at + i], tile, at + i, matrix, i * stride + i, size - i);
-      }
+      tile.addProducts(tile, count, matrix);
     }
   }
 

@@ -47,9 +47,9 @@ final class VectorKernels {
   static void gather(
       double[] source, MatrixRows rows, int from, int to, int f, NormalEquations into) {
     DoubleVector sum = fromArray(S, into.right, f);
-    for (int e = from, at = f; e < to; e++, at += into.stride) {
+    for (int e = from, at = GramTile.indexOf(0, f); e < to; e++, at += Kernels.BLOCK) {
       DoubleVector y = fromArray(S, source, rows.offsets[e] + f);
-      y.mul(rows.first[e]).intoArray(into.tile, at);
+      y.mul(rows.first[e]).intoArray(into.tile.values, at);
       sum = y.mul(rows.second[e]).add(sum);
     }
     sum.intoArray(into.right, f);
@@ -75,44 +75,68 @@ final class VectorKernels {
     return sum.reduceLanes(VectorOperators.ADD);
   }
 
-  static void addGram(double[] rows, int numRows, int width, double[] matrix) {
-    for (int i = 0; i < width; i += Kernels.BLOCK) {
-      for (int j = i; j < width; j += LANES) {
-        addGramTile(rows, numRows * width, width, i, j, matrix);
+  static int setRow(GramTile tile, int row, double factor, double[] source, int from, int length) {
+    int j = 0;
+    for (; j <= length - LANES; j += LANES) {
+      fromArray(S, source, from + j).mul(factor).intoArray(tile.values, GramTile.indexOf(row, j));
+    }
+    return j;
+  }
+
+  static void addGram(
+      double[] left, double[] right, int numRows, int size, int width, double[] matrix) {
+    for (int i = 0; i < size; i += 4) {
+      for (int j = i & -LANES; j < size; j += 2 * LANES) {
+        addGramTile(left, right, numRows * Kernels.BLOCK, width, i, j, matrix);
       }
     }
   }
 
-  /** Keeps eight rows of one vector of the matrix in registers. */
-  private static void addGramTile(double[] rows, int end, int width, int i, int j, double[] into) {
-    int to = i * width + j;
-    DoubleVector s0 = fromArray(S, into, to);
-    DoubleVector s1 = fromArray(S, into, to + width);
-    DoubleVector s2 = fromArray(S, into, to + 2 * width);
-    DoubleVector s3 = fromArray(S, into, to + 3 * width);
-    DoubleVector s4 = fromArray(S, into, to + 4 * width);
-    DoubleVector s5 = fromArray(S, into, to + 5 * width);
-    DoubleVector s6 = fromArray(S, into, to + 6 * width);
-    DoubleVector s7 = fromArray(S, into, to + 7 * width);
-    for (int at = 0; at < end; at += width) {
-      DoubleVector x = fromArray(S, rows, at + j);
-      s7 = broadcast(S, rows[at + i + 7]).fma(x, s7);
-      s0 = broadcast(S, rows[at + i]).fma(x, s0);
-      s1 = broadcast(S, rows[at + i + 1]).fma(x, s1);
-      s2 = broadcast(S, rows[at + i + 2]).fma(x, s2);
-      s3 = broadcast(S, rows[at + i + 3]).fma(x, s3);
-      s4 = broadcast(S, rows[at + i + 4]).fma(x, s4);
-      s5 = broadcast(S, rows[at + i + 5]).fma(x, s5);
-      s6 = broadcast(S, rows[at + i + 6]).fma(x, s6);
+  /** Returns the start of the vector after the one at f, or f again if that is the last. */
+  private static int second(int f, int length) {
+    return f + 2 * LANES <= length ? f + LANES : f;
+  }
+
+  /** Keeps two vectors of four rows of the matrix in registers. */
+  private static void addGramTile(
+      double[] left, double[] right, int end, int width, int i, int j, double[] into) {
+    int k = second(j, width);
+    int to = i * width;
+    DoubleVector s0 = fromArray(S, into, to + j);
+    DoubleVector t0 = fromArray(S, into, to + k);
+    DoubleVector s1 = fromArray(S, into, to + width + j);
+    DoubleVector t1 = fromArray(S, into, to + width + k);
+    DoubleVector s2 = fromArray(S, into, to + 2 * width + j);
+    DoubleVector t2 = fromArray(S, into, to + 2 * width + k);
+    DoubleVector s3 = fromArray(S, into, to + 3 * width + j);
+    DoubleVector t3 = fromArray(S, into, to + 3 * width + k);
+    int ofI = GramTile.indexOf(0, i);
+    int ofJ = GramTile.indexOf(0, j);
+    int ofK = GramTile.indexOf(0, k);
+    for (int at = 0; at < end; at += Kernels.BLOCK) {
+      DoubleVector x = fromArray(S, right, at + ofJ);
+      DoubleVector y = fromArray(S, right, at + ofK);
+      DoubleVector factor = broadcast(S, left[at + ofI + 3]);
+      s3 = factor.fma(x, s3);
+      t3 = factor.fma(y, t3);
+      factor = broadcast(S, left[at + ofI]);
+      s0 = factor.fma(x, s0);
+      t0 = factor.fma(y, t0);
+      factor = broadcast(S, left[at + ofI + 1]);
+      s1 = factor.fma(x, s1);
+      t1 = factor.fma(y, t1);
+      factor = broadcast(S, left[at + ofI + 2]);
+      s2 = factor.fma(x, s2);
+      t2 = factor.fma(y, t2);
     }
-    s0.intoArray(into, to);
-    s1.intoArray(into, to + width);
-    s2.intoArray(into, to + 2 * width);
-    s3.intoArray(into, to + 3 * width);
-    s4.intoArray(into, to + 4 * width);
-    s5.intoArray(into, to + 5 * width);
-    s6.intoArray(into, to + 6 * width);
-    s7.intoArray(into, to + 7 * width);
+    s0.intoArray(into, to + j);
+    t0.intoArray(into, to + k);
+    s1.intoArray(into, to + width + j);
+    t1.intoArray(into, to + width + k);
+    s2.intoArray(into, to + 2 * width + j);
+    t2.intoArray(into, to + 2 * width + k);
+    s3.intoArray(into, to + 3 * width + j);
+    t3.intoArray(into, to + 3 * width + k);
   }
 
   static int numBounded(double[] values, double bound) {
@@ -146,36 +170,55 @@ final class VectorKernels {
     return i;
   }
 
-  /** One vector of {@link FactorKernel#sum}, for the factors from {@code f} on. */
+  /** Two vectors of {@link FactorKernel#sum}, for the factors from {@code f} on. */
   static void sumFactors(FactorKernel row, double[] weights, int f) {
+    int g = second(f, row.sums.length);
     int[] offsets = row.offsets;
     double[] values = row.values;
     DoubleVector sum = zero(S);
     DoubleVector squares = zero(S);
+    DoubleVector secondSum = zero(S);
+    DoubleVector secondSquares = zero(S);
     for (int e = 0; e < row.length; e++) {
-      DoubleVector term = fromArray(S, weights, offsets[e] + f).mul(values[e]);
+      DoubleVector x = broadcast(S, values[e]);
+      DoubleVector term = fromArray(S, weights, offsets[e] + f).mul(x);
       sum = term.add(sum);
       squares = term.mul(term).add(squares);
+      term = fromArray(S, weights, offsets[e] + g).mul(x);
+      secondSum = term.add(secondSum);
+      secondSquares = term.mul(term).add(secondSquares);
     }
     sum.intoArray(row.sums, f);
     squares.intoArray(row.squares, f);
+    secondSum.intoArray(row.sums, g);
+    secondSquares.intoArray(row.squares, g);
   }
 
-  /** One vector of {@link FactorKernel#addGradient}, for the factors from {@code f} on. */
+  /** Two vectors of {@link FactorKernel#addGradient}, for the factors from {@code f} on. */
   static void addFactorGradient(
       FactorKernel row, double[] weights, int f, double slope, double own, double[] gradient) {
+    int g = second(f, row.sums.length);
     int[] offsets = row.offsets;
     double[] values = row.values;
     DoubleVector sum = fromArray(S, row.sums, f).mul(slope);
+    DoubleVector secondSum = fromArray(S, row.sums, g).mul(slope);
     for (int e = 0; e < row.length; e++) {
-      int at = offsets[e] + f;
-      double x = values[e];
-      fromArray(S, weights, at)
-          .mul(own * x)
-          .add(sum)
+      int at = offsets[e];
+      DoubleVector x = broadcast(S, values[e]);
+      DoubleVector decay = x.mul(own);
+      DoubleVector first =
+          fromArray(S, weights, at + f)
+              .mul(decay)
+              .add(sum)
+              .mul(x)
+              .add(fromArray(S, gradient, at + f));
+      fromArray(S, weights, at + g)
+          .mul(decay)
+          .add(secondSum)
           .mul(x)
-          .add(fromArray(S, gradient, at))
-          .intoArray(gradient, at);
+          .add(fromArray(S, gradient, at + g))
+          .intoArray(gradient, at + g);
+      first.intoArray(gradient, at + f);
     }
   }
 }

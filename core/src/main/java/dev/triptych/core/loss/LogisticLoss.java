@@ -11,7 +11,13 @@ public final class LogisticLoss extends NamedLoss {
   @Override
   public double value(double score, double label) {
     double margin = label * score;
-    return margin > 0 ? Math.log1p(Math.exp(-margin)) : -margin + Math.log1p(Math.exp(margin));
+    return log1p(Math.exp(-Math.abs(margin))) + Math.max(0, -margin);
+  }
+
+  /** Kahan's log1p; Math.log1p has no machine code of its own. */
+  private static double log1p(double e) {
+    double onePlus = 1 + e;
+    return onePlus == 1 ? e : Math.log(onePlus) * (e / (onePlus - 1));
   }
 
   @Override
@@ -32,12 +38,10 @@ public final class LogisticLoss extends NamedLoss {
       double label = labels[k];
       double margin = label * scores[k];
       double e = Math.exp(-Math.abs(margin));
-      double onePlus = 1 + e;
-      // Kahan's log1p; Math.log1p has no machine code of its own.
-      double log = onePlus == 1 ? e : Math.log(onePlus) * (e / (onePlus - 1));
+
       // Without branches, because the margin's sign is unpredictable.
-      values[k] = log + Math.max(0, -margin);
-      derivatives[k] = -label * Math.max(e, Math.copySign(1, -margin)) / onePlus;
+      values[k] = log1p(e) + Math.max(0, -margin);
+      derivatives[k] = -label * Math.max(e, Math.copySign(1, -margin)) / (1 + e);
     }
   }
 }

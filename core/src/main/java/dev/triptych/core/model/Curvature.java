@@ -1,6 +1,7 @@
 package dev.triptych.core.model;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.loss.HingeLoss;
 import dev.triptych.core.loss.Loss;
 import java.io.Serializable;
@@ -82,14 +83,14 @@ public record Curvature(Objective objective, LinearModel model, long numRows, in
       }
       boolean withPairs = r % stride == 0;
       int stored = block.rowLength(r);
+      block.copyRow(r, columns, values);
       for (int k = 0; k < stored; k++) {
-        int j = block.columnAt(r, k);
-        double x = block.valueAt(r, k);
+        int j = columns[k];
+        double x = values[k];
         double cx = c * x;
         sum[size * size + j] += cx * x;
         if (withPairs) {
-          columns[k] = j;
-          values[k] = x;
+
           addPairs(columns, values, k + 1, stride * cx, sum, j * size);
         }
       }
@@ -106,6 +107,10 @@ public record Curvature(Objective objective, LinearModel model, long numRows, in
   /** Column j of the upper triangle; entries of a row ascend. */
   private static void addPairs(
       int[] columns, double[] values, int length, double scale, double[] sum, int at) {
+    if (length > 0 && columns[length - 1] == length - 1) {
+      Kernels.axpy(scale, values, 0, sum, at, length);
+      return;
+    }
     for (int k = 0; k < length; k++) {
       sum[at + columns[k]] += scale * values[k];
     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * logistic function in four times that (Glorot, Bengio, AISTATS 2010); biases at 0.
  *
  * <p>Works through rows in chunks by matrix products: the first layer by stored entries, others
- * with BLAS.
+ * with BLAS or as a {@link NarrowLayer}.
  *
  * @param layers sizes d, h_1, …, K: features, hidden layers, classes
  */
@@ -176,22 +176,30 @@ public record MultilayerPerceptron(int... layers) implements Model {
     private final double[] weights;
     // By layer, 0 being empty; in each by row of the chunk, then unit.
     private final double[][] activations = new double[layers.length][];
-    private final RowTile tile = new RowTile();
+    private final NetworkBuffers buffers = NetworkBuffers.borrow();
+    private final RowTile tile = buffers.tile;
+    private final @Nullable NarrowLayer[] narrow = new NarrowLayer[layers.length];
 
     // The first layer's matrix, if its products are in single precision.
     private final @Nullable FloatMatrix rounded;
 
     Pass(ExampleBlock block, int @Nullable [] rows, int numRows, double[] weights, boolean rounds) {
-      this.rounded = rounds ? new FloatMatrix(weights, layers[0], layers[1]) : null;
+      this.rounded = rounds ? buffers.rounded : null;
+      if (rounds) {
+        buffers.rounded.set(weights, layers[0], layers[1]);
+      }
       this.block = block;
       this.rows = rows;
       this.weights = weights;
       for (int l = 1; l < layers.length; l++) {
-        activations[l] = new double[Math.multiplyExact(Math.min(CHUNK, numRows), layers[l])];
+        activations[l] = buffers.array(l, Math.multiplyExact(Math.min(CHUNK, numRows), layers[l]));
+        if (l > 1 && numRows > 1 && NarrowLayer.suits(layers[l - 1], layers[l])) {
+          narrow[l] = new NarrowLayer(weights, matrixAt(l), layers[l - 1], layers[l]);
+        }
       }
     }
 
-    /** Σ c ℓ over some rows; adds scale · Σ c ∂ℓ/∂w where there is a gradient. */
+    /** Σ c ℓ over some rows; adds scale · Σ c ∂ℓ/∂w where there is a gradient. Ends the pass. */
     double run(int from, int to, double scale, double @Nullable [] gradient) {
       double lossSum = 0;
       for (int start = from; start < to; start += CHUNK) {
@@ -202,6 +210,7 @@ public record MultilayerPerceptron(int... layers) implements Model {
           backward(start, end, gradient);
         }
       }
+      buffers.release();
       return lossSum;
     }
 
@@ -226,6 +235,8 @@ public record MultilayerPerceptron(int... layers) implements Model {
           } else {
             tile.addRoundedProducts(rounded, size, out);
           }
+        } else if (narrow[l] != null) {
+          narrow[l].forward(activations[l - 1], count, out);
         } else {
           double[] in = activations[l - 1];
           int before = layers[l - 1];
@@ -274,10 +285,16 @@ public record MultilayerPerceptron(int... layers) implements Model {
         }
         double[] in = activations[l - 1];
         int at = matrixAt(l);
-        addProduct("NT", size, before, count, derivatives, 0, in, gradient, at);
-        double[] errors = new double[count * before];
-        addProduct("TN", before, count, size, weights, at, derivatives, errors, 0);
-        for (int k = 0; k < errors.length; k++) {
+
+        double[] errors = buffers.array(0, count * before);
+        Arrays.fill(errors, 0, count * before, 0);
+        if (narrow[l] != null) {
+          narrow[l].backward(in, derivatives, count, gradient, errors);
+        } else {
+          addProduct("NT", size, before, count, derivatives, 0, in, gradient, at);
+          addProduct("TN", before, count, size, weights, at, derivatives, errors, 0);
+        }
+        for (int k = 0; k < count * before; k++) {
           in[k] = errors[k] * in[k] * (1 - in[k]);
         }
       }

@@ -28,6 +28,9 @@ public record RatingLoss(
     double priorRatings)
     implements Serializable {
 
+  /** Up to this rank, an exact solution takes about as long as conjugate gradients. */
+  private static final int MAX_EXACT_RANK = 32;
+
   /** Returns the objective of MLlib's ALS. */
   public static RatingLoss ofMllib(boolean isImplicit, double alpha, double regParam) {
     return new RatingLoss(isImplicit, alpha, false, 0, 1, new WeightDecay(regParam, 0), 0);
@@ -53,6 +56,11 @@ public record RatingLoss(
   /** Returns the weights of a user or an item: its factors, followed by any bias. */
   public int width(int rank) {
     return hasBiases ? rank + 1 : rank;
+  }
+
+  /** Returns true if a user's or an item's equations are solved by conjugate gradients. */
+  public boolean isSolvedIteratively(int rank) {
+    return isImplicit && rank > MAX_EXACT_RANK;
   }
 
   /** Predicts the rating of a user for an item, given the weights of all users and items. */

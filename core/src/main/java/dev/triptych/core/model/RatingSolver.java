@@ -2,11 +2,13 @@ package dev.triptych.core.model;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.RatingRows;
+import dev.triptych.core.kernel.ConjugateGradients;
 import dev.triptych.core.kernel.DualEquations;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.kernel.MatrixRows;
 import dev.triptych.core.kernel.NormalEquations;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the best weights of one user, given those of all items, or the other way around: one step
@@ -42,6 +44,7 @@ public final class RatingSolver {
   private final DualEquations dual;
   private final double[] solution;
   private double decrease;
+  private @Nullable ConjugateGradients iterative;
 
   /**
    * Creates a solver. For implicit feedback, that takes a pass over the other side.
@@ -57,6 +60,8 @@ public final class RatingSolver {
         new NormalEquations(loss.width(rank)),
         Arrays.stream(others).allMatch(weight -> weight == 0));
     gram.addAll(others, loss.isImplicit() ? others.length / width : 0);
+    iterative =
+        loss.isSolvedIteratively(rank) && !isConstant ? ConjugateGradients.of(others, gram) : null;
   }
 
   RatingSolver(
@@ -74,7 +79,9 @@ public final class RatingSolver {
 
   /** Returns a solver for another thread, which shares the other side and its Gram matrix. */
   public RatingSolver fork() {
-    return new RatingSolver(loss, rank, others, gram, isConstant);
+    RatingSolver fork = new RatingSolver(loss, rank, others, gram, isConstant);
+    fork.iterative = iterative == null ? null : iterative.fork();
+    return fork;
   }
 
   /** Returns the weights of a row, in an array that the next call overwrites. */
@@ -93,6 +100,12 @@ public final class RatingSolver {
         && (onBias > 0 || !loss.hasBiases())) {
       decrease = dual.solve(others, entries, rank, onFactors, onBias, solution);
       return solution;
+    }
+    if (iterative != null && onFactors > 0) {
+      decrease = iterative.solve(entries, onFactors, solution);
+      if (Double.isFinite(decrease)) {
+        return solution;
+      }
     }
     equations.reset(gram);
     equations.add(others, entries, rank);

@@ -111,7 +111,10 @@ public record AlternatingPlan(
       long numRatings, int numUsers, int numItems, Choice<Integer> workers) {
     String validation =
         heldOut.value() > 0 ? text("about %,d held-out ratings", heldOut.value()) : "given ratings";
-    return List.of(
+    Candidate first = candidates.value().get(0);
+    return RatingsFamily.withRowSolver(
+        first.loss,
+        first.rank,
         RatingsPlan.line(RatingsPlan.ofSync(false)),
         new Decision(
             "Data", text("%,d ratings, %,d users, %,d items", numRatings, numUsers, numItems), ""),

@@ -11,6 +11,7 @@ import dev.triptych.core.model.PrincipalFactors;
 import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.training.Decision;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -57,7 +58,9 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
   @Override
   public List<Decision> penaltyLines(Request request) {
     double prior = model.loss().priorRatings();
-    return List.of(
+    return withRowSolver(
+        model.loss(),
+        model.rank(),
         new Decision(
             "Penalty",
             PlanText.number(model.loss().decay().ofFactors())
@@ -66,6 +69,19 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
                     ? ", and " + PlanText.number(prior) + " times more for each user"
                     : ""),
             prior > 0 ? "few ratings say little about a user" : "MLlib's params"));
+  }
+
+  /** Returns the lines, followed by how a user's factors are found unless that is exact. */
+  static List<Decision> withRowSolver(RatingLoss loss, int rank, Decision... lines) {
+    List<Decision> all = new ArrayList<>(List.of(lines));
+    if (loss.isSolvedIteratively(rank)) {
+      all.add(
+          new Decision(
+              "Equations",
+              "conjugate gradients, exact where they converge slowly",
+              "an exact solution takes time cubic in the rank"));
+    }
+    return all;
   }
 
   @Override

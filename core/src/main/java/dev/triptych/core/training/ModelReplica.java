@@ -7,9 +7,9 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.optimizer.Derivatives;
 import dev.triptych.core.optimizer.Slice;
+import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +30,7 @@ public final class ModelReplica {
   private final double[] weights;
   // By part. Gradients are zero between steps.
   private final double[][] gradients;
-  private final BitSet[] touched;
+  private final long[][] touched;
 
   /**
    * Creates a replica.
@@ -46,7 +46,7 @@ public final class ModelReplica {
     this.isSparse = local.isSparse();
     this.weights = new double[model.numParameters()];
     this.gradients = new double[local.cores()][weights.length];
-    this.touched = Stream.generate(BitSet::new).limit(local.cores()).toArray(BitSet[]::new);
+    this.touched = new long[local.cores()][isSparse ? numWords(model) : 0];
   }
 
   /** Returns the ascending parameters that a round can change, or null for all of them. */
@@ -55,13 +55,13 @@ public final class ModelReplica {
     if (!local.isSparse() || objective.hasPenalty()) {
       return null;
     }
-    BitSet features = new BitSet();
+    long[] features = new long[numWords(objective.model())];
     for (int k = 0; k < local.count(); k++) {
       batches.forEach(
           round * local.count() + k,
           (block, rows, from, to) -> mark(block, rows, from, to, features));
     }
-    return SparseWeights.parameters(objective.model(), features.stream().toArray());
+    return SparseWeights.parameters(objective.model(), BitSet.valueOf(features).stream().toArray());
   }
 
   /**
@@ -108,7 +108,7 @@ public final class ModelReplica {
       }
       long update = numRounds * local.count() + k + 1;
       cores.run(gradients.length, part -> step(part, slice, update));
-      Arrays.stream(touched).forEach(BitSet::clear);
+      Arrays.stream(touched).forEach(words -> Arrays.fill(words, 0));
     }
     subtractFrom(start, change);
   }
@@ -132,17 +132,29 @@ public final class ModelReplica {
     objective.addLossGradient(block, rows, from, to, weights, scale, gradients[part]);
     if (isSparse) {
       mark(block, rows, from, to, touched[part]);
-    } else {
-      touched[part].set(0, model.numFeatures());
     }
   }
 
-  private static void mark(ExampleBlock block, int[] rows, int from, int to, BitSet features) {
+  private static int numWords(Model model) {
+    return model.numFeatures() / Long.SIZE + 1;
+  }
+
+  private static void mark(ExampleBlock block, int[] rows, int from, int to, long[] features) {
     for (int i = from; i < to; i++) {
-      for (int k = 0, length = block.rowLength(rows[i]); k < length; k++) {
-        features.set(block.columnAt(rows[i], k));
-      }
+      block.markColumns(rows[i], features);
     }
+  }
+
+  /** Returns which of the features first..end a part has touched, counted from the first. */
+  private BitSet touched(int part, int first, int end) {
+    if (!isSparse) {
+      BitSet all = new BitSet();
+      all.set(0, end - first);
+      return all;
+    }
+    int word = first / Long.SIZE;
+    return BitSet.valueOf(LongBuffer.wrap(touched[part], word, end / Long.SIZE + 1 - word))
+        .get(first % Long.SIZE, end - word * Long.SIZE);
   }
 
   /** Updates one range of the features, and one of the parameters that no feature owns. */
@@ -154,7 +166,7 @@ public final class ModelReplica {
     int sharedTo = shared + cut(weights.length - shared, part + 1);
     BitSet changing = new BitSet(end - first);
     for (int other = 0; other < gradients.length; other++) {
-      BitSet features = touched[other].get(first, end);
+      BitSet features = touched(other, first, end);
       changing.or(features);
       if (other > 0) {
         double[] gradient = gradients[other];

@@ -58,6 +58,23 @@ class ItemFactorsTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"0.1", "20"})
+  void aHighRankOfImplicitFeedbackGetsTheExactFactors(double alpha) {
+    ItemFactors model = new ItemFactors(RatingLoss.ofMllib(true, alpha, 0.1), ITEMS, 40, 1);
+    ExampleBlock block = ratings(60);
+    double[] weights = weights(model);
+    RatingSolver solver = new RatingSolver(model.loss(), 40, weights).fork();
+    float[] users = solver.solveAll(block);
+    RatingSolver exact = new RatingSolver(model.loss(), 40, weights, solver.gram, false);
+    assertThat(users).containsExactly(exact.solveAll(block), within(0.005f));
+    assertThat(solver.sums()[RatingSolver.LOSS])
+        .isCloseTo(
+            exact.sums()[RatingSolver.LOSS],
+            within(1e-4 * exact.sums()[RatingSolver.LOSS_AT_ZERO]));
+    assertThat(model.loss().isSolvedIteratively(40)).isTrue();
+  }
+
   @Test
   void implicitFeedbackCountsEveryItemAndRepeatedRatingsTwice() {
     int three = Float.floatToIntBits(3);

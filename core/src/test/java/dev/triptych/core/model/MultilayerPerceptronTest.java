@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.RandomBlocks;
 import dev.triptych.core.data.ExampleBlock;
+import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -73,5 +74,38 @@ class MultilayerPerceptronTest {
     assertThatThrownBy(() -> new MultilayerPerceptron(4, 2, 1)).hasMessageContaining("2 classes");
     assertThatThrownBy(() -> new MultilayerPerceptron(1 << 20, 1 << 12, 2))
         .hasMessageContaining("larger than an array");
+  }
+
+  /**
+   * Single rows go through BLAS instead. The second network reuses the scratch space of the first.
+   */
+  @Test
+  void narrowLayersHaveTheSlopeOfTheLoss() {
+    Random random = new Random(8);
+    ExampleBlock block =
+        ExampleBlock.dense(
+            2,
+            IntStream.range(0, 300).mapToDouble(i -> i % 3).toArray(),
+            random.doubles(600, -1, 1).toArray());
+    for (int[] layers : new int[][] {{2, 64, 3}, {2, 37, 5, 33, 3}}) {
+      MultilayerPerceptron model = new MultilayerPerceptron(layers);
+      double[] weights = random.doubles(model.numParameters(), -1, 1).toArray();
+      double[] gradient = new double[weights.length];
+      double loss = model.addLossGradient(block, weights, 1, gradient);
+      assertThat(loss)
+          .isCloseTo(
+              IntStream.range(0, 300)
+                  .mapToDouble(row -> model.lossSum(block.pick(new int[] {row}), weights))
+                  .sum(),
+              within(1e-9));
+      for (int j = 0; j < weights.length; j += 7) {
+        double[] moved = weights.clone();
+        moved[j] += 1e-4;
+        double above = model.lossSum(block, moved);
+        moved[j] -= 2e-4;
+        assertThat(gradient[j])
+            .isCloseTo((above - model.lossSum(block, moved)) / 2e-4, within(1e-5));
+      }
+    }
   }
 }
