@@ -8,6 +8,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.training.Decision;
 import dev.triptych.ml.Fitting;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RatingProblem;
@@ -91,7 +92,7 @@ public final class ComparedEstimator {
   private final Dataset<Row> table;
   private final Map<String, String> refusals = new LinkedHashMap<>();
 
-  // What makes sync mode run Triptych's solver where MLlib's is the default.
+  // What makes sync mode use a trainer where a direct solver is the default.
   private final Map<String, Object> ofSync = new LinkedHashMap<>();
   private final Map<String, Map<String, Object>> paramsByCall = new HashMap<>();
 
@@ -195,9 +196,7 @@ public final class ComparedEstimator {
             solver.problem() == null && mode == Mode.SYNC ? ownSolver(own, fitting) : solver;
         TrainingProblem problem = timed.problem() == null ? null : timed.problem().get();
         if (problem == null) {
-          refusals.put(
-              mode.optionName(),
-              "it leaves the fit to MLlib (" + solver.plan().get().get(0).reason() + ")");
+          refusals.put(mode.optionName(), "it leaves the fit to " + nameOf(solver));
         } else if (shared != null && (shared.ratings() == null) != (problem.ratings() == null)) {
           refusals.put(
               mode.optionName(),
@@ -205,11 +204,7 @@ public final class ComparedEstimator {
         } else {
           shared = problem;
           if (solver.problem() == null) {
-            notes.add(
-                "Sync",
-                "timed with L-BFGS, where fit would use MLlib's solver ("
-                    + solver.plan().get().get(0).reason()
-                    + ")");
+            notes.add("Sync", "timed with L-BFGS, where fit would use " + nameOf(solver));
           }
         }
       } catch (IllegalArgumentException e) {
@@ -229,6 +224,11 @@ public final class ComparedEstimator {
                 .collect(
                     Collectors.joining(
                         "; ", "estimator: no mode can be compared, so just call fit. ", "")));
+  }
+
+  private static String nameOf(Solver<?> direct) {
+    Decision line = direct.plan().get().get(0);
+    return line.value() + " (" + line.reason() + ")";
   }
 
   private Solver<?> ownSolver(ModeParams<?> own, Fitting<?> fitting) {

@@ -39,6 +39,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.apache.commons.lang3.ArrayUtils;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.PredictionModel;
@@ -117,8 +118,14 @@ public final class DatasetRows implements AutoCloseable {
     return rows;
   }
 
+  /** Reads all rows of a regression, with an offset as their last feature. */
+  public static <E extends PredictorParams & ModeParams<?>> DatasetRows withOffsets(
+      E estimator, Dataset<?> dataset, Column offset) {
+    return ofAll(estimator, dataset, null, offset);
+  }
+
   private static <E extends PredictorParams & ModeParams<?>> DatasetRows ofAll(
-      E estimator, Dataset<?> dataset, @Nullable Integer numClasses) {
+      E estimator, Dataset<?> dataset, @Nullable Integer numClasses, Column... more) {
     Column weight =
         estimator instanceof HasWeightCol weighted
                 && weighted.isDefined(weighted.weightCol())
@@ -131,7 +138,13 @@ public final class DatasetRows implements AutoCloseable {
             : numClasses == null ? Integer.MAX_VALUE - 1 : numClasses - 1;
     Dataset<Row> rows =
         dataset.select(
-            col(estimator.getLabelCol()).cast("double"), weight, col(estimator.getFeaturesCol()));
+            ArrayUtils.addAll(
+                new Column[] {
+                  col(estimator.getLabelCol()).cast("double"),
+                  weight,
+                  col(estimator.getFeaturesCol())
+                },
+                more));
     return new DatasetRows(
         estimator,
         rows,
@@ -170,7 +183,7 @@ public final class DatasetRows implements AutoCloseable {
   }
 
   /** Like {@link #statistics}, but accepts a dataset without rows. */
-  DatasetStatistics statisticsOfAny() {
+  public DatasetStatistics statisticsOfAny() {
     mayBeEmpty = true;
     return statistics();
   }
@@ -198,8 +211,8 @@ public final class DatasetRows implements AutoCloseable {
     return kept;
   }
 
-  /** Returns the rows as they were read, over all features. */
-  JavaRDD<ExampleBlock> blocks() {
+  /** Returns the rows as they were read for the {@link #statistics}, over all features. */
+  public JavaRDD<ExampleBlock> blocks() {
     return Objects.requireNonNull(packed).blocks();
   }
 

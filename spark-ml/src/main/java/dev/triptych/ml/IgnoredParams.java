@@ -67,12 +67,12 @@ final class IgnoredParams {
     warn(params, names, "in this plan (" + request.method().name() + ")");
   }
 
-  /** For a fit that MLlib's own solver makes. */
-  static void warnForMllib(ModeParams<?> params) {
+  /** For a fit without a trainer. */
+  static void warnForDirect(ModeParams<?> params, String solver) {
     List<String> names = new ArrayList<>(ofOtherModes(params));
     names.addAll(OF_GRADIENT_METHODS);
     names.addAll(List.of("validationFraction", "numWorkers", "numReplicas"));
-    warn(params, names, "because MLlib's solver makes this fit");
+    warn(params, names, "in this plan (" + solver + ")");
   }
 
   /** For alternating least squares. */

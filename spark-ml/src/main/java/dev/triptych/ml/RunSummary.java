@@ -45,7 +45,7 @@ public record RunSummary(TrainingRun run) {
             : RUNS.get(key(summary));
     if (run == null) {
       throw new IllegalArgumentException(
-          "this model has no Triptych run: it was loaded or learned incrementally, or MLlib solved the problem itself, as it does with LinearRegression's normal equations, constant labels and constant features");
+          "this model has no Triptych run: it was loaded or learned incrementally, or solved directly, as are least squares in mode sync, constant labels and constant features");
     }
     return new RunSummary(run);
   }

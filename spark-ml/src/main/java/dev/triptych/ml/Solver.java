@@ -10,12 +10,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How an estimator fits one dataset: with a plan, or by MLlib. Internal; public for the
- * subpackages.
+ * How an estimator fits one dataset: with a plan, by least squares, or by MLlib. Internal; public
+ * for the subpackages.
  *
  * @param model trains the model
  * @param plan describes that training without doing it
- * @param problem for a comparison; null if MLlib fits
+ * @param problem for a comparison; null without a trainer
  */
 public record Solver<M>(
     Supplier<M> model, Supplier<List<Decision>> plan, @Nullable Supplier<TrainingProblem> problem) {
@@ -23,11 +23,16 @@ public record Solver<M>(
 
   /** Leaves the fit to MLlib's own estimator. */
   public static <M> Solver<M> mllib(ModeParams<?> params, String reason, Supplier<M> model) {
-    List<Decision> plan = List.of(new Decision("Solver", "MLlib", reason));
+    return direct(params, new Decision("Solver", "MLlib", reason), model);
+  }
+
+  /** Fits without a trainer, and therefore without a run. */
+  public static <M> Solver<M> direct(ModeParams<?> params, Decision solver, Supplier<M> model) {
+    List<Decision> plan = List.of(solver);
     return new Solver<>(
         () -> {
           log(params, plan);
-          IgnoredParams.warnForMllib(params);
+          IgnoredParams.warnForDirect(params, solver.value());
           return model.get();
         },
         () -> plan,

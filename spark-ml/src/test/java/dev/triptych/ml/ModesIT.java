@@ -88,7 +88,7 @@ class ModesIT {
     Object summary = new LinearRegression().fit(Frames.numbers(30, 1, 3)).summary();
     assertThatThrownBy(() -> RunSummary.of(summary))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("MLlib solved the problem itself");
+        .hasMessageContaining("or solved directly");
   }
 
   @Test

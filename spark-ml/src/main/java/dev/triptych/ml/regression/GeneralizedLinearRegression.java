@@ -8,6 +8,7 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Fallback;
+import dev.triptych.core.training.Decision;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
@@ -36,24 +37,25 @@ import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.functions;
 import org.jspecify.annotations.Nullable;
+import scala.Option;
 import scala.collection.immutable.Seq;
 
 /**
- * Generalized linear regression: MLlib's estimator with all its params. In mode sync MLlib itself
- * trains up to 4096 features, by iteratively reweighted least squares with exact standard errors,
- * unless {@code syncAlgorithm} is set.
+ * Generalized linear regression: MLlib's estimator with all its params. In mode sync it fits up to
+ * 4096 features by iteratively reweighted least squares, with exact standard errors, unless {@code
+ * syncAlgorithm} is set.
  *
- * <p>Triptych trains the rest: wider data, and in every mode, the families {@code poisson} with
+ * <p>The trainers fit the rest: wider data, and in every mode, the families {@code poisson} with
  * link {@code log} (offsets too), {@code gaussian} with {@code identity} (offsets too) and {@code
  * binomial} with {@code logit} (labels 0 and 1). The objective is MLlib's, half the mean deviance
  * plus (regParam v/2) ‖w‖², v being the mean of the weights that least squares end with: for {@code
  * poisson} that is the mean label, for {@code gaussian} 1 over the labels' standard deviation, w
  * then being the coefficients of the standardized features. For {@code binomial}, or {@code
  * poisson} without an intercept, it is not known beforehand. Those with a penalty, and all other
- * families and links, are MLlib's, in mode sync only.
+ * families and links, need reweighted least squares.
  *
- * <p>{@code fit} returns MLlib's own model. Its summary has no standard errors where Triptych
- * trained; {@link dev.triptych.ml.RunSummary} has the run behind it.
+ * <p>{@code fit} returns MLlib's own model. Its summary has no standard errors after a trainer;
+ * {@link dev.triptych.ml.RunSummary} has the run behind it.
  */
 public class GeneralizedLinearRegression
     extends org.apache.spark.ml.regression.GeneralizedLinearRegression
@@ -113,11 +115,12 @@ public class GeneralizedLinearRegression
     int numFeatures = DatasetStatistics.numFeatures(dataset, getFeaturesCol());
 
     boolean isSync = getMode().equals("sync") && !isSet(syncAlgorithm()) && !isModelParallel();
-    String direct = Fallback.ofLeastSquares(isSync || numFeatures == 0, true, () -> numFeatures);
-    if (loss == null || direct != null) {
-      String reason =
-          loss == null ? "only MLlib has this family and link" : Objects.requireNonNull(direct);
-      return Solver.mllib(this, reason, () -> super.train(dataset));
+    Decision direct = Fallback.ofLeastSquares(isSync || loss == null, true, () -> numFeatures);
+    if (numFeatures == 0 || (direct == null && loss == null)) {
+      return Solver.mllib(
+          this, "reweighted least squares need 1 to 4096 features", () -> super.train(dataset));
+    } else if (direct != null) {
+      return Solver.direct(this, direct, () -> reweighted(dataset, rows, numFeatures));
     }
 
     DatasetStatistics statistics = rows.statistics();
@@ -126,7 +129,8 @@ public class GeneralizedLinearRegression
     if (constant != null) {
       return Solver.mllib(this, constant, () -> super.train(dataset));
     }
-    LinearModel model = new LinearModel(loss, rows.modelWidth(false), getFitIntercept());
+    LinearModel model =
+        new LinearModel(Objects.requireNonNull(loss), rows.modelWidth(false), getFitIntercept());
     boolean isGaussian = loss instanceof SquaredLoss;
     // Least squares divide by n where these deviations divide by n − 1.
     double scale =
@@ -140,6 +144,36 @@ public class GeneralizedLinearRegression
             WarmStart.at(distribution.predict(statistics.labelMean()), model, this),
             isGaussian)
         .map(fit -> withSummary(dataset, rows, fit));
+  }
+
+  private GeneralizedLinearRegressionModel reweighted(
+      Dataset<?> dataset, DatasetRows given, int numFeatures) {
+    try (DatasetRows own =
+        hasOffsetCol()
+            ? DatasetRows.withOffsets(
+                this, dataset, DatasetUtils$.MODULE$.checkNonNanValues(getOffsetCol(), "Offsets"))
+            : null) {
+      ReweightedLeastSquares result =
+          ReweightedLeastSquares.fit(
+              this,
+              new NormalEquationsFit(
+                  own == null ? given : own, numFeatures, getAggregationDepth()));
+      GeneralizedLinearRegressionModel model =
+          copyValues(
+              new GeneralizedLinearRegressionModel(
+                      uid(), result.model().coefficients(), result.model().intercept())
+                  .setParent(this),
+              ParamMap.empty());
+      return (GeneralizedLinearRegressionModel)
+          model.setSummary(
+              Option.apply(
+                  new GeneralizedLinearRegressionTrainingSummary(
+                      dataset,
+                      model,
+                      result.model().diagInvAtWA().values(),
+                      result.numIterations(),
+                      getSolver())));
+    }
   }
 
   /** Whose minimum is what MLlib finds; null where there is none. */
@@ -230,7 +264,7 @@ public class GeneralizedLinearRegression
     Loss loss = loss(FamilyAndLink$.MODULE$.apply(this));
     Learnable.refuse(
         loss == null,
-        "what only MLlib trains, such as other families than gaussian, poisson and binomial");
+        "what needs reweighted least squares, such as other families than gaussian, poisson and binomial");
     boolean isGaussian = loss instanceof SquaredLoss;
     return Learnable.linear(
         this::rows,

@@ -6,6 +6,7 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Fallback;
+import dev.triptych.core.training.Decision;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
@@ -23,6 +24,9 @@ import dev.triptych.ml.WarmStart;
 import dev.triptych.ml.training.Residuals;
 import java.util.Objects;
 import java.util.function.Supplier;
+import org.apache.commons.lang3.ArrayUtils;
+import org.apache.spark.ml.optim.WeightedLeastSquares;
+import org.apache.spark.ml.optim.WeightedLeastSquaresModel;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.regression.LinearRegressionModel;
 import org.apache.spark.ml.regression.LinearRegressionTrainingSummary;
@@ -30,21 +34,22 @@ import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.ml.util.MLWriter;
 import org.apache.spark.sql.Dataset;
 import org.jspecify.annotations.Nullable;
+import scala.Option;
 import scala.collection.immutable.Seq;
 
 /**
- * Linear regression: MLlib's estimator with all its params. In mode sync MLlib itself solves the
- * normal equations where {@code solver} says so ({@code normal}, and {@code auto} up to 4096
- * features), unless {@code syncAlgorithm} is set to another algorithm than {@code lbfgs}: one pass,
- * the exact answer, standard errors and p-values, and neither an initial model nor a run.
+ * Linear regression: MLlib's estimator with all its params. In mode sync it solves the normal
+ * equations where {@code solver} says so ({@code normal}, and {@code auto} up to 4096 features),
+ * unless {@code syncAlgorithm} is set to another algorithm than {@code lbfgs}: one pass, the exact
+ * answer, standard errors and p-values, and neither an initial model nor a run.
  *
- * <p>Everything else is trained by Triptych. The objective is that of MLlib's {@code l-bfgs}:
+ * <p>Everything else is trained iteratively. The objective is that of MLlib's {@code l-bfgs}:
  * (1/(2Σc)) Σ c_i (s_i − y_i)² + regParam ((1 − α)/(2σ) ‖w‖₂² + α ‖w‖₁) with example weights c, α =
  * elasticNetParam, σ the labels' standard deviation, and w the coefficients of the standardised
  * features (with {@code standardization}) or of the features as they are; the intercept is not
  * penalized. Coefficients of constant features are 0. {@link dev.triptych.ml.RunSummary} has the
  * run behind the model's summary. With loss {@code huber} MLlib itself trains, in mode sync only.
- * {@code maxBlockSizeInMB} and {@code aggregationDepth} have no meaning here.
+ * {@code maxBlockSizeInMB} has no meaning here.
  */
 public class LinearRegression extends org.apache.spark.ml.regression.LinearRegression
     implements ModeParams<LinearRegression>,
@@ -90,21 +95,20 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     boolean isHuber = getLoss().equals("huber");
     if (isHuber) {
       requireModeSync("loss huber");
+      return Solver.mllib(this, "the loss is huber", () -> super.train(dataset));
     }
-    boolean mllibMaySolve =
-        getMode().equals("sync") && getSyncAlgorithm().equals("lbfgs") && !isModelParallel();
-    if (isHuber || (mllibMaySolve && getSolver().equals("normal"))) {
+    boolean isDirect =
+        getMode().equals("sync")
+            && getSyncAlgorithm().equals("lbfgs")
+            && !isModelParallel()
+            && !getSolver().equals("l-bfgs");
+    int numFeatures = isDirect ? DatasetStatistics.numFeatures(dataset, getFeaturesCol()) : 0;
+    Decision direct = Fallback.ofLeastSquares(isDirect, false, () -> numFeatures);
+    if (direct != null && numFeatures > 0) {
+      return Solver.direct(this, direct, () -> solveDirectly(dataset, rows, numFeatures));
+    } else if (direct != null || (isDirect && getSolver().equals("normal"))) {
       return Solver.mllib(
-          this, isHuber ? "the loss is huber" : "the solver is normal", () -> super.train(dataset));
-    }
-    boolean isDefault = mllibMaySolve && getSolver().equals("auto");
-    Dataset<?> counted =
-        isDefault ? DatasetStatistics.withNumFeatures(dataset, getFeaturesCol()) : dataset;
-    String direct =
-        Fallback.ofLeastSquares(
-            isDefault, false, () -> DatasetStatistics.numFeatures(counted, getFeaturesCol()));
-    if (direct != null) {
-      return Solver.mllib(this, direct, () -> super.train(counted));
+          this, "the normal equations need 1 to 4096 features", () -> super.train(dataset));
     }
 
     DatasetStatistics statistics = rows.statistics();
@@ -130,6 +134,41 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
                     fit));
   }
 
+  private LinearRegressionModel solveDirectly(
+      Dataset<?> dataset, DatasetRows rows, int numFeatures) {
+    WeightedLeastSquaresModel solution =
+        new NormalEquationsFit(rows, numFeatures, getAggregationDepth())
+            .solve(
+                new WeightedLeastSquares(
+                    getFitIntercept(),
+                    getRegParam(),
+                    getElasticNetParam(),
+                    getStandardization(),
+                    true,
+                    WeightedLeastSquares.Auto$.MODULE$,
+                    getMaxIter(),
+                    getTol()));
+    LinearRegressionModel model =
+        new LinearRegressionModel(
+            uid(), solution.coefficients().compressed(), solution.intercept());
+    double[] weights = ArrayUtils.add(solution.coefficients().values(), solution.intercept());
+    LinearRegressionTrainingSummary summary =
+        RegressionSummaries.of(
+            forSummary(model),
+            dataset,
+            rows.statistics().labels(),
+            Residuals.of(rows.blocks(), numFeatures, weights, 1),
+            solution.objectiveHistory(),
+            solution.diagInvAtWA().values());
+    return (LinearRegressionModel) model.setSummary(Option.apply(summary));
+  }
+
+  private LinearRegressionModel forSummary(LinearRegressionModel model) {
+    return copyValues(model.copy(ParamMap.empty()), ParamMap.empty())
+        .findSummaryModelAndPredictionCol()
+        ._1();
+  }
+
   private Regularizer regularizer(double labelDeviation) {
     return new Regularizer(
         (1 - getElasticNetParam()) * getRegParam() / labelDeviation,
@@ -146,15 +185,12 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
 
   private LinearRegressionModel withSummary(
       LinearRegressionModel model, Dataset<?> dataset, FeatureStatistics labels, Fit fit) {
-    LinearRegressionModel summaryModel =
-        copyValues(model.copy(ParamMap.empty()), ParamMap.empty())
-            .findSummaryModelAndPredictionCol()
-            ._1();
+    LinearRegressionModel summaryModel = forSummary(model);
     Residuals residuals = Objects.requireNonNull(fit.residuals());
     Supplier<LinearRegressionTrainingSummary> summary =
         () ->
             RegressionSummaries.of(
-                summaryModel, dataset, labels, residuals, fit.objectiveHistory());
+                summaryModel, dataset, labels, residuals, fit.objectiveHistory(), new double[] {0});
     return (LinearRegressionModel) model.setSummary(new LaterSummary<>(summary, fit.run()));
   }
 

@@ -6,6 +6,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.HashMap;
 import java.util.Map;
+import org.apache.commons.lang3.ArrayUtils;
 import org.apache.commons.lang3.reflect.FieldUtils;
 import org.apache.spark.ml.regression.LinearRegressionModel;
 import org.apache.spark.ml.regression.LinearRegressionTrainingSummary;
@@ -26,13 +27,15 @@ final class RegressionSummaries {
    *
    * @param model has the estimator's params and a prediction column
    * @param labels the statistics of the training labels
+   * @param inverseDiagonal of the normal equations, for standard errors; a single 0 for none
    */
   static LinearRegressionTrainingSummary of(
       LinearRegressionModel model,
       Dataset<?> dataset,
       FeatureStatistics labels,
       Residuals residuals,
-      double[] objectiveHistory) {
+      double[] objectiveHistory,
+      double[] inverseDiagonal) {
     long numRows = labels.numRows();
     int numIntercepts = model.getFitIntercept() ? 1 : 0;
     long degreesOfFreedom = numRows - model.numFeatures() - numIntercepts;
@@ -47,8 +50,11 @@ final class RegressionSummaries {
     fields.put("privateModel", model);
     fields.put("numFeatures", model.numFeatures());
     fields.put("fitIntercept", model.getFitIntercept());
-    fields.put("coefficientArray", model.coefficients().toArray());
-    fields.put("diagInvAtWA", new double[] {0}); // MLlib's value for "no standard errors"
+    double[] coefficients = model.coefficients().toArray();
+    fields.put(
+        "coefficientArray",
+        model.getFitIntercept() ? ArrayUtils.add(coefficients, model.intercept()) : coefficients);
+    fields.put("diagInvAtWA", inverseDiagonal);
     fields.put("objectiveHistory", objectiveHistory);
     fields.put("totalIterations", objectiveHistory.length - 1);
     fields.put("metrics", new RowCount(numRows));

@@ -28,7 +28,7 @@ public record Residuals(
    * @param weights one for each feature, and then the intercept if there is one
    * @param labelUnit the size of the cached labels' unit
    */
-  static Residuals of(
+  public static Residuals of(
       JavaRDD<ExampleBlock> rows, int numFeatures, double[] weights, double labelUnit) {
     double intercept = weights.length > numFeatures ? weights[numFeatures] : 0;
     Shared<double[]> shared = new Shared<>(rows.context(), weights, weights.length);
