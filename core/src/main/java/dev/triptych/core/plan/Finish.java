@@ -81,7 +81,7 @@ public record Finish(
     } else if (!isCheap && !isAffordable) {
       refinement = new Choice<>(Refinement.NEVER, "the weights would dominate the cost of L-BFGS");
     } else {
-      String need = needForAllPasses(work);
+      String need = needForAllPasses(work, isCheap || work.data().layout().replicas() == null);
       refinement =
           new Choice<>(
               // The mean of replicas levels off above the optimum, so its trace says little.
@@ -148,8 +148,13 @@ public record Finish(
     return optimizer.averages() ? null : "this algorithm runs alone by default";
   }
 
-  /** Returns why a short trial cannot tell whether refinement pays, or null if it can. */
-  private static @Nullable String needForAllPasses(Workload work) {
+  /**
+   * Returns why a short trial cannot tell whether refinement pays, or null if it can.
+   *
+   * @param suspectsCollinearity false if passes are expensive and the trial stands in for a look at
+   *     the trace
+   */
+  private static @Nullable String needForAllPasses(Workload work, boolean suspectsCollinearity) {
     if (work.data().numRows() < SMALL_TABLE_ROWS) {
       return "a small table gives the main run too few steps";
     } else if (work.objective().regularizer().l1() > 0) {
@@ -159,7 +164,9 @@ public record Finish(
     Curvature hessian =
         Curvature.of(work.objective(), work.data().numRows(), work.data().numStored());
     FeatureStatistics features =
-        hessian != null && hessian.isCheap() ? null : work.data().features();
+        !suspectsCollinearity || (hessian != null && hessian.isCheap())
+            ? null
+            : work.data().features();
     for (int j = 0; features != null && j < features.numFeatures(); j++) {
       // Only a two-valued column attains this bound on the variance (Bhatia, Davis 2000).
       double bound = (features.max(j) - features.mean(j)) * (features.mean(j) - features.min(j));

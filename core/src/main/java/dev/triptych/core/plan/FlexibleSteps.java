@@ -68,7 +68,7 @@ public class FlexibleSteps {
   }
 
   protected Choice<Double> stepSize(Workload work) {
-    return Choice.of(work.tunedStepSize(), "best in trials on %,d rows", work.sample().numRows());
+    return new Choice<>(work.tunedStepSize(), work.trials());
   }
 
   /** An estimator's {@code stepSize} may be tuned for MLlib, and tracked gradients are noisier. */

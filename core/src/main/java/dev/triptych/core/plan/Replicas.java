@@ -29,7 +29,9 @@ public record Replicas(
   static @Nullable Replicas of(Request request, ReplicaCosts costs) {
     ReplicaRequest asked = request.replicas();
     Resources resources = costs.resources();
-    if (asked == null || !areWanted(request, resources) || obstacle(request, costs) != null) {
+    if (asked == null
+        || !(areWanted(request, resources) || sparesExchanges(request, costs))
+        || obstacle(request, costs) != null) {
       return null;
     }
     Choice<Integer> count = count(request, costs);
@@ -83,6 +85,16 @@ public record Replicas(
         && (Objects.requireNonNull(request.replicas()).count() != null
             || !resources.isLocal()
             || (resources.numSlots() > 2 && !request.frontEnd().isTimed()));
+  }
+
+  /**
+   * Gradient tracking makes ten passes over the weights in every step, which costs even in one JVM.
+   */
+  private static boolean sparesExchanges(Request request, ReplicaCosts costs) {
+    return request.method().family().isAdaptiveGossip()
+        && request.generalization().isFlexible()
+        && !request.frontEnd().isTimed()
+        && CostModel.isLongPass(costs.numStored() * costs.width());
   }
 
   /** Returns null, or why the default has no replicas. Only estimators drop unused features. */

@@ -269,8 +269,10 @@ public record StepPlan(
   private static Choice<Double> tunedStepSize(
       Method.Family family, Workload work, Optimizer optimizer, int numInFlight) {
     double best = work.tunedStepSize();
-    String trials = Choice.text("best in trials on %,d rows", work.sample().numRows());
-    if (family == Method.Family.GRADIENT_TRACKING && !(optimizer instanceof DampedAdaGrad)) {
+    String trials = work.trials();
+    if (family == Method.Family.GRADIENT_TRACKING
+        && !(optimizer instanceof DampedAdaGrad)
+        && !work.mayOvershoot()) {
       return new Choice<>(2 * best, trials + ", doubled because tracked gradients are less noisy");
     } else if (work.isConvex() && numInFlight > MAX_STABLE_IN_FLIGHT) {
       // All gradients in flight push a weight the same way before any of them sees it move.

@@ -2,6 +2,7 @@ package dev.triptych.core.plan;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.AutoStepSize;
 import dev.triptych.core.optimizer.StepSizeProbe;
@@ -69,11 +70,29 @@ public final class Workload {
     return Objects.requireNonNull(data.sample(), "the summary has no sample");
   }
 
+  /**
+   * Returns true if a step size from trials needs a margin. Large mini-batches move correlated
+   * weights in unison, and one exponentially large gradient then stalls AdaGrad for good.
+   */
+  boolean mayOvershoot() {
+    return objective.model().labelKind() == LabelKind.COUNT
+        && CostModel.isLongPass(data.numStored());
+  }
+
+  /** Returns the reason for {@link #tunedStepSize}. */
+  String trials() {
+    return Choice.text(
+        "best in trials on %,d rows%s",
+        sample().numRows(), mayOvershoot() ? ", halved because rates grow exponentially" : "");
+  }
+
   /** Returns the step size of averaged AdaGrad that is best in short trials on the sample. */
   public double tunedStepSize() {
     if (Double.isNaN(tunedStepSize)) {
       double first = AutoStepSize.of("adagrad", 1, data.meanSquaredNorm(), data.valuesPerRow());
-      tunedStepSize = StepSizeProbe.findWithoutSaturation(objective, sample(), first, seed);
+      tunedStepSize =
+          StepSizeProbe.findWithoutSaturation(objective, sample(), first, seed)
+              / (mayOvershoot() ? 2 : 1);
     }
     return tunedStepSize;
   }

@@ -4,12 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.loss.PoissonLoss;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.ItemFactors;
+import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.MultilayerPerceptron;
+import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.training.Decision;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -109,6 +115,59 @@ class ReplicasTest {
 
     assertThat(0.1 * 500_000 / plan.replicas().count() / plan.trainerSteps().batchSize())
         .isGreaterThan(7.5);
+  }
+
+  @Test
+  void twoLocalGossipNodesAreReplicasIfPassesAreLong() {
+    Method.Family gossip = Method.Family.GRADIENT_TRACKING;
+    assertThat(replicas(gossip, 500_000, Scenario.LAPTOP).count()).isEqualTo(2);
+    assertThat(machine(gossip, 5_000, Scenario.LAPTOP).plan().replicas()).isNull();
+    assertThat(Scenario.clicks(gossip).on(Scenario.LAPTOP).plan().replicas()).isNull();
+  }
+
+  @Test
+  void manyCountsGetHalfTheStepSizeInEveryMode() {
+    for (Resources resources : List.of(Scenario.LAPTOP, Scenario.TEST_HOSTS)) {
+      List<Choice<Double>> steps =
+          Stream.of(Method.Family.SERVER, Method.Family.GRADIENT_TRACKING)
+              .map(
+                  family ->
+                      Scenario.dense(family)
+                          .on(resources)
+                          .with(s -> s.model = new LinearModel(new PoissonLoss(), 100, true))
+                          .plan()
+                          .steps()
+                          .stepSize())
+              .toList();
+      assertThat(steps.get(1)).isEqualTo(steps.get(0));
+      assertThat(steps.get(0).reason()).endsWith("halved because rates grow exponentially");
+    }
+  }
+
+  @Test
+  void replicasOfAWideModelWithCountsAreRefinedOnlyIfATrialGains() {
+    Scenario clicks =
+        new Scenario(
+            Method.Family.SERVER, 2_000_000, 156_000, 39, Scenario.Values.COUNTS_AND_ONE_HOT);
+    assertThat(clicks.plan().finish().refinement().reason()).contains("collinear");
+    Finish finish = clicks.on(Scenario.TEST_HOSTS).plan().finish();
+    assertThat(finish.refinement().value()).isEqualTo(Finish.Refinement.ALWAYS);
+    assertThat(finish.stop().failsTrial(100, 1, 0.999)).isTrue();
+  }
+
+  @Test
+  void aHighRankOfImplicitFeedbackShowsItsSolver() {
+    for (Method.Family family : List.of(Method.Family.LBFGS, Method.Family.SERVER)) {
+      RatingLoss loss = RatingLoss.ofMllib(true, 1, 0.1);
+      assertThat(Decision.text(Scenario.ratings(family, loss).decisions()))
+          .doesNotContain("conjugate");
+      assertThat(
+              Decision.text(
+                  Scenario.ratings(family, loss)
+                      .with(s -> s.model = new ItemFactors(loss, 10_000, 40, 100))
+                      .decisions()))
+          .contains("Equations:   conjugate gradients");
+    }
   }
 
   @Test

@@ -46,6 +46,8 @@ final class Scenario {
   enum Values {
     /** One of many Zipf-distributed categories for each field. */
     ONE_HOT,
+    /** The same, except that the first field is one numeric column. */
+    COUNTS_AND_ONE_HOT,
     TF_IDF,
     GAUSSIAN,
     /** Years, prices and rates. */
@@ -363,11 +365,13 @@ final class Scenario {
       double score = 0;
       for (int k = 0; k < valuesPerRow; k++) {
         indices[k] = k * field + (int) StrictMath.pow(field + 1, random.nextDouble()) - 1;
+        indices[0] = values == Values.COUNTS_AND_ONE_HOT ? 0 : indices[0];
         double z = field == 1 ? random.nextGaussian() : 1;
         score += 2 * z * StrictMath.sin(1.7 * indices[k]) / Math.sqrt(valuesPerRow);
         stored[k] =
             switch (values) {
               case ONE_HOT, GAUSSIAN -> z;
+              case COUNTS_AND_ONE_HOT -> k == 0 ? 1 + random.nextInt(9) : 1;
               case TF_IDF -> StrictMath.log(2 + indices[k] % field) * (1 + random.nextInt(3));
               case RAW_TABLE -> k == 0 ? 2000 + 5 * z : z * StrictMath.pow(10, k % 4);
             };
