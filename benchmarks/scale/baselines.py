@@ -14,6 +14,7 @@ import numpy as np
 import scipy.sparse as sp
 import snapml
 import workloads
+from glum import GeneralizedLinearRegressor
 from implicit.cpu.als import AlternatingLeastSquares
 from scipy.sparse.linalg import lsqr
 from sklearn.neural_network import MLPClassifier
@@ -91,11 +92,16 @@ def network(pixels: Any, digits: Any, test: Any, seed: int) -> Scorer:
     return lambda: model.predict(test)
 
 
-def snap_ml(folder: Path, max_iter: int = 100) -> tuple[Any, float]:
+def poisson(x: Any, counts: Any, test: Any) -> Scorer:
+    model = GeneralizedLinearRegressor(family="poisson", alpha=0).fit(x, counts)
+    return lambda: test @ model.coef_ + model.intercept_
+
+
+def snap_ml(folder: Path) -> tuple[Any, float]:
     """Reads the rows and fits a logistic regression with two threads. Returns the weights and the intercept."""
     xs, ys = zip(*workloads.read(folder))
     x, y = sp.vstack(xs).tocsr() if sp.issparse(xs[0]) else np.vstack(xs), np.concatenate(ys)
     model = snapml.LogisticRegression(
-        regularizer=workloads.LAMBDA * len(y), fit_intercept=True, n_jobs=2, max_iter=max_iter
+        regularizer=workloads.LAMBDA * len(y), fit_intercept=True, n_jobs=2, max_iter=100
     ).fit(x, y)
     return np.ravel(model.coef_).astype(float), float(np.ravel(model.intercept_)[0])

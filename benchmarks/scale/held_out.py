@@ -7,28 +7,35 @@ import importlib
 import itertools
 import json
 import math
+import multiprocessing
 import sys
 import tempfile
 import time
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 from statistics import median
 from typing import Any, NamedTuple
 
 import problems
+import report
 import solvers
 
 import triptych
 
-ESTIMATORS = ["sync", "async", "gossip", "mllib"]
-# The problems behind the table of docs/benchmarks.md, each with its peers.
+MODES = ["sync", "async", "gossip"]
+ESTIMATORS = [*MODES, "mllib"]
+# The first table of docs/benchmarks.md. A problem's first solver that is no mode is its peer.
 SUITE = {
-    "pairs": ["native"],
-    "ratings": ["native", "mllib"],
-    "plays": ["implicit", "mllib"],
-    "digits": ["sklearn"],
-    "wide": ["snapml"],
+    "pairs": ["native", *MODES],
+    "digits": ["sklearn", *MODES],
+    "claims": ["glum", *MODES],
+    "amounts": ["sync", "mllib"],
+    "wide": ["snapml", *MODES],
+    "ratings": ["native", *MODES],
+    "plays": ["implicit", *MODES],
+    "plays-128": ["implicit", "sync"],
 }
-PEERS = ["native", "implicit", "sklearn", "snapml", "biases", "constant"]
+PEERS = ["native", "implicit", "sklearn", "snapml", "glum", "biases", "constant"]
 
 
 class Fit(NamedTuple):
@@ -49,10 +56,10 @@ def parse(arguments: list[str]) -> argparse.Namespace:
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("problem", choices=[*problems.ALL, "all"], help=f"all is {', '.join(SUITE)}")
-    parser.add_argument("solvers", nargs="+", choices=[*ESTIMATORS, *PEERS, "peers"])
+    parser.add_argument("solvers", nargs="*", help=f"{', '.join(ESTIMATORS + PEERS)}; default: a peer and all modes")
     parser.add_argument("--seeds", type=int, nargs="+", default=[1], help="of the data and of the fit")
     parser.add_argument("--param", action="append", default=[], metavar="NAME=A,B", help="fits all combinations")
-    parser.add_argument("--runs", type=int, default=0, help="repeats each fit, and prints the medians")
+    parser.add_argument("--runs", type=int, default=0, help="further rounds of all solvers, whose medians count")
     parser.add_argument("--target", type=float, help="prints the training seconds to this validation loss")
     parser.add_argument("--trace", action="store_true", help="prints the training seconds to each validation loss")
     parser.add_argument("--master", default="local[2]")
@@ -139,26 +146,39 @@ def _describe(fits: list[Fit], metric_name: str, target: float | None) -> str:
     return text
 
 
-def main(arguments: list[str], jar: Path) -> int:
-    options = parse(arguments)
-    spark = solvers.session(str(jar), options)
-    for name, seed in itertools.product(SUITE if options.problem == "all" else [options.problem], options.seeds):
-        with tempfile.TemporaryDirectory() as folder:
-            problem = problems.ALL[name](Path(folder), seed)
-            peers = SUITE.get(name, list(problem.peers))
-            chosen = [solver for each in options.solvers for solver in (peers if each == "peers" else [each])]
-            known = [*ESTIMATORS, *problem.peers]
-            if not set(chosen) <= set(known):
-                print(f"{name}: expected solvers among {', '.join(known)}", file=sys.stderr)
-                return 2
-            for params, solver in itertools.product(_grid(options.param), chosen):
-                fits = [
-                    _run(spark, problem, folder, solver, params, seed, options.switch) for _ in range(1 + options.runs)
-                ]
-                label = " ".join([solver, *(f"{key}={value}" for key, value in params.items())])
-                result = _describe(fits, problem.metric_name, options.target)
-                print(f"{name}, seed {seed}, {label}: {result}", flush=True)
+def _measure(name: str, seed: int, options: argparse.Namespace, jar: Path) -> list[report.Result]:
+    """Alternates the solvers, so that a change in the machine's speed affects all of them."""
+    spark, results = solvers.session(str(jar), options), []
+    with tempfile.TemporaryDirectory() as folder:
+        problem = problems.ALL[name](Path(folder), seed)
+        chosen, known = options.solvers or SUITE.get(name, [*problem.peers, *MODES]), [*ESTIMATORS, *problem.peers]
+        if not set(chosen) <= set(known):
+            print(f"{name}: expected solvers among {', '.join(known)}", file=sys.stderr)
+            raise SystemExit(2)
+        for params in _grid(options.param):
+            fits: dict[str, list[Fit]] = {solver: [] for solver in chosen}
+            for solver in chosen * (1 + options.runs):
+                fits[solver].append(_run(spark, problem, folder, solver, params, seed, options.switch))
+            label = " ".join([name, *(f"{key}={value}" for key, value in params.items())])
+            for solver, own in fits.items():
+                summary = _describe(own, problem.metric_name, options.target)
+                print(f"{label}, seed {seed}, {solver}: {summary}", flush=True)
                 if options.trace:
-                    checks = [point for point in fits[-1].trace if point.validationLoss is not None]
+                    checks = [point for point in own[-1].trace if point.validationLoss is not None]
                     print(*(f"  {point.seconds:.1f} s: {point.validationLoss:.4f}" for point in checks), flush=True)
+            rounds = {solver: [(fit.seconds, fit.metric, fit.megabytes) for fit in own] for solver, own in fits.items()}
+            results.append(report.Result(label, problem.metric_name, rounds))
+    return results
+
+
+def main(arguments: list[str], jar: Path) -> int:
+    options, results = parse(arguments), []
+    for name, seed in itertools.product(SUITE if options.problem == "all" else [options.problem], options.seeds):
+        if options.problem == "all":
+            # A new JVM makes each problem's first fit a cold one.
+            with ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as process:
+                results += process.submit(_measure, name, seed, options, jar).result(solvers.TIMEOUT_SECONDS)
+        else:
+            results += _measure(name, seed, options, jar)
+    print(report.markdown(results, MODES))
     return 0

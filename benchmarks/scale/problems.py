@@ -19,6 +19,7 @@ from sklearn.datasets import load_svmlight_file
 
 NUM_FILES = 4
 USERS, ITEMS = 100_000, 20_000
+CLAIMS = 1_000_000
 
 
 @dataclass
@@ -166,10 +167,10 @@ def ratings(folder: Path, seed: int) -> Problem:
     return _recommender(folder, seed, table, len(table) * 9 // 10, {"rank": 16, "regParam": 0.05})
 
 
-def plays(folder: Path, seed: int) -> Problem:
+def plays(folder: Path, seed: int, rank: int = 16) -> Problem:
     """4 million such pairs with a high product, as implicit feedback; recall at 10 for every 50th user."""
     table = _tastes(np.random.default_rng(seed), 24_000_000).query("rating > 0.5").assign(rating=1.0)
-    num_rows, params = len(table) * 9 // 10, {"rank": 16, "regParam": 0.05, "implicitPrefs": True, "alpha": 10.0}
+    num_rows, params = len(table) * 9 // 10, {"rank": rank, "regParam": 0.05, "implicitPrefs": True, "alpha": 10.0}
     _write_ratings(table.iloc[:num_rows], folder)
     seen, test = (
         sp.csr_matrix((part.rating, (part.user, part.item)), (USERS, ITEMS))[::50].toarray()
@@ -192,6 +193,11 @@ def plays(folder: Path, seed: int) -> Problem:
         lambda model: (_factors(model.userFactors, range(USERS)), _factors(model.itemFactors, range(ITEMS))),
         {"implicit": library},
     )
+
+
+def plays_128(folder: Path, seed: int) -> Problem:
+    """The same at rank 128."""
+    return plays(folder, seed, 128)
 
 
 def _many_users(folder: Path, seed: int, users: int, is_implicit: bool) -> Problem:
@@ -300,27 +306,48 @@ def many_digits(folder: Path, seed: int) -> Problem:
     return _digits(folder, seed, [(down, right) for down in (-1, 0, 1) for right in (-1, 0, 1)] + [(0, 2)])
 
 
+def _correlated(random: Any) -> Any:
+    x = random.normal(size=(CLAIMS + 100_000, 100))
+    x[:, 1:] += 0.7 * x[:, :1]
+    return x
+
+
 def claims(folder: Path, seed: int) -> Problem:
     """A million Poisson counts with 100 correlated features."""
-    random, rows = np.random.default_rng(seed), 1_000_000
-    x = random.normal(size=(rows + 100_000, 100))
-    x[:, 1:] += 0.7 * x[:, :1]
+    random, rows = np.random.default_rng(seed), CLAIMS
+    x = _correlated(random)
     y = random.poisson(np.exp(x @ random.normal(0, 0.05, 100) - 1))
     _write_vectors(x[:rows], y[:rows], folder)
-    counts = y[rows:]
+    counts, test = y[rows:], x[rows:].copy()
     return Problem(
         "regression.GeneralizedLinearRegression",
         {"family": "poisson"},
         "deviance",
         lambda scores: 2 * float(np.mean(counts * (np.log(np.maximum(counts, 1)) - scores - 1) + np.exp(scores))),
-        lambda model: x[rows:] @ model.coefficients.toArray() + model.intercept,
-        {"constant": lambda: lambda: np.log(y[:rows].mean())},
+        lambda model: test @ model.coefficients.toArray() + model.intercept,
+        {"glum": lambda: baselines.poisson(*_read_vectors(folder, "values"), test)},
     )
 
 
-def wide(folder: Path, seed: int) -> Problem:
+def amounts(folder: Path, seed: int) -> Problem:
+    """Linear regression on the same features."""
+    random = np.random.default_rng(seed)
+    x = _correlated(random)
+    y = x @ random.normal(0, 0.05, 100) + random.normal(size=len(x))
+    _write_vectors(x[:CLAIMS], y[:CLAIMS], folder)
+    test = x[CLAIMS:].copy()
+    return Problem(
+        "regression.LinearRegression",
+        {},
+        "RMSE",
+        lambda scores: baselines.rmse(scores, y[CLAIMS:]),
+        lambda model: test @ model.coefficients.toArray() + model.intercept,
+    )
+
+
+def wide(folder: Path, seed: int, num_files: int = 20) -> Problem:
     """2 million hashed clicks with 2^20 features, for logistic regression."""
-    parts = workloads.clicks(21, seed)
+    parts = workloads.clicks(num_files + 1, seed)
     test, labels = next(parts)
     for number, (x, y) in enumerate(parts):
         workloads.write(x, y, folder / f"{number}.parquet")
@@ -339,7 +366,12 @@ def wide(folder: Path, seed: int) -> Problem:
     )
 
 
+def large(folder: Path, seed: int) -> Problem:
+    """Twice as many rows."""
+    return wide(folder, seed, 40)
+
+
 _CLICKS = pairs, many_pairs, rare_pairs, many_rare_pairs, few_pairs
-_RATINGS = ratings, plays, many_ratings, tenth_ratings, many_plays, movielens
-_PROBLEMS = *_CLICKS, *_RATINGS, text, digits, many_digits, claims, wide
+_RATINGS = ratings, plays, plays_128, many_ratings, tenth_ratings, many_plays, movielens
+_PROBLEMS = *_CLICKS, *_RATINGS, text, digits, many_digits, claims, amounts, wide, large
 ALL = {make.__name__.replace("_", "-"): make for make in _PROBLEMS}

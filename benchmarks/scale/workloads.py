@@ -1,8 +1,7 @@
-"""Binary classification data as Parquet files of MLlib vectors, and the objective that judges every solver."""
+"""A generated click log, and Parquet files of MLlib vectors."""
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -13,7 +12,6 @@ import pyarrow.parquet as pq
 import scipy.sparse as sp
 from pyspark.ml.linalg import VectorUDT
 from pyspark.sql.types import StructType
-from sklearn.datasets import load_svmlight_file
 
 LAMBDA = 1e-5
 ROWS_PER_FILE = 100_000
@@ -38,31 +36,6 @@ def clicks(num_files: int, seed: int = 7, drift: float = 0, period: int = 1, wid
         scores = x @ weights
         offset = scores.mean() + 1.5 if offset is None else offset
         yield x, random.random(rows) < 1 / (1 + np.exp(offset - scores))
-
-
-def dense(num_files: int) -> Iterator[Part]:
-    """100 Gaussian features with a common factor."""
-    random = np.random.default_rng(7)
-    weights = random.normal(0, 0.2, 100)
-    for _ in range(num_files):
-        x = random.normal(size=(ROWS_PER_FILE, 100)) + random.normal(0, 0.5, (ROWS_PER_FILE, 1))
-        yield x, random.random(ROWS_PER_FILE) < 1 / (1 + np.exp(-x @ weights))
-
-
-def prepare(spec: str, cache: Path) -> Path:
-    """Writes clicks:ROWS, dense:ROWS or a LIBSVM file to a folder, unless that exists."""
-    folder = cache / Path(spec).name.replace(":", "-")
-    if not folder.exists():
-        kind, _, rows = spec.partition(":")
-        generate = {"clicks": clicks, "dense": dense}.get(kind)
-        parts = generate(max(1, int(float(rows)) // ROWS_PER_FILE)) if generate else [load_svmlight_file(spec)]
-        unfinished = cache / "unfinished"
-        shutil.rmtree(unfinished, ignore_errors=True)
-        unfinished.mkdir(parents=True)
-        for number, (x, y) in enumerate(parts):
-            write(x, y > 0, unfinished / f"part-{number:05}.parquet")
-        unfinished.rename(folder)
-    return folder
 
 
 def write(x: Any, y: Any, file: Path) -> None:
@@ -90,8 +63,3 @@ def read(folder: Path) -> Iterator[Part]:
             shape = (len(table), vectors.field("size")[0].as_py())
             x = sp.csr_matrix((values, indices.values.to_numpy(), indices.offsets.to_numpy()), shape)
         yield x, table["label"].to_numpy()
-
-
-def objective(folder: Path, weights: Any, intercept: float) -> float:
-    losses = np.concatenate([np.logaddexp(0, (1 - 2 * y) * (x @ weights + intercept)) for x, y in read(folder)])
-    return float(losses.mean() + LAMBDA / 2 * weights @ weights)
