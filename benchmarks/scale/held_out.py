@@ -118,7 +118,8 @@ def _run(
         return Fit(time.monotonic() - start, problem.metric(predict()), [])
     model = _estimator(problem, solver, params, seed).fit(spark.read.parquet(folder))
     seconds, after = time.monotonic() - start, _megabytes_sent(switch)
-    trace = [] if solver == "mllib" else triptych.trace(model).collect()
+    is_direct = solver == "mllib" or (solver == "sync" and problem.estimator.endswith("LinearRegression"))
+    trace = [] if is_direct else triptych.trace(model).collect()
     traffic = after[0] - before[0], after[1] - before[1], _busiest_shard(model) if solver == "async" else 0
     return Fit(seconds, problem.metric(problem.predict(model)), trace, *traffic)
 

@@ -48,10 +48,10 @@ public final class ValidationSums implements Serializable {
       return;
     }
     Loss ofScore = ModelFamily.of(model).scoreLoss();
+    double[] scores = ofScore == null ? new double[block.numRows()] : model.scores(block, weights);
     if (ofScore == null) {
-      loss += model.lossSum(block, weights);
+      loss += model.lossSumWithScores(block, weights, scores);
     }
-    double[] scores = model.scores(block, weights);
     for (int r = 0; r < block.numRows(); r++) {
       double score = scores[r];
       double label = block.label(r);

@@ -94,6 +94,12 @@ public interface Model extends Serializable {
     return scores;
   }
 
+  /** Returns {@link #lossSum}, and writes the {@link #scores} into an array. */
+  default double lossSumWithScores(ExampleBlock block, double[] weights, double[] scores) {
+    System.arraycopy(scores(block, weights), 0, scores, 0, block.numRows());
+    return lossSum(block, weights);
+  }
+
   /** Which labels it is made for. */
   LabelKind labelKind();
 

@@ -121,16 +121,31 @@ public record MultilayerPerceptron(int... layers) implements Model {
   @Override
   public double[] scores(ExampleBlock block, double[] weights) {
     double[] scores = new double[block.numRows()];
-    Pass pass = new Pass(block, null, scores.length, weights, false);
-    for (int row = 0; row < scores.length; row++) {
-      if (row % CHUNK == 0) {
-        pass.forward(row, Math.min(scores.length, row + CHUNK));
-      }
-      scores[row] =
-          LogSumExp.largest(
-              pass.activations[layers.length - 1], row % CHUNK * numClasses(), numClasses());
-    }
+    forward(block, weights, scores, false);
     return scores;
+  }
+
+  @Override
+  public double lossSumWithScores(ExampleBlock block, double[] weights, double[] scores) {
+    return forward(block, weights, scores, true);
+  }
+
+  /** Returns the loss sum if asked to; otherwise the labels need not be classes. */
+  private double forward(ExampleBlock block, double[] weights, double[] scores, boolean sumsLoss) {
+    Pass pass = new Pass(block, null, block.numRows(), weights, false);
+    double lossSum = 0;
+    for (int start = 0; start < block.numRows(); start += CHUNK) {
+      int end = Math.min(block.numRows(), start + CHUNK);
+      pass.forward(start, end);
+      for (int row = start; row < end; row++) {
+        scores[row] =
+            LogSumExp.largest(
+                pass.activations[layers.length - 1], (row - start) * numClasses(), numClasses());
+      }
+      lossSum += sumsLoss ? pass.toDerivatives(start, end, 0) : 0;
+    }
+    pass.buffers.release();
+    return lossSum;
   }
 
   @Override

@@ -98,6 +98,13 @@ class MultilayerPerceptronTest {
                   .mapToDouble(row -> model.lossSum(block.pick(new int[] {row}), weights))
                   .sum(),
               within(1e-9));
+      double[] scores = new double[300];
+      assertThat(model.lossSumWithScores(block, weights, scores)).isEqualTo(loss);
+      assertThat(scores)
+          .containsExactly(
+              IntStream.range(0, 300)
+                  .mapToDouble(row -> model.score(block, row, weights))
+                  .toArray());
       for (int j = 0; j < weights.length; j += 7) {
         double[] moved = weights.clone();
         moved[j] += 1e-4;
