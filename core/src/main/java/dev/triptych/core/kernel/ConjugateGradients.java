@@ -14,7 +14,7 @@ import org.netlib.util.intW;
  */
 public final class ConjugateGradients {
   /** Of the squared residual, and so roughly the share of the possible decrease that is missed. */
-  private static final double TOLERANCE = 1e-5;
+  private static final double TOLERANCE = 1e-4;
 
   private final int size;
   private final double[] eigenvalues;

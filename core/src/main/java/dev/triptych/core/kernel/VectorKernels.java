@@ -148,13 +148,17 @@ final class VectorKernels {
     return i;
   }
 
-  /** Updates the weights from {@code at} on with the gradient's values from {@code from} on. */
+  /**
+   * Updates the weights from {@code at} on with the gradient's values from {@code from} on. Two
+   * vectors per iteration make this too long for the JIT compiler to inline. In a large caller it
+   * would run out of budget, and allocate the vectors on the heap.
+   */
   static int adaGrad(AdaGradKernel rule, double[] gradient, int from, int at, int length) {
     double[] weights = rule.weights();
     double[] sums = rule.sums();
     double[] steps = rule.steps();
-    int i = 0;
-    for (; i <= length - LANES; i += LANES) {
+    int end = length & -LANES;
+    for (int i = 0; i < end; i += 2 * LANES) {
       DoubleVector g = fromArray(S, gradient, from + i);
       VectorMask<Double> isZero = g.eq(0);
       if (!isZero.allTrue()) {
@@ -166,8 +170,22 @@ final class VectorKernels {
         step.add(fromArray(S, weights, j)).intoArray(weights, j);
         step.mul(rule.stepWeight()).add(fromArray(S, steps, j)).intoArray(steps, j);
       }
+      if (i + LANES == end) {
+        break;
+      }
+      DoubleVector h = fromArray(S, gradient, from + i + LANES);
+      VectorMask<Double> isNone = h.eq(0);
+      if (!isNone.allTrue()) {
+        int j = at + i + LANES;
+        DoubleVector old = fromArray(S, sums, j);
+        DoubleVector sum = h.mul(h).add(old.mul(rule.memory()).blend(old, isNone));
+        sum.intoArray(sums, j);
+        DoubleVector step = h.mul(-rule.alpha()).div(sum.sqrt().add(rule.epsilon()));
+        step.add(fromArray(S, weights, j)).intoArray(weights, j);
+        step.mul(rule.stepWeight()).add(fromArray(S, steps, j)).intoArray(steps, j);
+      }
     }
-    return i;
+    return end;
   }
 
   /** Two vectors of {@link FactorKernel#sum}, for the factors from {@code f} on. */

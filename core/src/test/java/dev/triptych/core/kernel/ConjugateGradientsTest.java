@@ -44,10 +44,10 @@ class ConjugateGradientsTest {
     exact.addToDiagonal(0, rank, 0.5);
     double[] expected = new double[rank];
     exact.solve(expected);
-    assertThat(decrease).isCloseTo(exact.decrease(), within(1e-4 * exact.decrease()));
+    assertThat(decrease).isCloseTo(exact.decrease(), within(1e-3 * exact.decrease()));
     for (int at = 0; at < items.length; at += rank) {
       assertThat(Kernels.dot(found, 0, items, at, rank))
-          .isCloseTo(Kernels.dot(expected, 0, items, at, rank), within(0.01));
+          .isCloseTo(Kernels.dot(expected, 0, items, at, rank), within(0.03));
     }
   }
 

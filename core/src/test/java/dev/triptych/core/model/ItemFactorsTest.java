@@ -67,11 +67,11 @@ class ItemFactorsTest {
     RatingSolver solver = new RatingSolver(model.loss(), 40, weights).fork();
     float[] users = solver.solveAll(block);
     RatingSolver exact = new RatingSolver(model.loss(), 40, weights, solver.gram, false);
-    assertThat(users).containsExactly(exact.solveAll(block), within(0.005f));
+    assertThat(users).containsExactly(exact.solveAll(block), within(0.02f));
     assertThat(solver.sums()[RatingSolver.LOSS])
         .isCloseTo(
             exact.sums()[RatingSolver.LOSS],
-            within(1e-4 * exact.sums()[RatingSolver.LOSS_AT_ZERO]));
+            within(1e-3 * exact.sums()[RatingSolver.LOSS_AT_ZERO]));
     assertThat(model.loss().isSolvedIteratively(40)).isTrue();
   }
 
