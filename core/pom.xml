@@ -56,7 +56,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>core may depend only on the JDK, netlib, slf4j and JSpecify (docs/architecture.md).</message>
+                  <message>core may depend only on the JDK, netlib, slf4j and JSpecify (docs/internals/architecture.md).</message>
                   <excludes>
                     <exclude>*:*:*:*:compile</exclude>
                     <exclude>*:*:*:*:provided</exclude>

@@ -56,7 +56,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>spark-common must not depend on a trainer (docs/architecture.md).</message>
+                  <message>spark-common must not depend on a trainer (docs/internals/architecture.md).</message>
                   <excludes>
                     <exclude>dev.triptych:triptych-spark-sync</exclude>
                     <exclude>dev.triptych:triptych-spark-async-ps</exclude>

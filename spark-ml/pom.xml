@@ -61,7 +61,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>spark-ml must not depend on the command-line module (docs/architecture.md).</message>
+                  <message>spark-ml must not depend on the command-line module (docs/internals/architecture.md).</message>
                   <excludes>
                     <exclude>dev.triptych:triptych</exclude>
                     <exclude>dev.triptych:triptych-simulation</exclude>

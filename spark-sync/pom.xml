@@ -48,7 +48,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>sync, async and gossip must not depend on each other (docs/architecture.md).</message>
+                  <message>sync, async and gossip must not depend on each other (docs/internals/architecture.md).</message>
                   <excludes>
                     <exclude>dev.triptych:triptych-spark-async-ps</exclude>
                     <exclude>dev.triptych:triptych-spark-gossip</exclude>

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the commands of docs/kubernetes.md against a Kubernetes control plane on loopback. There are no nodes, so pods
+# Runs the commands of docs/tasks/kubernetes.md against a Kubernetes control plane on loopback. There are no nodes, so pods
 # are created but never start. Installs Kubernetes into target/kubernetes with micromamba. The Spark checks need the
 # built jar and a distribution: SPARK_HOME, or one that bin/check-spark-versions has installed.
 set -Eeuo pipefail
@@ -129,7 +129,7 @@ spark-submit() {
 check_documented_commands() {
   printf '%s=unused\n' AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY >s3.env
   # shellcheck disable=SC2016 # The backticks are Markdown's.
-  sed -n '/bin\/check-kubernetes runs it/,/^```$/{/^<!--/d; /^```/d; p}' docs/kubernetes.md >commands.sh
+  sed -n '/bin\/check-kubernetes runs it/,/^```$/{/^<!--/d; /^```/d; p}' docs/tasks/kubernetes.md >commands.sh
   # shellcheck source=/dev/null
   source commands.sh
   await "the StatefulSet's pods" has_pods 2 app=triptych-ps

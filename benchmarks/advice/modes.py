@@ -99,7 +99,7 @@ def _cell(contest: Any, file: Any, mode: str) -> str:
 
 
 def table(out: Path, problems: list[str]) -> bool:
-    """Prints the table of docs/choosing-a-mode.md; a dagger marks a ranking that the budget left unsettled."""
+    """Prints the table of docs/internals/benchmarks.md; a dagger marks a ranking that the budget left unsettled."""
     _compare(out, problems, [FIRST_SEED])
     print("| Model | Condition | " + " | ".join(MODES) + " | Winner |")
     print("|---" * (len(MODES) + 3) + "|")

@@ -24,7 +24,7 @@ import triptych
 
 MODES = ["sync", "async", "gossip"]
 ESTIMATORS = [*MODES, "mllib"]
-# The first table of docs/benchmarks.md. A problem's first solver that is no mode is its peer.
+# The first table of docs/internals/benchmarks.md. A problem's first solver that is no mode is its peer.
 SUITE = {
     "pairs": ["native", *MODES],
     "digits": ["sklearn", *MODES],

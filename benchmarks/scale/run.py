@@ -14,7 +14,7 @@ import tables
 HOME = Path(__file__).resolve().parents[2]
 JAR = HOME / "compare" / "target" / "triptych.jar"
 COMMANDS = {
-    "tables": "produces the tables of docs/benchmarks.md",
+    "tables": "produces the tables of docs/internals/benchmarks.md",
     "held-out": "fits problems with default params",
     "hosts": "the same on test hosts, whose bytes are counted",
     "slow-host": "the same on four test hosts, of which one is five times slower",

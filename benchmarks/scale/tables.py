@@ -1,4 +1,4 @@
-"""Runs the measurements behind docs/benchmarks.md, which take about four hours in all."""
+"""Runs the measurements behind docs/internals/benchmarks.md, which take about seven hours in all."""
 
 from __future__ import annotations
 
@@ -35,6 +35,8 @@ SECTIONS = {
         f"{HOSTS} {problem} sync mllib --slots 2 --driver-memory 640m --seeds 51"
         for problem in ("many-plays", "many-ratings --param maxIter=3")
     ],
+    "modes": ["benchmark-advice modes"],
+    "simulation": ["benchmark-advice scaling", "benchmark-advice simulation"],
     "slow-host": ["benchmark-advice stragglers"],
     "large": [f"benchmark-scale held-out large {MODES} --heap 1g"],
     "incremental": [f"benchmark-scale incremental {MODES} refit warm-start vw widths --seed 2"],

@@ -1,5 +1,5 @@
 # One training job with its parameter server as a sidecar: the driver and the server share a pod and end together.
-# Needs Kubernetes 1.29 (native sidecars), rbac.yaml and the two Secrets of ../kubernetes.md.
+# Needs Kubernetes 1.29 (native sidecars), rbac.yaml and the two Secrets of ../tasks/kubernetes.md.
 apiVersion: batch/v1
 kind: Job
 metadata:

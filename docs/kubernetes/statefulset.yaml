@@ -1,4 +1,4 @@
-# Two parameter servers that outlive jobs, and a headless Service that names them. See ../kubernetes.md.
+# Two parameter servers that outlive jobs, and a headless Service that names them. See ../tasks/kubernetes.md.
 apiVersion: v1
 kind: Service
 metadata:

@@ -13,7 +13,7 @@ from triptych.ml.classification import LogisticRegression
 
 @classic_only
 def test_the_documented_programs_run(spark, tmp_path):
-    text = (Path(__file__).parents[2] / "docs" / "incremental.md").read_text(encoding="utf-8")
+    text = (Path(__file__).parents[2] / "docs" / "tasks" / "incremental.md").read_text(encoding="utf-8")
     names = {}
 
     for program in re.findall(r"```python\n(.*?)```", text, re.DOTALL):

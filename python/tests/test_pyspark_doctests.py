@@ -11,7 +11,7 @@ from pyspark.ml import classification, recommendation, regression
 import triptych.ml
 from conftest import classic_only
 
-# What differs by more than one hundredth; docs/pipelines.md says why.
+# What differs by more than one hundredth; docs/models/estimators.md says why.
 DIFFERENT = {
     "LinearSVC": {
         "model.coefficients",

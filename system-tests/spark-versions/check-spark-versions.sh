@@ -49,7 +49,7 @@ own_tests() {
   mapfile -t opens < <(grep -o -- '--add-opens=[^ )]*' bin/triptych)
   SPARK_TESTING=1 timeout 1800 java "${opens[@]}" --add-modules jdk.incubator.vector -Dlog4j2.configurationFile=triptych-log4j2.properties -Xmx4g -Dspark.testing=true -cp "$ours:$tests/*:$PWD/$jar:$jars/*" \
     org.scalatest.tools.Runner -R "$ours" -oWD "${suites[@]}" >"$log" 2>&1 || true
-  # docs/pipelines.md says why these fail.
+  # docs/models/estimators.md says why these fail.
   known="linearSVC comparison with R e1071|multinomial logistic regression with intercept with (strong )?L1 regularization"
   if ! grep -q "^Tests: succeeded" "$log" || grep -F "*** FAILED ***" "$log" | grep -Ev "$known" >&2; then
     echo "check-spark-versions: Spark $version: its own tests: failed; the whole log is in $log" >&2

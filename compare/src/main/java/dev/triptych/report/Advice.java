@@ -16,7 +16,9 @@ import java.util.stream.Stream;
  * @param commands terminal lines that train like the fastest
  */
 public record Advice(List<String> first, double seconds, String reason, List<String> commands) {
-  /** The simulated ratios of two modes were within this factor; see docs/simulation.md. */
+  /**
+   * The simulated ratios of two modes were within this factor; see docs/internals/benchmarks.md.
+   */
   private static final double SIMULATION_ERROR = 2;
 
   /** Tells the user how far to trust a simulation. */

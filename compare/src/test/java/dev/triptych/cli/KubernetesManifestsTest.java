@@ -49,7 +49,7 @@ class KubernetesManifestsTest {
   void theSecretIsAMountedFileAndOnNoCommandLine(String file) throws IOException {
     JsonNode pod = podOf(file);
     String name = pod.path("volumes").get(0).path("secret").path("secretName").asText();
-    assertThat(FOLDER.resolveSibling("kubernetes.md"))
+    assertThat(FOLDER.resolveSibling("tasks/kubernetes.md"))
         .content()
         .contains("create secret generic " + name + " --from-file=secret=");
     for (JsonNode container : containers(pod)) {

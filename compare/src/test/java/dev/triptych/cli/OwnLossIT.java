@@ -128,7 +128,7 @@ class OwnLossIT {
   }
 
   private static String lines() throws Exception {
-    String readme = Files.readString(Path.of("..", "docs", "tour.md").toRealPath());
+    String readme = Files.readString(Path.of("..", "docs", "reference", "api.md").toRealPath());
     int begin = readme.indexOf("```java\n", readme.indexOf(MARK)) + "```java\n".length();
     return readme.substring(begin, readme.indexOf("```", begin));
   }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Java blocks of docs/api.md, word for word. */
+/** The Java blocks of docs/reference/api.md, word for word. */
 @Tag("drill")
 @Timeout(180)
 class ApiPageIT {
@@ -39,9 +39,11 @@ class ApiPageIT {
     assertThat(generated.status()).as(generated.err()).isZero();
     Path saved = folder.resolve("saved");
     int blocks = 0;
-    for (Markdown.Block block : Markdown.page("docs/api.md").blocks()) {
+    for (Markdown.Block block : Markdown.page("docs/reference/api.md").blocks()) {
       if (block.language().equals("java")) {
-        assertThat(block.mark()).as(block.place()).isEqualTo(MARK);
+        assertThat(block.mark()).as(block.place()).contains("IT compiles and");
+      }
+      if (block.mark().equals(MARK)) {
         run("Block" + blocks++, block, saved, libsvm);
       }
     }

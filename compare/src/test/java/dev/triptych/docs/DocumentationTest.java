@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.cli.Triptych;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -182,6 +183,30 @@ class DocumentationTest {
     }
     assertThat(broken).isEmpty();
     assertThat(links).isGreaterThan(20);
+  }
+
+  @Test
+  void everyPageThatCodeNamesExists() throws IOException {
+    Pattern page = Pattern.compile("docs/[a-z/-]+[.]md");
+    TreeSet<String> named = new TreeSet<>();
+    try (Stream<Path> files =
+        Files.find(
+            Markdown.ROOT,
+            12,
+            (file, attributes) ->
+                Markdown.ROOT
+                    .relativize(file)
+                    .toString()
+                    .matches("(?!.*(target|venv|build)/).*[.](java|py|sh|xml|zpln)"))) {
+      for (Path file : files.toList()) {
+        page.matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
+            .results()
+            .forEach(match -> named.add(match.group()));
+      }
+    }
+    assertThat(named)
+        .isNotEmpty()
+        .allSatisfy(path -> assertThat(Markdown.ROOT.resolve(path)).exists());
   }
 
   @Test

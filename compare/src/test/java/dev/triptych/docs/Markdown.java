@@ -43,11 +43,17 @@ record Markdown(Path path, List<String> lines) {
     List<Path> files = new ArrayList<>();
     for (String name :
         new String[] {
-          "README.md", "CONTRIBUTING.md", "CHANGES.md", "datasets/README.md", "notebooks/README.md"
+          "README.md",
+          "CONTRIBUTING.md",
+          "CHANGES.md",
+          "datasets/README.md",
+          "notebooks/README.md",
+          "python/README.md",
+          "system-tests/README.md"
         }) {
       files.add(ROOT.resolve(name));
     }
-    try (Stream<Path> docs = Files.list(ROOT.resolve("docs"))) {
+    try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
       docs.filter(file -> file.toString().endsWith(".md")).sorted().forEach(files::add);
     }
     List<Markdown> pages = new ArrayList<>();

@@ -14,11 +14,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * {@code docs/options.md}, made of what the commands know of their options. {@link
+ * {@code docs/reference/options.md}, made of what the commands know of their options. {@link
  * DocumentationTest} holds the page to it; {@link #main} writes it anew.
  */
 final class OptionsPage {
-  static final Path FILE = Path.of("..", "docs", "options.md");
+  static final Path FILE = Path.of("..", "docs", "reference", "options.md");
 
   private static final List<String> COMMANDS =
       List.of(

@@ -13,9 +13,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every error line in docs/troubleshooting.md is one that the code prints. */
+/** Every error line in docs/reference/errors.md is one that the code prints. */
 class QuotedLinesTest {
-  private static final Pattern FIRST_CELL = Pattern.compile("\\| `([^`]+)` \\| .+ \\| .+ \\|");
+  private static final Pattern FIRST_CELL = Pattern.compile("\\| `([^`]+)` \\| .+ \\|");
   private static final Pattern LITERAL = Pattern.compile("\"((?:[^\"\\\\\\n]|\\\\.)*)\"");
 
   @Test
@@ -23,7 +23,7 @@ class QuotedLinesTest {
     List<List<String>> sources = literals();
     TreeSet<String> missing = new TreeSet<>();
     int quoted = 0;
-    for (String line : Markdown.page("docs/troubleshooting.md").lines()) {
+    for (String line : Markdown.page("docs/reference/errors.md").lines()) {
       Matcher cell = FIRST_CELL.matcher(line);
       if (cell.matches()) {
         quoted++;

@@ -65,7 +65,7 @@ class ReadmeIT {
   }
 
   private static String lines() throws Exception {
-    String readme = Files.readString(Path.of("..", "docs", "tour.md").toRealPath());
+    String readme = Files.readString(Path.of("..", "docs", "reference", "api.md").toRealPath());
     int begin = readme.indexOf("```java\n", readme.indexOf(MARK)) + "```java\n".length();
     String block = readme.substring(begin, readme.indexOf("```", begin));
     assertThat(block).contains("ParameterRun.open", "client.pull()");
