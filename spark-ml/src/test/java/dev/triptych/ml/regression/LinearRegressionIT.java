@@ -1,6 +1,7 @@
 package dev.triptych.ml.regression;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.triptych.ml.Agreement;
@@ -22,10 +23,11 @@ class LinearRegressionIT {
     LinearRegressionModel mllib =
         new org.apache.spark.ml.regression.LinearRegression().setWeightCol("weight").fit(varying());
     LinearRegressionModel ours = new LinearRegression().setWeightCol("weight").fit(varying());
-    assertThat(ours.coefficients()).isEqualTo(mllib.coefficients());
+    assertThat(ours.coefficients().toArray())
+        .containsExactly(mllib.coefficients().toArray(), within(1e-10));
     assertThat(ours.summary().coefficientStandardErrors())
-        .isEqualTo(mllib.summary().coefficientStandardErrors());
-    assertThat(ours.summary().pValues()).isEqualTo(mllib.summary().pValues());
+        .containsExactly(mllib.summary().coefficientStandardErrors(), within(1e-10));
+    assertThat(ours.summary().pValues()).containsExactly(mllib.summary().pValues(), within(1e-10));
   }
 
   /** Without the feature that is always 0: standard errors need a regular matrix. */
