@@ -13,8 +13,14 @@ import org.netlib.util.intW;
  * Not thread-safe.
  */
 public final class ConjugateGradients {
-  /** Of the squared residual, and so roughly the share of the possible decrease that is missed. */
+  /** Of the squared residual, which bounds the missed decrease, as a share of the decrease. */
   private static final double TOLERANCE = 1e-4;
+
+  /**
+   * What one row's decrease counts at most, so that a few huge confidences do not hide the errors
+   * of the others.
+   */
+  private static final double MAX_DECREASE = 10;
 
   private final int size;
   private final double[] eigenvalues;
@@ -99,7 +105,9 @@ public final class ConjugateGradients {
     }
     double norm = precondition(lambda, direction);
     double decrease = 0;
-    for (int iteration = 0; !(norm <= TOLERANCE * decrease); iteration++) {
+    for (int iteration = 0;
+        !(norm <= TOLERANCE * Math.min(decrease, MAX_DECREASE * rows.count));
+        iteration++) {
       if (2 * iteration > size) {
         return Double.NaN;
       }

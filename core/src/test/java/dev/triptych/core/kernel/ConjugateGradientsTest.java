@@ -33,10 +33,17 @@ class ConjugateGradientsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2000, 128, 30", "2000, 40, 700", "2000, 49, 1", "20, 70, 10", "100, 33, 0"})
-  void theyFindTheExactSolution(int numItems, int rank, int numRated) {
+  @CsvSource({
+    "2000, 128, 30, 40",
+    "2000, 40, 700, 40",
+    "2000, 49, 1, 40",
+    "20, 70, 10, 40",
+    "100, 33, 0, 40",
+    "20000, 128, 12, 1e5"
+  })
+  void theyFindTheExactSolution(int numItems, int rank, int numRated, double maxConfidence) {
     double[] found = new double[rank];
-    double decrease = solver(numItems, rank, numRated, 40).solve(rated, 0.5, found);
+    double decrease = solver(numItems, rank, numRated, maxConfidence).solve(rated, 0.5, found);
 
     NormalEquations exact = new NormalEquations(rank);
     exact.reset(gram);

@@ -120,7 +120,7 @@ public class GeneralizedLinearRegression
       return Solver.mllib(
           this, "reweighted least squares need 1 to 4096 features", () -> super.train(dataset));
     } else if (direct != null) {
-      return Solver.direct(this, direct, () -> reweighted(dataset, rows, numFeatures));
+      return Solver.direct(this, direct, () -> reweighted(dataset, rows));
     }
 
     DatasetStatistics statistics = rows.statistics();
@@ -146,8 +146,7 @@ public class GeneralizedLinearRegression
         .map(fit -> withSummary(dataset, rows, fit));
   }
 
-  private GeneralizedLinearRegressionModel reweighted(
-      Dataset<?> dataset, DatasetRows given, int numFeatures) {
+  private GeneralizedLinearRegressionModel reweighted(Dataset<?> dataset, DatasetRows given) {
     try (DatasetRows own =
         hasOffsetCol()
             ? DatasetRows.withOffsets(
@@ -157,7 +156,7 @@ public class GeneralizedLinearRegression
           ReweightedLeastSquares.fit(
               this,
               new NormalEquationsFit(
-                  own == null ? given : own, numFeatures, getAggregationDepth()));
+                  own == null ? given : own, own != null, getAggregationDepth()));
       GeneralizedLinearRegressionModel model =
           copyValues(
               new GeneralizedLinearRegressionModel(

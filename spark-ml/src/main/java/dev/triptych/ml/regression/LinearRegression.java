@@ -105,7 +105,7 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     int numFeatures = isDirect ? DatasetStatistics.numFeatures(dataset, getFeaturesCol()) : 0;
     Decision direct = Fallback.ofLeastSquares(isDirect, false, () -> numFeatures);
     if (direct != null && numFeatures > 0) {
-      return Solver.direct(this, direct, () -> solveDirectly(dataset, rows, numFeatures));
+      return Solver.direct(this, direct, () -> solveDirectly(dataset, rows));
     } else if (direct != null || (isDirect && getSolver().equals("normal"))) {
       return Solver.mllib(
           this, "the normal equations need 1 to 4096 features", () -> super.train(dataset));
@@ -134,10 +134,9 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
                     fit));
   }
 
-  private LinearRegressionModel solveDirectly(
-      Dataset<?> dataset, DatasetRows rows, int numFeatures) {
+  private LinearRegressionModel solveDirectly(Dataset<?> dataset, DatasetRows rows) {
     WeightedLeastSquaresModel solution =
-        new NormalEquationsFit(rows, numFeatures, getAggregationDepth())
+        new NormalEquationsFit(rows, false, getAggregationDepth())
             .solve(
                 new WeightedLeastSquares(
                     getFitIntercept(),
@@ -157,7 +156,7 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
             forSummary(model),
             dataset,
             rows.statistics().labels(),
-            Residuals.of(rows.blocks(), numFeatures, weights, 1),
+            Residuals.of(rows.blocks(), model.numFeatures(), weights, 1),
             solution.objectiveHistory(),
             solution.diagInvAtWA().values());
     return (LinearRegressionModel) model.setSummary(Option.apply(summary));

@@ -27,9 +27,14 @@ import scala.reflect.ClassTag$;
  * Sums the normal equations over cached blocks, and hands them to MLlib's solver. Penalties,
  * singular equations and standard errors are therefore exactly MLlib's.
  *
- * @param numFeatures without an offset, which the rows may have as a further feature
+ * @param hasOffsets whether the last feature of the rows is an offset
  */
-record NormalEquationsFit(DatasetRows rows, int numFeatures, int aggregationDepth) {
+record NormalEquationsFit(DatasetRows rows, boolean hasOffsets, int aggregationDepth) {
+
+  /** Counts them in the rows, because a column's metadata can be wrong. */
+  int numFeatures() {
+    return Math.max(0, rows.statisticsOfAny().numFeatures() - (hasOffsets ? 1 : 0));
+  }
 
   /** Gives each row of a block its target and weight. */
   interface Responses extends Serializable {
@@ -51,24 +56,26 @@ record NormalEquationsFit(DatasetRows rows, int numFeatures, int aggregationDept
   WeightedLeastSquaresModel solve(WeightedLeastSquares solver, Responses responses) {
     long numRows = rows.statisticsOfAny().numRows();
     JavaRDD<ExampleBlock> blocks = rows.blocks();
-    int width = numFeatures;
+    int width = numFeatures();
     long bytes = (long) Double.BYTES * LeastSquaresSums.startOf(width + 2);
     double[] total =
-        TreeReduction.reduce(
-            blocks.mapPartitions(
-                each -> {
-                  try (HeapReservation unused = new HeapReservation(3 * bytes)) {
-                    LeastSquaresSums sums = new LeastSquaresSums(width);
-                    each.forEachRemaining(block -> responses.add(block, sums));
-                    return List.of(sums.finish()).iterator();
-                  }
-                }),
-            (sum, other) -> {
-              Kernels.axpy(1, other, 0, sum, 0, sum.length);
-              return sum;
-            },
-            bytes,
-            aggregationDepth);
+        numRows == 0
+            ? new LeastSquaresSums(width).finish()
+            : TreeReduction.reduce(
+                blocks.mapPartitions(
+                    each -> {
+                      try (HeapReservation unused = new HeapReservation(3 * bytes)) {
+                        LeastSquaresSums sums = new LeastSquaresSums(width);
+                        each.forEachRemaining(block -> responses.add(block, sums));
+                        return List.of(sums.finish()).iterator();
+                      }
+                    }),
+                (sum, other) -> {
+                  Kernels.axpy(1, other, 0, sum, 0, sum.length);
+                  return sum;
+                },
+                bytes,
+                aggregationDepth);
     return solver.fit(
         new Aggregated(blocks.context(), fields(total, numRows)),
         OptionalInstrumentation.create(NormalEquationsFit.class),
@@ -77,6 +84,7 @@ record NormalEquationsFit(DatasetRows rows, int numFeatures, int aggregationDept
 
   /** Returns the fields of the solver's private aggregator. */
   private Map<String, Object> fields(double[] sums, long numRows) {
+    int numFeatures = numFeatures();
     int ones = LeastSquaresSums.startOf(numFeatures);
     int targets = LeastSquaresSums.startOf(numFeatures + 1);
     return Map.of(

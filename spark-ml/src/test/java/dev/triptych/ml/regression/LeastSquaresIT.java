@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.apache.spark.ml.attribute.AttributeGroup;
 import org.apache.spark.ml.linalg.SQLDataTypes;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.Vectors;
@@ -216,6 +217,18 @@ class LeastSquaresIT {
         .hasMessageContaining("Sum of weights cannot be zero");
     assertThat(table.sparkSession().sparkContext().getPersistentRDDs().size())
         .isLessThanOrEqualTo(numCaches);
+  }
+
+  @Tag("drill")
+  @Test
+  void theRowsOverruleTheSizeInTheMetadata() {
+    Dataset<Row> rows =
+        table.withMetadata("features", new AttributeGroup("features", 14).toMetadata());
+    assertAgree(
+        new LinearRegression().fit(rows).coefficients().toArray(),
+        byMllib(new LinearRegression(), table).coefficients().toArray());
+    assertThatThrownBy(() -> new LinearRegression().fit(rows.where("false")))
+        .hasMessageContaining("Sum of weights cannot be zero");
   }
 
   @Test

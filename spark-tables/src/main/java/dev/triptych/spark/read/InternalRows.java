@@ -68,7 +68,7 @@ public final class InternalRows {
                             CollectionConverters.asScala(batches)
                                 .<InternalRow>flatMap(
                                     batch -> CollectionConverters.asScala(batch.rowIterator()))
-                                .map(projection::apply));
+                                .map(projection));
                       });
           return new SQLExecutionRDD(rows.rdd(), conf).toJavaRDD();
         });
