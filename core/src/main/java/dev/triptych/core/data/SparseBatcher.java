@@ -59,20 +59,31 @@ public final class SparseBatcher {
     int[] columns = Objects.requireNonNull(rows.columns);
     mark(columns);
     int[] keys = takeKeys(columns.length);
-    int[] occurrences = new int[keys.length];
-    for (int e = 0; e < columns.length; e++) {
-      int column = columns[e];
-      int word = column >>> 6;
-      int rank = rankOfWord[word] + Long.bitCount(touched[word] & ((1L << column) - 1));
-      columns[e] = rank;
-      occurrences[rank]++;
-    }
+    toRanks(columns);
+    int[] occurrences = count(columns, keys.length);
     clear(keys);
     return new SparseBatch(
         keys,
         occurrences,
         copy.withRows(
             new RowStorage(rows.numRows, keys.length, rows.offsets, columns, rows.values)));
+  }
+
+  // Ranking and counting are faster in separate loops.
+  private void toRanks(int[] columns) {
+    for (int e = 0; e < columns.length; e++) {
+      int column = columns[e];
+      int word = column >>> 6;
+      columns[e] = rankOfWord[word] + Long.bitCount(touched[word] & ((1L << column) - 1));
+    }
+  }
+
+  private static int[] count(int[] ranks, int numKeys) {
+    int[] counts = new int[numKeys];
+    for (int rank : ranks) {
+      counts[rank]++;
+    }
+    return counts;
   }
 
   private void mark(int[] columns) {

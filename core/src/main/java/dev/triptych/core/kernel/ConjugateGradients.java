@@ -24,10 +24,11 @@ public final class ConjugateGradients {
 
   private final int size;
   private final double[] eigenvalues;
-  // One in each column.
+  // One in each row.
   private final FloatMatrix eigenvectors;
   private final FloatMatrix rotated;
 
+  private final int[] all;
   private final float[] floats;
   private final double[] solution;
   private final double[] residual;
@@ -41,6 +42,7 @@ public final class ConjugateGradients {
     this.eigenvalues = eigenvalues;
     this.eigenvectors = eigenvectors;
     this.rotated = rotated;
+    all = IntStream.range(0, size).toArray();
     floats = rotated.newRow();
     solution = new double[size];
     residual = new double[size];
@@ -68,17 +70,17 @@ public final class ConjugateGradients {
         IntStream.range(0, vectors.length)
             .mapToDouble(k -> vectors[k % size * size + k / size])
             .toArray();
-    FloatMatrix eigenvectors = new FloatMatrix(byRow, size, size);
+    FloatMatrix rotation = new FloatMatrix(byRow, size, size);
     FloatMatrix rotated = FloatMatrix.zeros(matrix.length / size, size);
     int[] all = IntStream.range(0, size).toArray();
     double[] before = new double[size];
     float[] after = rotated.newRow();
     for (int at = 0; at < matrix.length; at += size) {
       System.arraycopy(matrix, at, before, 0, size);
-      eigenvectors.combine(all, before, 0, size, after);
+      rotation.combine(all, before, 0, size, after);
       rotated.setRow(at / size, after);
     }
-    return new ConjugateGradients(values, eigenvectors, rotated);
+    return new ConjugateGradients(values, new FloatMatrix(vectors, size, size), rotated);
   }
 
   /** Returns a solver for another thread, which shares the rotated matrix. */
@@ -121,9 +123,9 @@ public final class ConjugateGradients {
       System.arraycopy(product, 0, direction, 0, size);
       norm = next;
     }
-    round(solution);
+    eigenvectors.combine(all, solution, 0, size, floats);
     for (int f = 0; f < size; f++) {
-      x[f] = eigenvectors.dot(f, floats);
+      x[f] = floats[f];
     }
     return decrease;
   }

@@ -85,9 +85,11 @@ final class VectorKernels {
 
   static void addGram(
       double[] left, double[] right, int numRows, int size, int width, double[] matrix) {
-    for (int i = 0; i < size; i += 4) {
-      for (int j = i & -LANES; j < size; j += 2 * LANES) {
-        addGramTile(left, right, numRows * Kernels.BLOCK, width, i, j, matrix);
+    // In this order, the two vectors of every row stay in the L1 cache.
+    for (int end = (size + LANES - 1) & -LANES; end > 0; end -= 2 * LANES) {
+      int j = Math.max(0, end - 2 * LANES);
+      for (int i = 0; i < Math.min(size, end); i += 4) {
+        addGramTile(left, right, numRows * Kernels.BLOCK, width, i, j, end - LANES, matrix);
       }
     }
   }
@@ -99,8 +101,7 @@ final class VectorKernels {
 
   /** Keeps two vectors of four rows of the matrix in registers. */
   private static void addGramTile(
-      double[] left, double[] right, int end, int width, int i, int j, double[] into) {
-    int k = second(j, width);
+      double[] left, double[] right, int end, int width, int i, int j, int k, double[] into) {
     int to = i * width;
     DoubleVector s0 = fromArray(S, into, to + j);
     DoubleVector t0 = fromArray(S, into, to + k);

@@ -14,10 +14,19 @@ public final class LogisticLoss extends NamedLoss {
     return log1p(Math.exp(-Math.abs(margin))) + Math.max(0, -margin);
   }
 
-  /** Kahan's log1p; Math.log1p has no machine code of its own. */
+  /**
+   * Returns log(1 + e) for e in [0, 1] to full relative precision, as 2 artanh(e / (2 + e)). Its
+   * series is faster than {@link Math#log}.
+   */
   private static double log1p(double e) {
-    double onePlus = 1 + e;
-    return onePlus == 1 ? e : Math.log(onePlus) * (e / (onePlus - 1));
+    double twice = e / (1 + e / 2);
+    double z = twice * twice / 4;
+    double y = (z * z) * (z * z);
+    double first = 1.0 / 3 + z * (1.0 / 5 + z * (1.0 / 7 + z * (1.0 / 9)));
+    double second = 1.0 / 11 + z * (1.0 / 13 + z * (1.0 / 15 + z * (1.0 / 17)));
+    double third = 1.0 / 19 + z * (1.0 / 21 + z * (1.0 / 23 + z * (1.0 / 25)));
+    double fourth = 1.0 / 27 + z * (1.0 / 29 + z * (1.0 / 31 + z * (1.0 / 33)));
+    return twice + twice * z * (first + y * (second + y * (third + y * fourth)));
   }
 
   @Override
@@ -34,10 +43,14 @@ public final class LogisticLoss extends NamedLoss {
   @Override
   public void evaluate(
       double[] scores, double[] labels, int length, double[] values, double[] derivatives) {
+    // Calls in a loop of their own let the other loop keep its values in registers.
+    for (int k = 0; k < length; k++) {
+      values[k] = Math.exp(-Math.abs(labels[k] * scores[k]));
+    }
     for (int k = 0; k < length; k++) {
       double label = labels[k];
       double margin = label * scores[k];
-      double e = Math.exp(-Math.abs(margin));
+      double e = values[k];
 
       // Without branches, because the margin's sign is unpredictable.
       values[k] = log1p(e) + Math.max(0, -margin);

@@ -95,4 +95,14 @@ class LossTest {
     }
     assertThat(Losses.byName("Logistic")).isEmpty();
   }
+
+  @Test
+  void logisticAgreesWithTheJdkInAllButTheLastBits() {
+    Loss loss = new LogisticLoss();
+    for (double margin = 1e-9; margin < 700; margin *= 1.01) {
+      double exact = StrictMath.log1p(Math.exp(-margin));
+      assertThat(loss.value(margin, 1)).isCloseTo(exact, within(3 * Math.ulp(exact)));
+    }
+    assertThat(loss.value(0, 1)).isEqualTo(Math.log(2));
+  }
 }
