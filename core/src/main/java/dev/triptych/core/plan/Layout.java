@@ -9,13 +9,26 @@ import org.jspecify.annotations.Nullable;
  *
  * @param inPlace whether workers read the input's own partitions instead of a shuffled copy
  * @param replicas null unless consecutive workers are the cores of one replica
+ * @param shufflesInMemory whether tasks copy their rows from the cached input, without shuffle
+ *     files
  */
 public record Layout(
-    Choice<Integer> workers, Choice<Boolean> inPlace, @Nullable Replicas replicas) {
+    Choice<Integer> workers,
+    Choice<Boolean> inPlace,
+    @Nullable Replicas replicas,
+    boolean shufflesInMemory) {
   private static final int MIN_ROWS_PER_WORKER = 16;
 
   /** A partition with more than this many times a worker's even share would leave cores idle. */
   private static final double MAX_SHARE = 1.5;
+
+  /** The input and its shuffled copy must both stay in memory. */
+  private static final double MAX_SHARE_OF_STORAGE = 0.45;
+
+  /** Creates a layout whose shuffle, if any, writes files. */
+  public Layout(Choice<Integer> workers, Choice<Boolean> inPlace, @Nullable Replicas replicas) {
+    this(workers, inPlace, replicas, false);
+  }
 
   /** Creates a layout without replicas. */
   public Layout(Choice<Integer> workers, Choice<Boolean> inPlace) {
@@ -76,6 +89,27 @@ public record Layout(
     return shuffle != null
         ? new Layout(workers, new Choice<>(false, shuffle))
         : new Layout(inPlace, new Choice<>(true, "full passes need no shuffle"));
+  }
+
+  /**
+   * Chooses a shuffle in memory where it pays. Every task then reads all of the input, which suits
+   * only local mode.
+   *
+   * @param shareOfStorage the cached input's size over Spark's storage memory
+   */
+  public Layout withCachedInput(Input input, Resources resources, double shareOfStorage) {
+    if (inPlace.value()
+        || !resources.isLocal()
+        || input.needsExactShares()
+        || CostModel.isSmallShare(input.numStored(), workers.value())
+        || shareOfStorage > MAX_SHARE_OF_STORAGE) {
+      return this;
+    }
+    return new Layout(
+        workers,
+        new Choice<>(false, inPlace.reason() + "; both copies fit in this JVM"),
+        replicas,
+        true);
   }
 
   private static Choice<Integer> workers(

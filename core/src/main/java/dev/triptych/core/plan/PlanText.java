@@ -49,6 +49,7 @@ record PlanText(Plan plan) {
             .line(
                 "Layout",
                 (layout.inPlace().value() ? "in place" : "shuffled")
+                    + (layout.shufflesInMemory() ? " in memory" : "")
                     + switch (plan.preparation().storage()) {
                       case ROW_ORDER -> "";
                       case COLUMN_ORDER -> ", in column order";

@@ -238,16 +238,19 @@ final class Scenario {
     long heldOut = safeguards.heldOut().value();
     long[] rowsPerPartition = new long[numPartitions];
     Arrays.fill(rowsPerPartition, numRows / numPartitions);
-    Layout layout =
-        Planner.layout(
-            request(),
-            new Layout.Input(
-                rowsPerPartition,
-                numFeatures,
-                numRows * valuesPerRow,
-                model.parametersPerFeature(),
-                false),
-            resources);
+    Layout.Input input =
+        new Layout.Input(
+            rowsPerPartition,
+            numFeatures,
+            numRows * valuesPerRow,
+            model.parametersPerFeature(),
+            false);
+    double shareOfStorage =
+        8.0 * (double) input.numStored() / (0.6 * (double) resources.driverHeapBytes());
+    Layout layout = Planner.layout(request(), input, resources);
+    if (!(model instanceof ItemFactors)) { // Ratings have their own shuffle.
+      layout = layout.withCachedInput(input, resources, shareOfStorage);
+    }
     if (model instanceof ItemFactors items && replicas != null) {
       Replicas planned =
           Replicas.ofRatings(request(), items, (int) numRows, numRows * valuesPerRow, resources);

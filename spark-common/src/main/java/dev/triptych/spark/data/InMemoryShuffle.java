@@ -1,5 +1,7 @@
 package dev.triptych.spark.data;
 
+import static dev.triptych.core.Arguments.check;
+
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
 import dev.triptych.spark.input.InputBlock;
@@ -15,7 +17,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
-import org.apache.spark.SparkEnv;
 import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 import scala.Tuple2;
@@ -26,9 +27,6 @@ import scala.Tuple2;
  */
 final class InMemoryShuffle implements GroupedRdd.Reader<Tuple2<Long, ExampleBlock>, ExampleBlock> {
   private static final long serialVersionUID = 1L;
-
-  /** The input and its copy must both stay in memory. */
-  private static final double MAX_SHARE_OF_STORAGE = 0.45;
 
   private final WorkerShuffle shape;
   private final IndexPermutation order;
@@ -47,14 +45,6 @@ final class InMemoryShuffle implements GroupedRdd.Reader<Tuple2<Long, ExampleBlo
     this.transform = transform;
   }
 
-  static boolean suits(JavaRDD<InputBlock> input, InputIndex index) {
-    return input.context().isLocal()
-        && index.rowsPerLabel().length == 1
-        && (double) index.numBytes()
-            <= MAX_SHARE_OF_STORAGE
-                * (double) SparkEnv.get().blockManager().memoryManager().maxOnHeapStorageMemory();
-  }
-
   /** Returns one block per partition. */
   static JavaRDD<ExampleBlock> apply(
       JavaRDD<InputBlock> input,
@@ -62,6 +52,7 @@ final class InMemoryShuffle implements GroupedRdd.Reader<Tuple2<Long, ExampleBlo
       WorkerShuffle shape,
       long seed,
       BlockTransform transform) {
+    check(index.rowsPerLabel().length == 1, "rows must not be numbered by label");
     int[] all = IntStream.range(0, input.getNumPartitions()).toArray();
     return new GroupedRdd<>(
             index.mapNumbered(

@@ -10,6 +10,7 @@ import dev.triptych.core.data.OccurringFeatures;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Planner;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Resources;
 import dev.triptych.spark.input.Input;
 import dev.triptych.spark.input.InputBlock;
 import dev.triptych.spark.input.InputIndex;
@@ -106,15 +107,17 @@ public final class PackedRows implements AutoCloseable {
       int weightsPerFeature,
       boolean needsExactShares,
       int numSlots) {
-    return Planner.layout(
-        request,
+    Layout.Input input =
         new Layout.Input(
             index.rowsPerPartition(),
             numFeatures,
             index.numEntries(),
             weightsPerFeature,
-            needsExactShares),
-        TaskSlots.resources(cached.context(), numSlots));
+            needsExactShares);
+    Resources resources = TaskSlots.resources(cached.context(), numSlots);
+    long storageBytes = cached.context().env().memoryManager().maxOnHeapStorageMemory();
+    return Planner.layout(request, input, resources)
+        .withCachedInput(input, resources, (double) index.numBytes() / (double) storageBytes);
   }
 
   /** Returns true if more than half of all values are stored, once a transform has added some. */
@@ -207,7 +210,7 @@ public final class PackedRows implements AutoCloseable {
         numWorkers);
     WorkerBlocks blocks =
         WorkerShuffle.of(index, options, numFeatures, dense)
-            .apply(cached, index, options, transform, aggregationDepth, layout.replicas());
+            .apply(cached, index, options, transform, aggregationDepth, layout);
     return new Assignment(
         new WorkerBlocks(
             blocks.parts, blocks.layout, ownsCache ? List.of(cached.rdd()) : List.of()),

@@ -43,7 +43,8 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
         new Layout(
             new Choice<>(data.numWorkers(), layout.workers().reason()),
             layout.inPlace(),
-            layout.replicas());
+            layout.replicas(),
+            layout.shufflesInMemory());
     return new SummarizedData(
         data,
         new DataSummary(

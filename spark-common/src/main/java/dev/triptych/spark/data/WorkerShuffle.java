@@ -2,7 +2,7 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
-import dev.triptych.core.plan.Replicas;
+import dev.triptych.core.plan.Layout;
 import dev.triptych.spark.input.InputBlock;
 import dev.triptych.spark.input.InputIndex;
 import dev.triptych.spark.input.RowChecksum;
@@ -21,7 +21,6 @@ import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.HashPartitioner;
 import org.apache.spark.api.java.JavaPairRDD;
 import org.apache.spark.api.java.JavaRDD;
-import org.jspecify.annotations.Nullable;
 import scala.Tuple2;
 
 /**
@@ -85,14 +84,13 @@ record WorkerShuffle(
       LoadOptions options,
       BlockTransform transform,
       int aggregationDepth,
-      @Nullable Replicas replicas) {
-    boolean isIid = options.distribution().kind() == DataDistribution.Kind.IID;
+      Layout layout) {
     JavaRDD<ExampleBlock> blocks =
-        isIid && blocksPerWorker > 1 && InMemoryShuffle.suits(input, index)
+        layout.shufflesInMemory()
             ? InMemoryShuffle.apply(input, index, this, options.seed(), transform)
             : throughFiles(input, index, options, transform);
     return new WorkerBlocks(
-        TaskSlots.placed(blocks, replicas),
+        TaskSlots.placed(blocks, layout.replicas()),
         new BlockLayout(
             interleaves ? BlockLayout.Kind.INTERLEAVED : BlockLayout.Kind.CONSECUTIVE,
             GroupedRdd.consecutive(numBlocks(), blocksPerWorker),

@@ -1,6 +1,7 @@
 package dev.triptych.spark.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
@@ -58,17 +59,14 @@ class InMemoryShuffleIT {
     WorkerShuffle shape = new WorkerShuffle(new EvenRanges(index.numRows(), 2), 3, false, 8, dense);
     BlockTransform transform = block -> block.scaleWeights(0.5);
 
-    assertThat(InMemoryShuffle.suits(input, index)).isTrue();
     assertThat(hashes(InMemoryShuffle.apply(input, index, shape, 9, transform), shape))
         .hasSize(6)
         .isEqualTo(
             hashes(
                 shape.throughFiles(input, index, LoadOptions.of(2, 9, LabelKind.REAL), transform),
                 shape));
-    assertThat(
-            InMemoryShuffle.suits(
-                input, InputIndex.scan(input, true, IteratorUtils::size, count -> {})))
-        .as("rows that are numbered by label")
-        .isFalse();
+    InputIndex byLabel = InputIndex.scan(input, true, IteratorUtils::size, count -> {});
+    assertThatThrownBy(() -> InMemoryShuffle.apply(input, byLabel, shape, 9, transform))
+        .hasMessageContaining("numbered by label");
   }
 }
