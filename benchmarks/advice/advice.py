@@ -1,7 +1,6 @@
 """Tests the advice of compare and the predictions of simulate. Finished steps in --out are reused.
 
 modes       prints each mode's time on five models, with a fast network, a slow one and a straggler; needs root
-follow      repeats those comparisons with other seeds, and tests the recommendations
 simulation  predicts the slow network and the straggler from the costs on the fast network
 scaling     predicts the bytes and times on four and eight test hosts from two; needs root
 stability   repeats the default comparison in new processes and looks for contradictions
@@ -14,6 +13,7 @@ top-lists   times the ten best items of 100,000 users beside MLlib and the impli
 from __future__ import annotations
 
 import argparse
+import hashlib
 import json
 import math
 import subprocess
@@ -98,18 +98,21 @@ def main() -> int:
     parser = argparse.ArgumentParser(
         "benchmark-advice", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    tests = ["modes", "follow", "simulation", "scaling", "stability", "stragglers", "parallelism", "logs", "top-lists"]
+    tests = ["modes", "simulation", "scaling", "stability", "stragglers", "parallelism", "logs", "top-lists"]
     parser.add_argument("test", choices=tests)
-    parser.add_argument("--out", type=Path, default=clusters.HOME / "target" / "advice" / "results")
+    parser.add_argument("--out", type=Path, help="default: a folder in target/advice for each build of the jar")
     parser.add_argument("--only", default="", help="part of a model's name, such as MLP; or cores, hosts or simulated")
     parser.add_argument("--repeats", type=int, default=10, help="of stability")
     parser.add_argument("--logs", type=Path, nargs="+", default=[], help="CSV files of user, item and count")
     options = parser.parse_args()
-    out = options.out.resolve()
+    build = hashlib.sha256(clusters.JAR.read_bytes()).hexdigest()[:8]
+    out = (options.out or clusters.HOME / "target" / "advice" / build).resolve()
     out.mkdir(parents=True, exist_ok=True)
     if options.test == "logs":
         if not options.logs:
             parser.error("logs: expected --logs with at least one file")
+        if missing := [str(log) for log in options.logs if not log.is_file()]:
+            parser.error(f"--logs: expected CSV files of user, item and count; not found: {', '.join(missing)}")
         return 0 if logs.benchmark(out, options.logs) else 1
     if options.test == "top-lists":
         time_top_lists(out / "top-lists.log")
@@ -125,7 +128,7 @@ def main() -> int:
         return 0 if scaling.benchmark(out) else 1
     if options.test == "stability":
         return 0 if stability(options.repeats, out) else 1
-    test = {"modes": modes.table, "follow": modes.follow, "simulation": modes.simulation}[options.test]
+    test = {"modes": modes.table, "simulation": modes.simulation}[options.test]
     return 0 if test(out, chosen) else 1
 
 

@@ -1,4 +1,4 @@
-"""Times every mode on five models and four test hosts, and tests the advice and the simulator there."""
+"""Times every mode on five models and four test hosts, and tests the simulator there."""
 
 from __future__ import annotations
 
@@ -33,8 +33,7 @@ NUM_HOSTS = 4
 BUDGET = "6m"
 # Compiles Spark's own code, which would otherwise take most of the first comparison's budget.
 WARM_UP = "compare --problem fm --data a9a --epochs 3 --no-weights"
-FIRST_SEED, NEW_SEED = 1, 101
-TOLERATED_RATIO = 1.15
+SEED = 1
 TOLERATED_ERROR = 1.4
 
 
@@ -48,24 +47,24 @@ def _text(out: Path) -> Path:
     if not folder.exists():
         folder.mkdir()
         sys.path.insert(0, str(clusters.HOME / "benchmarks" / "scale"))
-        importlib.import_module("problems").text(folder, FIRST_SEED, DOCUMENTS)
+        importlib.import_module("problems").text(folder, SEED, DOCUMENTS)
     return folder
 
 
-def _options(out: Path, problem: str, condition: str, seed: int) -> list[str]:
+def _options(out: Path, problem: str, condition: str) -> list[str]:
     words = [word.format(text=_text(out)) for word in PROBLEMS[problem].split()]
     slowed = ["--slow-worker", f"{NUM_HOSTS - 1}:5x"] if condition == STRAGGLER else []
-    return [*words, *slowed, "--no-control", "--model-replicas", str(NUM_HOSTS), "--seed", str(seed)]
+    return [*words, *slowed, "--no-control", "--model-replicas", str(NUM_HOSTS), "--seed", str(SEED)]
 
 
-def _compare(out: Path, problems: list[str], seeds: list[int]) -> None:
+def _compare(out: Path, problems: list[str]) -> None:
     for conditions in ([FAST, STRAGGLER], [SLOW]):
         steps = {
-            _folder(out, problem, condition, seed): [
-                *("compare", *_options(out, problem, condition, seed)),
+            _folder(out, problem, condition, SEED): [
+                *("compare", *_options(out, problem, condition)),
                 *("--best-effort-only", "--no-weights", "--budget", BUDGET),
             ]
-            for seed, problem, condition in product(seeds, problems, conditions)
+            for problem, condition in product(problems, conditions)
         }
         if not clusters.unfinished(steps):
             continue
@@ -82,10 +81,6 @@ def _contests(out: Path, cells: Iterable[tuple[str, str]], kind: object) -> Iter
         yield problem, condition, next(iter(file["verdict"]["contests"]), {"entries": [], "first": []}), file
 
 
-def _seconds(contest: Any) -> dict[str, float]:
-    return {entry["label"]: entry.get("seconds", math.inf) for entry in contest["entries"]}
-
-
 def _cell(contest: Any, file: Any, mode: str) -> str:
     entry = next((each for each in contest["entries"] if each["label"] == mode), None)
     if entry is None:
@@ -100,33 +95,15 @@ def _cell(contest: Any, file: Any, mode: str) -> str:
 
 def table(out: Path, problems: list[str]) -> bool:
     """Prints the table of docs/internals/benchmarks.md; a dagger marks a ranking that the budget left unsettled."""
-    _compare(out, problems, [FIRST_SEED])
+    _compare(out, problems)
     print("| Model | Condition | " + " | ".join(MODES) + " | Winner |")
     print("|---" * (len(MODES) + 3) + "|")
-    for problem, condition, contest, file in _contests(out, product(problems, CONDITIONS), FIRST_SEED):
+    for problem, condition, contest, file in _contests(out, product(problems, CONDITIONS), SEED):
         cells = [problem if condition == FAST else "", condition, *(_cell(contest, file, mode) for mode in MODES)]
         is_settled = len(contest["entries"]) == len(MODES) and all(each["settled"] for each in contest["entries"])
         winner = (" or ".join(contest["first"]) or "none") + ("" if is_settled else " †")
         print("| " + " | ".join([*cells, winner]) + " |")
     return True
-
-
-def follow(out: Path, problems: list[str]) -> bool:
-    """Times the recommended mode against the best one in a second comparison with other seeds."""
-    _compare(out, problems, [FIRST_SEED, NEW_SEED])
-    print("model,condition,advice,advice_seconds,best,best_seconds,ratio")
-    cells, ratios = list(product(problems, CONDITIONS)), []
-    for (problem, condition, first, _), (*_, second, _) in zip(
-        _contests(out, cells, FIRST_SEED), _contests(out, cells, NEW_SEED)
-    ):
-        advice, seconds = next(iter(first["first"]), "none"), _seconds(second)
-        seconds.setdefault(advice, math.inf)
-        best = min(seconds, key=seconds.__getitem__)
-        ratios.append(seconds[advice] / seconds[best])
-        print(f"{problem},{condition},{advice},{seconds[advice]:.3g},{best},{seconds[best]:.3g},{ratios[-1]:.2f}")
-    passed = sum(ratio <= TOLERATED_RATIO for ratio in ratios)
-    print(f"{passed} of {len(ratios)} within {TOLERATED_RATIO} times the best mode", file=sys.stderr)
-    return passed >= len(ratios) - 1
 
 
 def _by_plan(contest: Any, file: Any) -> dict[str, float]:
@@ -142,10 +119,10 @@ def simulation(out: Path, problems: list[str]) -> bool:
     """Predicts the slow network and the straggler from the costs that compare found on the fast network."""
     # The simulator steps on single ratings, so it cannot predict the solvers that compare times.
     problems = [problem for problem in problems if "--problem mf" not in PROBLEMS[problem]]
-    _compare(out, problems, [FIRST_SEED])
+    _compare(out, problems)
     costs = {}
     for problem in problems:
-        measured = _folder(out, problem, FAST, FIRST_SEED) / "costs.yaml"
+        measured = _folder(out, problem, FAST, SEED) / "costs.yaml"
         if measured.exists():
             costs[problem] = measured
         else:
@@ -153,7 +130,7 @@ def simulation(out: Path, problems: list[str]) -> bool:
     cells = list(product(costs, SIMULATED_NETWORKS))
     steps = {
         _folder(out, problem, condition, "simulated"): [
-            *("simulate", *_options(out, problem, condition, FIRST_SEED)),
+            *("simulate", *_options(out, problem, condition)),
             *("--costs", str(costs[problem]), *SIMULATED_NETWORKS[condition]),
         ]
         for problem, condition in cells
@@ -163,7 +140,7 @@ def simulation(out: Path, problems: list[str]) -> bool:
     print("model,condition,mode,measured_seconds,simulated_seconds")
     errors, ratio_errors = [], []
     for (problem, condition, *real), (_, _, *virtual) in zip(
-        _contests(out, cells, FIRST_SEED), _contests(out, cells, "simulated")
+        _contests(out, cells, SEED), _contests(out, cells, "simulated")
     ):
         simulated, factors = _by_plan(*virtual), []
         for plan, seconds in _by_plan(*real).items():

@@ -1,4 +1,4 @@
-"""Fits a problem with default params, and prints the seconds, loading included, and the test metric."""
+"""Fits a problem without tuning, and prints the seconds, loading included, and the test metric."""
 
 from __future__ import annotations
 

@@ -8,7 +8,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from statistics import mean, median
+from statistics import mean
 from typing import Any
 
 import baselines
@@ -21,7 +21,7 @@ from sklearn.datasets import dump_svmlight_file
 from triptych.ml.classification import LogisticRegression
 
 MODES = ["sync", "async", "gossip"]
-SOLVERS = [*MODES, "refit", "warm-start", "vw", "widths"]
+SOLVERS = [*MODES, "refit", "warm-start", "vw"]
 # The share of each true weight's variance that is drawn anew every day.
 DRIFT = 0.02
 # The precision of the true weights. As a penalty on the sum of the losses, it is the best one for a refit.
@@ -34,7 +34,7 @@ Step = tuple[float, Callable[[], Any]]
 
 def parse(arguments: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser("benchmark-scale incremental", description=__doc__)
-    parser.add_argument("solvers", nargs="+", choices=SOLVERS, help="widths times small batches instead")
+    parser.add_argument("solvers", nargs="+", choices=SOLVERS)
     parser.add_argument("--days", type=int, default=10)
     parser.add_argument("--rows", type=float, default=1e6, help="of a day, in multiples of 100,000")
     parser.add_argument("--half-life", type=float, help="of the modes, in days")
@@ -123,39 +123,14 @@ def replay(name: str, steps: Iterator[Step], days: Days) -> None:
     )
 
 
-def widths(spark: Any) -> None:
-    """Alternates async batches of 1,000 rows between two models that have each learned 200,000 rows."""
-    seconds: dict[int, list[float]] = {16: [], 24: []}
-    with tempfile.TemporaryDirectory() as folder:
-        learners = {bits: LogisticRegression(mode="async").incremental(f"{folder}/{bits}") for bits in seconds}
-        for bits in seconds:
-            (x, y), *earlier = workloads.clicks(3, width=1 << bits)
-            for number, part in enumerate(earlier):
-                workloads.write(*part, Path(folder, f"{bits}-earlier-{number}.parquet"))
-            for number in range(100):
-                workloads.write(x[number::100], y[number::100], Path(folder, f"{bits}-{number}.parquet"))
-            learners[bits].update(spark.read.parquet(f"{folder}/{bits}-earlier-*"), -1)
-        for number in range(100):
-            for bits, took in seconds.items():
-                rows = spark.read.parquet(f"{folder}/{bits}-{number}.parquet")
-                start = time.monotonic()
-                learners[bits].update(rows, number)
-                took.append(time.monotonic() - start)
-        for bits, took in seconds.items():
-            loss = mean(row.loss for row in learners[bits].history().tail(100))
-            print(f"2^{bits} features: {mean(took):.3f} s on average, median {median(took):.3f} s; log loss {loss:.4f}")
-
-
 def main(arguments: list[str], jar: Path, cache: Path) -> int:
     options = parse(arguments)
     spark = solvers.session(str(jar), options)
-    days = [] if options.solvers == ["widths"] else prepare(options, cache)
+    days = prepare(options, cache)
     for _ in learner(spark, days[:4], "sync", None):
         pass  # Warms up the JVM, whose compiler needs about three fits.
     for name in options.solvers:
-        if name == "widths":
-            widths(spark)
-        elif name == "vw":
+        if name == "vw":
             for rate in VW_RATES:
                 replay(f"vw, learning rate {rate}", vowpal_wabbit(days, rate), days)
         elif name in MODES:

@@ -15,7 +15,6 @@ import pyspark
 import solvers
 
 HERE = Path(__file__).resolve().parent
-SLOWDOWN = 5
 
 
 def _hosts() -> Any:
@@ -28,9 +27,9 @@ def _hosts() -> Any:
     return hosts
 
 
-def _run(hosts: Any, cluster: Any, slots: int, heap: str, arguments: list[str], jar: Path, driver: str = "2g") -> int:
+def _run(hosts: Any, cluster: Any, slots: int, arguments: list[str], jar: Path, driver: str) -> int:
     master = f"--master=spark://{hosts.address(0)}:{hosts.MASTER_PORT}"
-    script = [str(HERE / "run.py"), "held-out", *arguments, master, f"--heap={heap}"]
+    script = [str(HERE / "run.py"), "held-out", *arguments, master, "--heap=3g"]
     # The second is Spark's default, which the test hosts change.
     waits = ["--conf=spark.scheduler.maxRegisteredResourcesWaitingTime=5m", "--conf=spark.locality.wait=3s"]
     command = [*cluster.submit(slots), "--driver-memory", driver, "--jars", str(jar), *script, *waits]
@@ -57,12 +56,4 @@ def main(arguments: list[str], jar: Path) -> int:
         for host in cluster.workers if options.pin else []:
             cluster.pin(host, cores[(host - 1) % len(cores)])
         rest += [f"--switch={cluster.switch.name}", f"--conf=spark.triptych.linkGbps={options.gbps}"]
-        return _run(hosts, cluster, options.hosts * options.slots, "3g", rest, jar, options.driver_memory)
-
-
-def with_slow_host(arguments: list[str], jar: Path) -> int:
-    """Uses four hosts with a slot each and 10 Gbit/s links, of which one is five times slower."""
-    held_out.parse(arguments)
-    hosts = _hosts()
-    with hosts.Cluster(pyspark.__path__[0], 10e9, 1e-4, 4, cores=1) as cluster, cluster.slowed(4, SLOWDOWN):
-        return _run(hosts, cluster, 4, "1g", arguments, jar)
+        return _run(hosts, cluster, options.hosts * options.slots, rest, jar, options.driver_memory)

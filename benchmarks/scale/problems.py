@@ -106,11 +106,6 @@ def many_rare_pairs(folder: Path, seed: int) -> Problem:
     return _clicks(folder, seed, np.geomspace(4, 1 << 20, 16), 2_000_000, 0.25)
 
 
-def few_pairs(folder: Path, seed: int) -> Problem:
-    """10,000 clicks with strong effects of 4 fields, which MLlib fits in seconds."""
-    return _clicks(folder, seed, np.array([120, 60, 20, 7]), 10_000, 0.5)
-
-
 def _write_ratings(table: Any, folder: Path) -> None:
     table = table.astype({"user": np.int32, "item": np.int32, "rating": np.float32})
     for number, rows in enumerate(np.array_split(np.arange(len(table)), NUM_FILES)):
@@ -231,11 +226,6 @@ def _many_users(folder: Path, seed: int, users: int, is_implicit: bool) -> Probl
 def many_ratings(folder: Path, seed: int) -> Problem:
     """50 million ratings of 4 million users and 100,000 items, at rank 32."""
     return _many_users(folder, seed, 4_000_000, False)
-
-
-def tenth_ratings(folder: Path, seed: int) -> Problem:
-    """The same with a tenth of the users."""
-    return _many_users(folder, seed, 400_000, False)
 
 
 def many_plays(folder: Path, seed: int) -> Problem:
@@ -371,7 +361,7 @@ def large(folder: Path, seed: int) -> Problem:
     return wide(folder, seed, 40)
 
 
-_CLICKS = pairs, many_pairs, rare_pairs, many_rare_pairs, few_pairs
-_RATINGS = ratings, plays, plays_128, many_ratings, tenth_ratings, many_plays, movielens
+_CLICKS = pairs, many_pairs, rare_pairs, many_rare_pairs
+_RATINGS = ratings, plays, plays_128, many_ratings, many_plays, movielens
 _PROBLEMS = *_CLICKS, *_RATINGS, text, digits, many_digits, claims, amounts, wide, large
 ALL = {make.__name__.replace("_", "-"): make for make in _PROBLEMS}

@@ -15,9 +15,8 @@ HOME = Path(__file__).resolve().parents[2]
 JAR = HOME / "compare" / "target" / "triptych.jar"
 COMMANDS = {
     "tables": "produces the tables of docs/internals/benchmarks.md",
-    "held-out": "fits problems with default params",
+    "held-out": "fits problems without tuning, beside a peer",
     "hosts": "the same on test hosts, whose bytes are counted",
-    "slow-host": "the same on four test hosts, of which one is five times slower",
     "incremental": "replays drifting days",
 }
 
@@ -27,10 +26,10 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("command", choices=COMMANDS, help="; ".join(f"{key}: {text}" for key, text in COMMANDS.items()))
     command, rest = parser.parse_args(arguments[:1]).command, arguments[1:]
     if command == "tables":
-        return tables.main(rest, HOME / "bin")
+        return tables.main(rest, HOME)
     if command == "incremental":
         return incremental.main(rest, JAR, HOME / "target" / "scale" / "data")
-    return {"held-out": held_out.main, "hosts": on_hosts.main, "slow-host": on_hosts.with_slow_host}[command](rest, JAR)
+    return {"held-out": held_out.main, "hosts": on_hosts.main}[command](rest, JAR)
 
 
 if __name__ == "__main__":

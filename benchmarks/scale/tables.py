@@ -26,6 +26,7 @@ SECTIONS = {
     ],
     "hosts": [f"{HOSTS} {problem} {MODES} mllib --seeds 41" for problem in ("ratings", "digits")]
     + [f"{HOSTS} pairs {MODES} --seeds 41 --runs 1"],
+    "hosts-regression": [f"{HOSTS} {problem} sync mllib --seeds 41 --runs 1" for problem in ("amounts", "claims")],
     "two-hosts": [
         f"{HOSTS} {problem} {MODES} --runs 1 --hosts {hosts} --slots 1 --pin --param maxIter=3 --seeds {seed}"
         for problem, seed in (("many-pairs", 44), ("many-digits", 45))
@@ -38,8 +39,9 @@ SECTIONS = {
     "modes": ["benchmark-advice modes"],
     "simulation": ["benchmark-advice scaling", "benchmark-advice simulation"],
     "slow-host": ["benchmark-advice stragglers"],
+    "parallelism": ["benchmark-advice parallelism"],
     "large": [f"benchmark-scale held-out large {MODES} --heap 1g"],
-    "incremental": [f"benchmark-scale incremental {MODES} refit warm-start vw widths --seed 2"],
+    "incremental": [f"benchmark-scale incremental {MODES} refit warm-start vw --seed 2"],
     "estimators": ["benchmark Estimators 1 phishing mushrooms a9a"],
     "logs": ["benchmark-advice logs --logs lastfm.csv steam.csv movielens.csv"],
     "top-lists": ["benchmark-advice top-lists"],
@@ -48,19 +50,33 @@ SECTIONS = {
 }
 
 
-def main(arguments: list[str], programs: Path) -> int:
+def _run(command: str, home: Path, output: Path) -> bool:
+    """Appends what the command prints to the file."""
+    program, *rest = shlex.split(command)
+    with output.open("a") as file:
+        print(f"\n## bin/{command}", file=file, flush=True)
+        try:
+            subprocess.run([home / "bin" / program, *rest], check=True, stdout=file, timeout=solvers.TIMEOUT_SECONDS)
+        except subprocess.SubprocessError as failure:
+            print(f"Failed: {failure}", file=file)
+            return False
+    return True
+
+
+def main(arguments: list[str], home: Path) -> int:
     """Goes on after a failed command, such as one that needs root, and then returns 1."""
     parser = argparse.ArgumentParser("benchmark-scale tables", description=__doc__)
     parser.add_argument("sections", nargs="*", help=f"{', '.join(SECTIONS)}; all by default")
     sections = parser.parse_args(arguments).sections or list(SECTIONS)
     for unknown in set(sections) - set(SECTIONS):
         parser.error(f"expected sections among {', '.join(SECTIONS)}, got {unknown}")
-    status = 0
+    folder, status = home / "target" / "scale" / "tables", 0
+    folder.mkdir(parents=True, exist_ok=True)
     for section in sections:
+        output = folder / f"{section}.md"
+        output.write_text(f"# {section}\n")
+        print(f"Writing {output}", flush=True)
         for command in SECTIONS[section]:
-            print(f"## {section}: bin/{command}", flush=True)
-            program, *rest = shlex.split(command)
-            if subprocess.run([programs / program, *rest], check=False, timeout=solvers.TIMEOUT_SECONDS).returncode:
-                print(f"{section}: failed", flush=True)
-                status = 1
+            status |= not _run(command, home, output)
+        print(output.read_text(), flush=True)
     return status

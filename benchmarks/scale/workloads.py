@@ -18,12 +18,12 @@ ROWS_PER_FILE = 100_000
 Part = tuple[Any, Any]  # A feature matrix, dense or CSR, and labels 0 and 1.
 
 
-def clicks(num_files: int, seed: int = 7, drift: float = 0, period: int = 1, width: int = 1 << 20) -> Iterator[Part]:
-    """13 log-counts and 26 Zipf-distributed categories, hashed into 2^20 features by default.
+def clicks(num_files: int, seed: int = 7, drift: float = 0, period: int = 1) -> Iterator[Part]:
+    """13 log-counts and 26 Zipf-distributed categories, hashed into 2^20 features.
 
     After every period of files, the share `drift` of each categorical weight's variance is drawn anew.
     """
-    random, rows = np.random.default_rng(seed), ROWS_PER_FILE
+    random, rows, width = np.random.default_rng(seed), ROWS_PER_FILE, 1 << 20
     weights, buckets, offset = random.normal(0, 0.3, width), (width - 13) // 26, None
     for number in range(num_files):
         if drift and number % period == 0:

@@ -10,9 +10,8 @@ import signal
 import struct
 import subprocess
 import tempfile
-import threading
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from pathlib import Path
 
 from network_switch import Switch
@@ -20,7 +19,6 @@ from network_wire import Wire
 
 MASTER_PORT = 7077
 WORKER_PORTS = range(6000, 7000)
-RUNNING_SECONDS = 0.005
 TUNSETIFF = 0x400454CA
 IFF_TUN_NO_PI = 0x1001
 
@@ -113,25 +111,6 @@ class Cluster:
         """Confines a worker, and the executors that it starts later, to one core."""
         command = ["taskset", "--all-tasks", "--cpu-list", "--pid", str(core), str(self._daemons[host].pid)]
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL, timeout=30)
-
-    @contextlib.contextmanager
-    def slowed(self, host: int, factor: float) -> Iterator[None]:
-        """Suspends a worker's processes for all but one part in ``factor`` of the time."""
-        group, done = self._daemons[host].pid, threading.Event()
-
-        def throttle() -> None:
-            while not done.wait(RUNNING_SECONDS):
-                os.killpg(group, signal.SIGSTOP)
-                time.sleep((factor - 1) * RUNNING_SECONDS)
-                os.killpg(group, signal.SIGCONT)
-
-        thread = threading.Thread(target=throttle, daemon=True)
-        thread.start()
-        try:
-            yield
-        finally:
-            done.set()
-            thread.join(30)
 
     def kill(self, host: int) -> None:
         """Kills every process of a host."""
