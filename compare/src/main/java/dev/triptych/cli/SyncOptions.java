@@ -41,8 +41,7 @@ final class SyncOptions {
           "Gradient aggregation: tree (a Spark job per step), reduce-scatter (long-running"
               + " tasks that each update a slice of the weights; for gd and sgd) or all-reduce"
               + " (long-running tasks that each hold all weights; for gd, sgd and lbfgs). The"
-              + " last two keep model-sized data off the driver (default: tree, except that train uses all-reduce"
-              + " for L-BFGS in local mode; a comparison without --epochs times both).")
+              + " last two keep model-sized data off the driver (default: as planned; see train --explain).")
   @Nullable Aggregation aggregation;
 
   @Option(

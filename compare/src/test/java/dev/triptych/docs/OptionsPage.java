@@ -22,7 +22,15 @@ final class OptionsPage {
 
   private static final List<String> COMMANDS =
       List.of(
-          "compare", "predict", "simulate", "measure", "topology", "server", "report", "datasets");
+          "compare",
+          "predict",
+          "recommend",
+          "simulate",
+          "measure",
+          "topology",
+          "server",
+          "report",
+          "datasets");
 
   private OptionsPage() {}
 
@@ -43,7 +51,7 @@ final class OptionsPage {
     StringBuilder page =
         new StringBuilder(
             "# Options\n\nThe options shown by `--help-all`. `train` accepts those of"
-                + " `compare` with a single `--mode`; `simulate` and `advise` add their own. `predict` also takes the file format and Spark options. This page is"
+                + " `compare` with a single `--mode`; `simulate` and `advise` add their own. `predict` and `recommend` also take the file format and Spark options. This page is"
                 + " generated from the code.\n");
     Set<String> ofCompare =
         all.get("compare").getCommandSpec().options().stream()
@@ -55,7 +63,7 @@ final class OptionsPage {
               .filter(option -> !option.usageHelp() && !option.versionHelp() && !option.hidden())
               .filter(
                   option ->
-                      !List.of("simulate", "predict").contains(command)
+                      !List.of("simulate", "predict", "recommend").contains(command)
                           || !ofCompare.contains(row(option)))
               .toList();
       if (options.isEmpty()) {

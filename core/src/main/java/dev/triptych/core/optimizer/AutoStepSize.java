@@ -2,8 +2,7 @@ package dev.triptych.core.optimizer;
 
 /**
  * The step size when the user gives none, from the scale of the data. Measured on a9a, mushrooms,
- * phishing and covtype20k (see docs/internals/decisions.md): not the best step size for a problem,
- * but one that works.
+ * phishing and covtype20k: not the best step size for a problem, but one that works.
  */
 public final class AutoStepSize {
   private AutoStepSize() {}
