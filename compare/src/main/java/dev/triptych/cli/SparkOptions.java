@@ -78,7 +78,7 @@ final class SparkOptions {
         conf.set("spark.plugins", others.isEmpty() ? plugin : others + "," + plugin);
       }
     }
-    if (!local) {
+    if (!local || conf.get("spark.master").startsWith("local-cluster")) {
       // Executors need our classes; spark-submit has said so already, bin/triptych has not.
       for (String jar : JavaSparkContext.jarOfClass(SparkOptions.class)) {
         conf.setIfMissing("spark.jars", "file:" + jar);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -35,6 +36,34 @@ class LocalClusterIT {
   @Test
   void theMainJobRunsWithAuthenticationAndEncryption() throws IOException {
     runMainJob(true);
+  }
+
+  @Test
+  void theLauncherStartsExecutorsWithItsJarAndWithoutAnInstalledSpark() throws Exception {
+    Path out = folder.resolve("out");
+    Path log = folder.resolve("log");
+    ProcessBuilder builder =
+        new ProcessBuilder(
+            "../bin/triptych",
+            "train",
+            "--master",
+            "local-cluster[1,1,1024]",
+            "--data",
+            "synthetic:clicklog,rows=1000,features=100,nonzeros=10",
+            "--epochs",
+            "3",
+            "--no-weights",
+            "--out",
+            out.toString());
+    builder.environment().keySet().removeIf(name -> name.startsWith("SPARK_"));
+    Process process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    try {
+      assertThat(process.waitFor()).as(Files.readString(log)).isZero();
+    } finally {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+    }
+    assertThat(CommandLineRun.run(out, "sync").get("finalObjective").asDouble())
+        .isLessThan(0.95 * Math.log(2));
   }
 
   private void runMainJob(boolean secure) throws IOException {
