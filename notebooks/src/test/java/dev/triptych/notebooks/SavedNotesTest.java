@@ -36,6 +36,7 @@ class SavedNotesTest {
           "type": "TABLE"         | "type": "TEXT"             | expected TABLE as its first result
           "status": "FINISHED"    | "status": "READY"          | status FINISHED
           val problem: String =   | val problem = /home/usr/x  | its result contains /home/
+          val problem: String =   | lazy val x // unevaluated  | its result contains // unevaluated
           """)
   void aDamagedNoteIsRefused(String good, String bad, String message) throws IOException {
     Path file = Path.of("Synchronous or asynchronous - the slow worker_2TRIPTYC2.zpln");

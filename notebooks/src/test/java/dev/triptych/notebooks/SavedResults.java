@@ -27,6 +27,10 @@ final class SavedResults {
           "file:/|(?<![\\w.<])/(?:home|root|tmp|var|work|Users)/|"
               + Pattern.quote(Path.of("").toAbsolutePath().toString()));
 
+  /** What Scala prints for a lazy value, a deprecated call, and output beyond 800 characters. */
+  private static final Pattern INTERPRETER_NOISE =
+      Pattern.compile("// unevaluated|warning: \\d+ deprecation|\\.\\.\\.$");
+
   private SavedResults() {}
 
   /**
@@ -73,7 +77,7 @@ final class SavedResults {
         throw new BrokenNoteException(paragraph.where(), "its saved HTML is not that of its text");
       }
       Matcher found = OF_A_MACHINE.matcher(String.join("\n", texts));
-      if (found.find()) {
+      if (found.find() || found.usePattern(INTERPRETER_NOISE).find(0)) {
         throw new BrokenNoteException(paragraph.where(), "its result contains " + found.group());
       }
     }
