@@ -104,6 +104,8 @@
     <test.groups/>
     <test.excludedGroups>drill</test.excludedGroups>
     <test.settings/>
+    <!-- A JVM of short tests keeps little more than one core busy, so two run side by side. -->
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencyManagement>
@@ -433,7 +435,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.3</version>
           <configuration>
-            <argLine>-Xmx${test.heap} ${test.jit} ${test.settings} ${spark.jvm.options}</argLine>
+            <argLine>-Xmx${test.heap} -Djqwik.database=target/jqwik-${surefire.forkNumber} ${test.jit} ${test.settings} ${spark.jvm.options}</argLine>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <redirectTestOutputToFile>${test.quiet}</redirectTestOutputToFile>
@@ -453,7 +455,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.5.3</version>
           <configuration>
-            <argLine>-Xmx${test.heap} ${test.jit} ${test.settings} ${spark.jvm.options}</argLine>
+            <argLine>-Xmx${test.heap} -Djqwik.database=target/jqwik-${surefire.forkNumber} ${test.jit} ${test.settings} ${spark.jvm.options}</argLine>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <redirectTestOutputToFile>${test.quiet}</redirectTestOutputToFile>
@@ -569,6 +571,8 @@
         <test.groups>drill</test.groups>
         <test.excludedGroups/>
         <test.jit>--add-modules jdk.incubator.vector</test.jit>
+        <!-- Drills start clusters and use fixed ports. -->
+        <forkCount>1</forkCount>
         <!-- Drills take minutes, so show which one is running. -->
         <test.hideClasses>false</test.hideClasses>
       </properties>

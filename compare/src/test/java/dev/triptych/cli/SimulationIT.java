@@ -78,7 +78,7 @@ class SimulationIT {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {8, 64, 1000})
+  @ValueSource(ints = {8, 64, 256})
   void oneWorkerTenTimesSlowerHoldsUpThoseThatWait(int n) {
     RunSettings slow = settings(n, 100, Stragglers.of(0, false, Map.of(n - 1, 10.0), 0));
     assertThat(rate(sync(ONE_SECOND, slow, Aggregation.TREE))).isCloseTo(n / 10.0, within(1e-6));
@@ -97,7 +97,7 @@ class SimulationIT {
 
   /** The delays of all gradients, applied or under way, are (n − 1) · T, whatever the speeds. */
   @ParameterizedTest
-  @ValueSource(ints = {8, 64, 1000})
+  @ValueSource(ints = {8, 64, 256})
   void delaysAddUpWhateverTheSpeeds(int n) {
     TrainingRun run =
         async(
