@@ -8,6 +8,7 @@ import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.model.RatingSolver;
+import dev.triptych.core.model.RatingSolverSetup;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
@@ -205,7 +206,8 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
     private static final long serialVersionUID = 1L;
 
     private final float[] values;
-    private transient @Nullable RatingSolver first;
+    private transient @Nullable RatingSolverSetup setup;
+    private transient @Nullable List<SharedSteps> stages;
 
     Factors(float[] values) {
       this.values = values;
@@ -215,11 +217,15 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
       return JavaSparkContext.fromSparkContext(to.context()).broadcast(new Factors(values));
     }
 
-    synchronized RatingSolver solver(AlternatingLeastSquares als) {
-      if (first == null) {
-        first = new RatingSolver(als.loss, als.rank, doubles(values));
+    RatingSolver solver(AlternatingLeastSquares als) {
+      synchronized (this) {
+        if (stages == null) {
+          setup = new RatingSolverSetup(als.loss, als.rank, values);
+          stages = setup.stages().stream().map(SharedSteps::new).toList();
+        }
       }
-      return first.fork();
+      stages.forEach(SharedSteps::complete);
+      return Objects.requireNonNull(setup).newSolver();
     }
   }
 }

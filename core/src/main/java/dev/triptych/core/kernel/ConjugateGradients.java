@@ -23,35 +23,45 @@ public final class ConjugateGradients {
   private static final double MAX_DECREASE = 10;
 
   private final int size;
-  private final double[] eigenvalues;
+  private final float[] eigenvalues;
   // One in each row.
   private final FloatMatrix eigenvectors;
   private final FloatMatrix rotated;
 
   private final int[] all;
-  private final float[] floats;
-  private final double[] solution;
-  private final double[] residual;
-  private final double[] direction;
-  private final double[] product;
+  private final float[] diagonal;
+  private final float[] solution;
+  private final float[] residual;
+  private final float[] direction;
+  private final float[] product;
   private int[] selected = {};
-  private double[] coefficients = {};
+  private float[] coefficients = {};
 
-  private ConjugateGradients(double[] eigenvalues, FloatMatrix eigenvectors, FloatMatrix rotated) {
+  private ConjugateGradients(float[] eigenvalues, FloatMatrix eigenvectors, FloatMatrix rotated) {
     this.size = eigenvalues.length;
     this.eigenvalues = eigenvalues;
     this.eigenvectors = eigenvectors;
     this.rotated = rotated;
     all = IntStream.range(0, size).toArray();
-    floats = rotated.newRow();
-    solution = new double[size];
-    residual = new double[size];
-    direction = new double[size];
-    product = new double[size];
+    diagonal = rotated.newRow();
+    solution = rotated.newRow();
+    residual = rotated.newRow();
+    direction = rotated.newRow();
+    product = rotated.newRow();
   }
 
   /** Rotates a row-major matrix, given its Gram matrix. Returns null if that is not finite. */
   public static @Nullable ConjugateGradients of(double[] matrix, NormalEquations gram) {
+    int numRows = matrix.length / gram.size;
+    ConjugateGradients solver = unrotated(numRows, gram);
+    if (solver != null) {
+      solver.rotate(matrix, 0, numRows);
+    }
+    return solver;
+  }
+
+  /** Like {@link #of}, but the caller must {@link #rotate} all rows. */
+  public static @Nullable ConjugateGradients unrotated(int numRows, NormalEquations gram) {
     int size = gram.size;
     double[] vectors = new double[size * size];
     Arrays.setAll(vectors, k -> gram.entry(k / size, k % size));
@@ -65,22 +75,24 @@ public final class ConjugateGradients {
     if (failure.val != 0) {
       return null;
     }
-    Arrays.setAll(values, f -> Math.max(0, values[f]));
-    double[] byRow =
-        IntStream.range(0, vectors.length)
-            .mapToDouble(k -> vectors[k % size * size + k / size])
-            .toArray();
-    FloatMatrix rotation = new FloatMatrix(byRow, size, size);
-    FloatMatrix rotated = FloatMatrix.zeros(matrix.length / size, size);
-    int[] all = IntStream.range(0, size).toArray();
+    float[] eigenvalues = new float[size];
+    for (int f = 0; f < size; f++) {
+      eigenvalues[f] = (float) Math.max(0, values[f]);
+    }
+    return new ConjugateGradients(
+        eigenvalues, new FloatMatrix(vectors, size, size), FloatMatrix.zeros(numRows, size));
+  }
+
+  /** Rotates a range of rows. Disjoint ranges can be rotated concurrently. */
+  public void rotate(double[] matrix, int from, int to) {
+    FloatMatrix rotation = eigenvectors.transposed();
     double[] before = new double[size];
     float[] after = rotated.newRow();
-    for (int at = 0; at < matrix.length; at += size) {
-      System.arraycopy(matrix, at, before, 0, size);
+    for (int row = from; row < to; row++) {
+      System.arraycopy(matrix, row * size, before, 0, size);
       rotation.combine(all, before, 0, size, after);
-      rotated.setRow(at / size, after);
+      rotated.setRow(row, after);
     }
-    return new ConjugateGradients(values, new FloatMatrix(vectors, size, size), rotated);
   }
 
   /** Returns a solver for another thread, which shares the rotated matrix. */
@@ -95,17 +107,18 @@ public final class ConjugateGradients {
   public double solve(MatrixRows rows, double lambda, double[] x) {
     if (selected.length < rows.count) {
       selected = new int[rows.offsets.length];
-      coefficients = new double[selected.length];
+      coefficients = new float[selected.length];
     }
     for (int e = 0; e < rows.count; e++) {
       selected[e] = rows.offsets[e] / size;
+      coefficients[e] = (float) (rows.first[e] * rows.first[e]);
     }
-    rotated.combine(selected, rows.second, 0, rows.count, floats);
+    rotated.combine(selected, rows.second, 0, rows.count, residual);
+    Arrays.fill(solution, 0);
     for (int f = 0; f < size; f++) {
-      solution[f] = 0;
-      residual[f] = floats[f];
+      diagonal[f] = eigenvalues[f] + (float) lambda;
     }
-    double norm = precondition(lambda, direction);
+    double norm = precondition(direction);
     double decrease = 0;
     for (int iteration = 0;
         !(norm <= TOLERANCE * Math.min(decrease, MAX_DECREASE * rows.count));
@@ -113,45 +126,47 @@ public final class ConjugateGradients {
       if (2 * iteration > size) {
         return Double.NaN;
       }
-      multiply(rows, lambda);
-      double step = norm / Kernels.dot(direction, 0, product, 0, size);
+      multiply(rows.count);
+      double step = norm / FloatMatrix.dot(direction, 0, product);
       decrease += step * norm;
-      Kernels.axpy(step, direction, 0, solution, 0, size);
-      Kernels.axpy(-step, product, 0, residual, 0, size);
-      double next = precondition(lambda, product);
-      Kernels.axpy(next / norm, direction, 0, product, 0, size);
-      System.arraycopy(product, 0, direction, 0, size);
+      addScaled(solution, (float) step, direction, solution);
+      addScaled(residual, (float) -step, product, residual);
+      double next = precondition(product);
+      addScaled(product, (float) (next / norm), direction, direction);
       norm = next;
     }
-    eigenvectors.combine(all, solution, 0, size, floats);
-    for (int f = 0; f < size; f++) {
-      x[f] = floats[f];
-    }
+    widen(solution, x);
+    eigenvectors.combine(all, x, 0, size, product);
+    widen(product, x);
     return decrease;
   }
 
   /** Divides the residual by the diagonal terms, and returns its squared norm in their metric. */
-  private double precondition(double lambda, double[] into) {
+  private double precondition(float[] into) {
+    for (int f = 0; f < size; f++) {
+      into[f] = residual[f] / diagonal[f];
+    }
+    // An overflow in an earlier row can leave NaN in the padding.
+    Arrays.fill(into, size, into.length, 0);
+    return FloatMatrix.dot(residual, 0, into);
+  }
+
+  private void multiply(int count) {
+    for (int f = 0; f < product.length; f++) {
+      product[f] = diagonal[f] * direction[f];
+    }
+    rotated.addGramProduct(selected, coefficients, count, direction, product);
+  }
+
+  private static void addScaled(float[] x, float factor, float[] y, float[] into) {
     for (int f = 0; f < into.length; f++) {
-      into[f] = residual[f] / (eigenvalues[f] + lambda);
-    }
-    return Kernels.dot(residual, 0, into, 0, size);
-  }
-
-  private void multiply(MatrixRows rows, double lambda) {
-    round(direction);
-    for (int e = 0; e < rows.count; e++) {
-      coefficients[e] = rows.first[e] * rows.first[e] * rotated.dot(selected[e], floats);
-    }
-    rotated.combine(selected, coefficients, 0, rows.count, floats);
-    for (int f = 0; f < size; f++) {
-      product[f] = (eigenvalues[f] + lambda) * direction[f] + floats[f];
+      into[f] = x[f] + factor * y[f];
     }
   }
 
-  private void round(double[] vector) {
+  private void widen(float[] from, double[] into) {
     for (int f = 0; f < size; f++) {
-      floats[f] = (float) vector[f];
+      into[f] = from[f];
     }
   }
 }

@@ -36,6 +36,15 @@ public final class FloatMatrix {
     return zeros;
   }
 
+  /** Returns the transpose of a square matrix. */
+  FloatMatrix transposed() {
+    FloatMatrix transposed = zeros(width, width);
+    for (int k = 0; k < width * width; k++) {
+      transposed.values[k % width * stride + k / width] = values[k / width * stride + k % width];
+    }
+    return transposed;
+  }
+
   private void resize(int numRows, int numColumns) {
     width = numColumns;
     stride = (width + BLOCK - 1) / BLOCK * BLOCK;
@@ -67,16 +76,34 @@ public final class FloatMatrix {
     System.arraycopy(source, 0, values, row * stride, stride);
   }
 
-  /** Returns the product of a row with a {@link #newRow}. Thread-safe. */
-  float dot(int row, float[] vector) {
+  /** Returns the product of consecutive values with a {@link #newRow}. */
+  static float dot(float[] values, int at, float[] vector) {
     if (Kernels.HAS_VECTORS) {
-      return FloatVectors.dot(values, row * stride, vector);
+      return FloatVectors.dot(values, at, vector);
     }
     float sum = 0;
-    for (int p = 0; p < width; p++) {
-      sum += values[row * stride + p] * vector[p];
+    for (int p = 0; p < vector.length; p++) {
+      sum += values[at + p] * vector[p];
     }
     return sum;
+  }
+
+  /** into += Σ_k weights[k] · y yᵀ vector, where y is row rows[k]. Thread-safe. */
+  void addGramProduct(int[] rows, float[] weights, int count, float[] vector, float[] into) {
+    if (Kernels.HAS_VECTORS) {
+      for (int k = 0; k < count; k += 4) {
+        FloatVectors.addGramProduct(values, rows, weights, k, count - 1, vector, into);
+      }
+      return;
+    }
+    float[] row = newRow();
+    for (int k = 0; k < count; k++) {
+      System.arraycopy(values, rows[k] * stride, row, 0, stride);
+      float factor = weights[k] * dot(row, 0, vector);
+      for (int p = 0; p < row.length; p++) {
+        into[p] += factor * row[p];
+      }
+    }
   }
 
   /** Overwrites a {@link #newRow} with the sum of {@link #addCombination}. Thread-safe. */

@@ -30,6 +30,39 @@ final class FloatVectors {
     return sum;
   }
 
+  /** Adds the terms of up to four rows, which are still in the cache after their dot products. */
+  static void addGramProduct(
+      float[] matrix, int[] rows, float[] weights, int k, int last, float[] vector, float[] into) {
+    int a = rows[k] * vector.length;
+    int b = rows[Math.min(k + 1, last)] * vector.length;
+    int c = rows[Math.min(k + 2, last)] * vector.length;
+    int d = rows[Math.min(k + 3, last)] * vector.length;
+    FloatVector sa = zero(S);
+    FloatVector sb = zero(S);
+    FloatVector sc = zero(S);
+    FloatVector sd = zero(S);
+    for (int p = 0; p < vector.length; p += LANES) {
+      FloatVector v = fromArray(S, vector, p);
+      sa = fromArray(S, matrix, a + p).fma(v, sa);
+      sb = fromArray(S, matrix, b + p).fma(v, sb);
+      sc = fromArray(S, matrix, c + p).fma(v, sc);
+      sd = fromArray(S, matrix, d + p).fma(v, sd);
+    }
+    FloatVector fa = broadcast(S, sa.reduceLanes(VectorOperators.ADD) * weights[k]);
+    FloatVector fb =
+        broadcast(S, sb.reduceLanes(VectorOperators.ADD) * (k + 1 <= last ? weights[k + 1] : 0));
+    FloatVector fc =
+        broadcast(S, sc.reduceLanes(VectorOperators.ADD) * (k + 2 <= last ? weights[k + 2] : 0));
+    FloatVector fd =
+        broadcast(S, sd.reduceLanes(VectorOperators.ADD) * (k + 3 <= last ? weights[k + 3] : 0));
+    for (int p = 0; p < vector.length; p += LANES) {
+      FloatVector sum = fromArray(S, matrix, a + p).fma(fa, fromArray(S, into, p));
+      sum = fromArray(S, matrix, b + p).fma(fb, sum);
+      sum = fromArray(S, matrix, c + p).fma(fc, sum);
+      fromArray(S, matrix, d + p).fma(fd, sum).intoArray(into, p);
+    }
+  }
+
   /** Sets the sums, which are as long as a row of the matrix, keeping them in registers. */
   static void combine(int[] rows, double[] x, int from, int to, float[] matrix, float[] sums) {
     int p = 0;

@@ -58,8 +58,13 @@ public final class NormalEquations {
 
   /** Adds y yᵀ to A for the first rows y of a matrix with {@code size} columns. */
   public void addAll(double[] source, int numRows) {
-    for (int from = 0; from < numRows; from += GramTile.ROWS) {
-      int count = Math.min(GramTile.ROWS, numRows - from);
+    addAll(source, 0, numRows);
+  }
+
+  /** The same for a range of rows. */
+  public void addAll(double[] source, int start, int end) {
+    for (int from = start; from < end; from += GramTile.ROWS) {
+      int count = Math.min(GramTile.ROWS, end - from);
       for (int e = 0; e < count; e++) {
         tile.set(e, 1, source, (from + e) * size);
       }

@@ -44,7 +44,7 @@ public final class RatingSolver {
   private final DualEquations dual;
   private final double[] solution;
   private double decrease;
-  private @Nullable ConjugateGradients iterative;
+  @Nullable ConjugateGradients iterative;
 
   /**
    * Creates a solver. For implicit feedback, that takes a pass over the other side.

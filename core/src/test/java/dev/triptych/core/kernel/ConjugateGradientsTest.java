@@ -65,4 +65,17 @@ class ConjugateGradientsTest {
     gram.addAll(items, 1);
     assertThat(ConjugateGradients.of(items, gram)).isNull();
   }
+
+  @Test
+  void anOverflowDoesNotAffectTheNextRow() {
+    ConjugateGradients solver = solver(2000, 34, 30, 40);
+    double expected = solver.solve(rated, 0.5, new double[34]);
+    double root = rated.first[0];
+
+    rated.first[0] = 1e25;
+    assertThat(solver.solve(rated, 0.5, new double[34])).isNaN();
+    rated.first[0] = root;
+
+    assertThat(solver.solve(rated, 0.5, new double[34])).isFinite().isEqualTo(expected);
+  }
 }

@@ -9,6 +9,7 @@ import dev.triptych.core.data.RatingRows;
 import dev.triptych.core.data.RatingSplit;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -73,6 +74,34 @@ class ItemFactorsTest {
             exact.sums()[RatingSolver.LOSS],
             within(1e-3 * exact.sums()[RatingSolver.LOSS_AT_ZERO]));
     assertThat(model.loss().isSolvedIteratively(40)).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 5", "true, 5", "true, 40"})
+  void aSetupInRepeatedStepsGivesTheSameSolver(boolean isImplicit, int rank) {
+    RatingLoss loss = isImplicit ? RatingLoss.ofMllib(true, 20, 0.1) : BIASED;
+    int numItems = 1003;
+    double[] doubles = new double[numItems * loss.width(rank)];
+    float[] floats = new float[doubles.length];
+    for (int j = 0; j < floats.length; j++) {
+      floats[j] = random.nextFloat(-1, 1);
+      doubles[j] = floats[j];
+    }
+    int[] triples =
+        IntStream.range(0, numItems)
+            .flatMap(item -> IntStream.of(item % USERS, item, Float.floatToIntBits(2)))
+            .toArray();
+    ExampleBlock block = RatingRows.of(0, USERS, numItems, List.of(triples));
+    RatingSolverSetup setup = new RatingSolverSetup(loss, rank, floats);
+
+    for (List<Runnable> stage : setup.stages()) {
+      stage.get(stage.size() - 1).run();
+      stage.forEach(Runnable::run);
+    }
+
+    assertThat(setup.stages().get(0)).hasSizeGreaterThan(2);
+    assertThat(setup.newSolver().solveAll(block))
+        .containsExactly(new RatingSolver(loss, rank, doubles).solveAll(block), within(1e-5f));
   }
 
   @Test
