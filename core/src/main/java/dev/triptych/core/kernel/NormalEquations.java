@@ -104,6 +104,16 @@ public final class NormalEquations {
     return matrix[Math.min(i, j) * stride + Math.max(i, j)];
   }
 
+  /** Returns xᵀA x. */
+  public double quadraticForm(double[] x) {
+    double sum = 0;
+    for (int i = 0; i < size; i++) {
+      int at = i * stride + i;
+      sum += x[i] * (2 * Kernels.dot(matrix, at, x, i, size - i) - matrix[at] * x[i]);
+    }
+    return sum;
+  }
+
   /** Solves by symmetric elimination, which destroys A. Undetermined unknowns become 0. */
   public void solve(double[] x) {
     for (int i = 0; i < size; i++) {

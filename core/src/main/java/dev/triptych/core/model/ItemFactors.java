@@ -5,6 +5,7 @@ import static dev.triptych.core.Arguments.check;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.RatingRows;
 import dev.triptych.core.data.RowCombination;
+import dev.triptych.core.kernel.FloatMatrix;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.kernel.NormalEquations;
 import dev.triptych.core.loss.Loss.LabelKind;
@@ -119,11 +120,7 @@ public record ItemFactors(
         twice += loss.twiceLoss(score(user, weights, at), solver.ratings[e]);
         twice += loss.isPenalized(solver.ratings[e]) ? twicePenalty(weights, at) : 0;
       }
-      for (int i = 0; loss.isImplicit() && i < rank; i++) {
-        for (int j = 0; j < rank; j++) {
-          twice += user[i] * solver.gram.entry(i, j) * user[j];
-        }
-      }
+      twice += loss.isImplicit() ? solver.gram.quadraticForm(user) : 0;
       sum += block.weight(row) * twice;
     }
     return sum * lossScale() / 2;
@@ -180,6 +177,17 @@ public record ItemFactors(
     sums.addAll(users, users.length / rank);
     double[] gram = new double[rank * rank];
     Arrays.setAll(gram, k -> scale * sums.entry(k / rank, k % rank));
+    if (loss.isSolvedIteratively(rank)) {
+      // The users have only the precision of float32.
+      FloatMatrix rounded = new FloatMatrix(gram, rank, rank);
+      int[] all = IntStream.range(0, rank).toArray();
+      double[] item = new double[rank];
+      for (int at = 0; at < numParameters(); at += rank) {
+        System.arraycopy(weights, at, item, 0, rank);
+        rounded.addCombination(all, item, 0, rank, gradient, at);
+      }
+      return;
+    }
     RowCombination product = RowCombination.fastest();
     for (int at = 0; at < numParameters(); at += rank) {
       product.add(null, weights, at, at + rank, gram, 0, rank, gradient, at, rank);

@@ -59,6 +59,28 @@ class ItemFactorsTest {
     }
   }
 
+  @Test
+  void theGradientAtAHighRankIsThatOfItsUsedFactors() {
+    RatingLoss loss = RatingLoss.ofMllib(true, 2, 0.1);
+    ItemFactors low = new ItemFactors(loss, ITEMS, 2, 10);
+    ExampleBlock block = ratings(60);
+    double[] weights = weights(low);
+    double[] expected = new double[weights.length];
+    low.addLossGradient(block, weights, 3, expected);
+    double[] gradient = new double[40 * ITEMS];
+
+    new ItemFactors(loss, ITEMS, 40, 10).addLossGradient(block, padded(weights), 3, gradient);
+
+    assertThat(gradient).containsExactly(padded(expected), within(0.02));
+  }
+
+  /** Makes two factors the last of 40. */
+  private static double[] padded(double[] factors) {
+    return IntStream.range(0, 40 * ITEMS)
+        .mapToDouble(j -> j % 40 < 38 ? 0 : factors[j / 40 * 2 + j % 2])
+        .toArray();
+  }
+
   @ParameterizedTest
   @CsvSource({"0.1", "20"})
   void aHighRankOfImplicitFeedbackGetsTheExactFactors(double alpha) {
