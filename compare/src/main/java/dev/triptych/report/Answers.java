@@ -54,6 +54,15 @@ record Answers(
       return "no mode reached it.";
     } else if (contest.numContenders() == 1) {
       return "%s took %s.".formatted(fastest.label(), fastest.result());
+    }
+    List<String> stopped =
+        contest.entries().stream()
+            .filter(entry -> entry.contends() && Doubt.wasStoppedEarly(file, entry, fastest))
+            .map(Entry::label)
+            .toList();
+    if (!file.isSimulated() && !stopped.isEmpty()) {
+      return "%s led, but the time limit stopped %s too early to tell."
+          .formatted(Words.and(first), Words.and(stopped));
     } else if (contest.question() == Question.SAME_OPTIMIZER || main == null) {
       return first.size() == 1 ? first.get(0) + " was fastest." : Words.and(first) + " tied.";
     } else if (!first.contains(main.first().get(0))) {
@@ -79,6 +88,7 @@ record Answers(
             || main.first().size() == main.numContenders();
     return contest.entries().stream()
         .filter(entry -> entry.contends() && !contest.first().contains(entry.label()))
+        .filter(entry -> file.isSimulated() || !Doubt.wasStoppedEarly(file, entry, fastest))
         .filter(entry -> explainsAny || entry.label().equals(recommended))
         .map(entry -> Cause.Side.of(entry, runs))
         .min(

@@ -39,9 +39,7 @@ record Doubt(String what, String remedy) {
         open.add(entry.label() + " took " + entry.result());
         numPairs = Math.min(numPairs, pairs.ratios().size());
         factor = Math.max(factor, (double) Pairing.RUNS_FOR_TIE / numPairs);
-      } else if (entry.seconds() == null
-          && run.stopReason().equals(StopReason.OUT_OF_TIME.optionName())
-          && run.trainSeconds() < needed) {
+      } else if (wasStoppedEarly(file, entry, fastest)) {
         open.add(entry.label() + " was stopped after " + Words.seconds(run.trainSeconds()));
         factor = Math.max(factor, needed / Math.max(run.trainSeconds(), needed / 100));
       }
@@ -51,6 +49,14 @@ record Doubt(String what, String remedy) {
       open.add(Words.and(protocol.unfinished()) + " finished no run");
     }
     return open.isEmpty() ? null : new Doubt(Words.and(open), remedy(protocol, factor, numPairs));
+  }
+
+  /** Returns whether the budget ended a mode's run before it had clearly lost. */
+  static boolean wasStoppedEarly(RunsFile file, Entry entry, Entry fastest) {
+    Run run = file.runs().get(entry.run());
+    return entry.seconds() == null
+        && run.stopReason().equals(StopReason.OUT_OF_TIME.optionName())
+        && run.trainSeconds() < Pairing.CLEAR_RATIO * fastest.orNever();
   }
 
   private static List<Run> runs(RunsFile file, Entry entry) {

@@ -114,6 +114,22 @@ class VerdictTest {
   }
 
   @Test
+  void aModeThatWasStoppedEarlyHasNotLostWithAStraggler() {
+    Verdict verdict =
+        Verdict.of(
+            file(
+                null,
+                0.0,
+                run("sync", 1, .01),
+                run("async", 2, .01),
+                run("sync", 0.1, .5).settings(SLOW).outOfTime(),
+                run("async", 2.5, .01).settings(SLOW)));
+
+    assertThat(verdict.answers().get(1))
+        .endsWith("slower), async led, but the time limit stopped sync too early to tell.");
+  }
+
+  @Test
   void whoIsFirstOnAllWorkersIsRecommended() {
     Verdict verdict =
         Verdict.of(
