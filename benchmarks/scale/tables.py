@@ -14,6 +14,7 @@ HOSTS = "benchmark-scale hosts"
 # The commands of each section of the page.
 SECTIONS = {
     "native": ["benchmark-scale held-out all --seeds 31 --runs 3"],
+    "high-rank": ["benchmark-scale held-out plays-128 implicit async gossip --seeds 31"],
     "other": [
         f"benchmark-scale held-out movielens biases {MODES} --seeds 31 32 33",
         f"benchmark-scale held-out text {MODES} --seeds 31 32 33 --param validationFraction=0.1",
