@@ -3,6 +3,7 @@ package dev.triptych.experiment;
 import dev.triptych.async.train.Transport;
 import dev.triptych.core.OptionName;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
+import dev.triptych.report.Protocol;
 import dev.triptych.report.Question;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.Parallelism;
@@ -49,7 +50,7 @@ record Variant(Mode mode, String way, String label, boolean slowed, Question que
     return new Variant(
         mode,
         way,
-        other == Question.SAME_OPTIMIZER ? label + " (same optimizer)" : label,
+        other == Question.SAME_OPTIMIZER ? label + Protocol.SAME_OPTIMIZER_SUFFIX : label,
         slowed,
         other);
   }

@@ -55,12 +55,8 @@ record Answers(
     } else if (contest.numContenders() == 1) {
       return "%s took %s.".formatted(fastest.label(), fastest.result());
     }
-    List<String> stopped =
-        contest.entries().stream()
-            .filter(entry -> entry.contends() && Doubt.wasStoppedEarly(file, entry, fastest))
-            .map(Entry::label)
-            .toList();
-    if (!file.isSimulated() && !stopped.isEmpty()) {
+    List<String> stopped = Doubt.stoppedEarly(file, contest);
+    if (!stopped.isEmpty()) {
       return "%s led, but the time limit stopped %s too early to tell."
           .formatted(Words.and(first), Words.and(stopped));
     } else if (contest.question() == Question.SAME_OPTIMIZER || main == null) {

@@ -151,9 +151,7 @@ record Cause(
                     other.label(),
                     Words.times(other.orNever() / fast.entry.orNever()),
                     fast.entry.label(),
-                    other.ratioRange().isEmpty()
-                        ? ""
-                        : " (" + other.ratioRange() + ", seed by seed)");
+                    range());
     Factor factor = factor();
     if (factor == null) {
       return difference + ".";
@@ -178,6 +176,15 @@ record Cause(
             Words.seconds(slow.perPass(factor)),
             Words.seconds(fast.perPass(factor)),
             optimizer());
+  }
+
+  /** The ratio of the medians can lie outside this range if one mode had more runs. */
+  private String range() {
+    String pairs =
+        slow.entry.runs().size() == fast.entry.runs().size()
+            ? ", seed by seed"
+            : " on the seeds that both ran";
+    return slow.entry.ratioRange().isEmpty() ? "" : " (" + slow.entry.ratioRange() + pairs + ")";
   }
 
   private String optimizer() {

@@ -45,10 +45,24 @@ record Doubt(String what, String remedy) {
       }
     }
     Protocol protocol = file.protocol();
-    if (protocol != null && !protocol.unfinished().isEmpty()) {
-      open.add(Words.and(protocol.unfinished()) + " finished no run");
+    List<String> missing = new ArrayList<>(protocol == null ? List.of() : protocol.unfinished());
+    missing.removeIf(label -> label.endsWith(Protocol.SAME_OPTIMIZER_SUFFIX));
+    if (!missing.isEmpty()) {
+      open.add(Words.and(missing) + " finished no run");
     }
     return open.isEmpty() ? null : new Doubt(Words.and(open), remedy(protocol, factor, numPairs));
+  }
+
+  /** Returns the labels of the modes that might have won with more time. */
+  static List<String> stoppedEarly(RunsFile file, Contest contest) {
+    Entry fastest = contest.fastest();
+    if (fastest == null || file.isSimulated()) {
+      return List.of();
+    }
+    return contest.entries().stream()
+        .filter(entry -> entry.contends() && wasStoppedEarly(file, entry, fastest))
+        .map(Entry::label)
+        .toList();
   }
 
   /** Returns whether the budget ended a mode's run before it had clearly lost. */

@@ -43,4 +43,7 @@ public record Protocol(
 
   /** It was stopped, it failed, or it was still running when the file was written. */
   public static final String INTERRUPTED = "interrupted";
+
+  /** Ends the label of a run that only compares the architectures. */
+  public static final String SAME_OPTIMIZER_SUFFIX = " (same optimizer)";
 }

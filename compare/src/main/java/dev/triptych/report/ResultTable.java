@@ -78,6 +78,8 @@ public record ResultTable(String caption, List<String> columns, List<Row> rows) 
     Map<List<String>, Entry> controls = new LinkedHashMap<>();
     for (Contest contest : contests) {
       String question = hasQuestions ? Objects.requireNonNull(contest.question()).title() : "";
+      boolean hasWinner =
+          contest.numContenders() > 1 && Doubt.stoppedEarly(file, contest).isEmpty();
       for (Entry entry : contest.entries()) {
         List<String> key = List.of(question, entry.label());
         List<Cell> cells =
@@ -90,7 +92,7 @@ public record ResultTable(String caption, List<String> columns, List<Row> rows) 
                             entry.label(),
                             new ArrayList<>(Collections.nCopies(columns.size(), NONE))))
                 .cells;
-        boolean isBest = contest.numContenders() > 1 && contest.first().contains(entry.label());
+        boolean isBest = hasWinner && contest.first().contains(entry.label());
         if (cells.get(0).equals(NONE)) {
           cells.set(0, plain(entry.method()));
         }

@@ -74,6 +74,11 @@ class DoubtTest {
   }
 
   @Test
+  void theRecommendationNeedsNoRunsWithTheSameOptimizer() {
+    assertThat(headline(null, List.of("sync (same optimizer)"), pairs(3))).startsWith("Use sync:");
+  }
+
+  @Test
   void aLargerBudgetIsNotSuggestedForASample() {
     assertThat(headline("1 of 9 rows", List.of(), pairs(1.3)))
         .endsWith("--seeds 9 should settle it.");

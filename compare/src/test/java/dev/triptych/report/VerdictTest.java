@@ -68,6 +68,18 @@ class VerdictTest {
   }
 
   @Test
+  void aRangeOfRatiosSaysThatItOmitsUnpairedRuns() {
+    HandMade[] runs = {
+      run("sync", 2, .01).seed(1), run("async", 8, .01).seed(1),
+      run("sync", 1, .01).seed(2), run("async", 6, .01).seed(2),
+      run("sync", 1, .01).seed(3),
+    };
+
+    assertThat(Verdict.of(file(null, 0.0, runs)).reason())
+        .contains("(4 to 6 on the seeds that both ran)");
+  }
+
+  @Test
   void anErraticModeDoesNotTieFromBehindOneThatLost() {
     HandMade[] runs = {
       run("sync", 1, .01).seed(1), run("gossip", 1.3, .01).seed(1), run("async", 0.9, .01).seed(1),
@@ -127,6 +139,10 @@ class VerdictTest {
 
     assertThat(verdict.answers().get(1))
         .endsWith("slower), async led, but the time limit stopped sync too early to tell.");
+    assertThat(verdict.table().rows().stream().flatMap(row -> row.cells().stream()))
+        .filteredOn(ResultTable.Cell::best)
+        .extracting(ResultTable.Cell::text)
+        .containsExactly("1 s");
   }
 
   @Test
