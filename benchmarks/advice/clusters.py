@@ -21,6 +21,7 @@ SPARK = Path(pyspark.__file__).parent
 DRIVER = Path(__file__).with_name("driver.py")
 MASTERS = {"local": "local[2]", "local-cluster": "local-cluster[2,1,2048]"}
 TIMEOUT_SECONDS = 3600
+SECONDS_PER_COMMAND = 900
 
 
 @dataclass(frozen=True)
@@ -29,7 +30,7 @@ class Cluster:
 
     submit: list[str]
 
-    def run(self, arguments: list[str], log: Path) -> float:
+    def run(self, arguments: list[str], log: Path, timeout: float = TIMEOUT_SECONDS) -> float:
         """Returns the wall-clock seconds of one spark-submit."""
         environment = {
             **os.environ,
@@ -42,7 +43,7 @@ class Cluster:
         start = time.monotonic()
         with log.open("w") as output:
             command = [*self.submit, *arguments]
-            subprocess.run(command, env=environment, stdout=output, stderr=output, check=True, timeout=TIMEOUT_SECONDS)
+            subprocess.run(command, env=environment, stdout=output, stderr=output, check=True, timeout=timeout)
         return time.monotonic() - start
 
     def triptych(self, arguments: list[str], log: Path) -> float:
@@ -52,7 +53,8 @@ class Cluster:
         """Runs the unfinished commands in one driver, so that later ones find compiled code."""
         left = [[*words, "--out", str(out)] for out, words in unfinished(steps).items()]
         if left:
-            self.run(["--driver-memory", "6g", "--jars", str(JAR), str(DRIVER), json.dumps(left)], log)
+            arguments = ["--driver-memory", "6g", "--jars", str(JAR), str(DRIVER), json.dumps(left)]
+            self.run(arguments, log, max(TIMEOUT_SECONDS, SECONDS_PER_COMMAND * len(left)))
 
 
 def unfinished(steps: dict[Path, list[str]]) -> dict[Path, list[str]]:

@@ -81,28 +81,30 @@ def _contests(out: Path, cells: Iterable[tuple[str, str]], kind: object) -> Iter
         yield problem, condition, next(iter(file["verdict"]["contests"]), {"entries": [], "first": []}), file
 
 
-def _cell(contest: Any, file: Any, mode: str) -> str:
+def _cells(contest: Any, file: Any, mode: str) -> tuple[str, str]:
+    """Returns the seconds until the level, and the bytes between executors."""
     entry = next((each for each in contest["entries"] if each["label"] == mode), None)
     if entry is None:
-        return "no finished run"
+        return "no run", ""
     if "seconds" not in entry:
-        return f"not in {file['runs'][entry['run']]['trainSeconds']:.2g} s"
+        return f"over {file['runs'][entry['run']]['trainSeconds']:.0f}", ""
     seconds = f"{entry['seconds']:#.2g}".rstrip(".") if entry["seconds"] < 10 else f"{entry['seconds']:.0f}"
     table = file["verdict"]["table"]
     cells = next(row["cells"] for row in table["rows"] if row["label"] == mode)
-    return f"{seconds} s, {cells[table['columns'].index('Between executors')]['text']}"
+    return seconds, cells[table["columns"].index("Between executors")]["text"]
 
 
 def table(out: Path, problems: list[str]) -> bool:
     """Prints the table of docs/internals/benchmarks.md; a dagger marks a ranking that the budget left unsettled."""
     _compare(out, problems)
-    print("| Model | Condition | " + " | ".join(MODES) + " | Winner |")
-    print("|---" * (len(MODES) + 3) + "|")
+    names = " | ".join(MODES)
+    print(f"| Model | Condition | Winner | Seconds: {names} | Sent: {names} |")
+    print("|---" * (2 * len(MODES) + 3) + "|")
     for problem, condition, contest, file in _contests(out, product(problems, CONDITIONS), SEED):
-        cells = [problem if condition == FAST else "", condition, *(_cell(contest, file, mode) for mode in MODES)]
+        seconds, sent = zip(*(_cells(contest, file, mode) for mode in MODES))
         is_settled = len(contest["entries"]) == len(MODES) and all(each["settled"] for each in contest["entries"])
         winner = (" or ".join(contest["first"]) or "none") + ("" if is_settled else " †")
-        print("| " + " | ".join([*cells, winner]) + " |")
+        print("| " + " | ".join([problem if condition == FAST else "", condition, winner, *seconds, *sent]) + " |")
     return True
 
 

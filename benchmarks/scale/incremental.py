@@ -60,7 +60,8 @@ def prepare(options: argparse.Namespace, cache: Path) -> Days:
 
 
 def _scorer(model: Any, day: Path) -> Callable[[], Any]:
-    return lambda: np.concatenate([x @ model.coefficients.toArray() + model.intercept for x, _ in workloads.read(day)])
+    weights, intercept = model.coefficients.toArray(), model.intercept
+    return lambda: np.concatenate([x @ weights + intercept for x, _ in workloads.read(day)])
 
 
 def learner(spark: Any, days: Days, mode: str, half_life: float | None) -> Iterator[Step]:
