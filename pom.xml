@@ -100,9 +100,10 @@
          The initial sizes avoid full collections while Spark starts, and bytecode verification would add a tenth to that start.
          Drills and child JVMs still verify. -->
     <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
-    <!-- Tests that take long (clusters of processes, kill -9, large data, thousands of seeds) are tagged "drill". -->
+    <!-- Tests that take long (clusters of processes, kill -9, large data, thousands of seeds) are tagged "drill".
+         Those that only take several seconds are tagged "slow". -->
     <test.groups/>
-    <test.excludedGroups>drill</test.excludedGroups>
+    <test.excludedGroups>drill,slow</test.excludedGroups>
     <test.settings/>
     <!-- A JVM of short tests keeps little more than one core busy, so two run side by side. -->
     <forkCount>2</forkCount>
@@ -564,11 +565,18 @@
   </build>
 
   <profiles>
-    <!-- mvn -B verify -Pdrills runs the drills, and only them. -->
+    <!-- Adds the slow tests to the default ones, in the same JVMs. -->
+    <profile>
+      <id>slow</id>
+      <properties>
+        <test.excludedGroups>drill</test.excludedGroups>
+      </properties>
+    </profile>
+    <!-- Runs all tests that the default build leaves out, and only those. -->
     <profile>
       <id>drills</id>
       <properties>
-        <test.groups>drill</test.groups>
+        <test.groups>drill,slow</test.groups>
         <test.excludedGroups/>
         <test.jit>--add-modules jdk.incubator.vector</test.jit>
         <!-- Drills start clusters and use fixed ports. -->

@@ -51,6 +51,7 @@ class CalibrationIT {
   private int numCommands;
 
   @Test
+  @Tag("slow")
   void costsFromTwoWorkersPredictEightWithAStraggler() throws IOException {
     Calibration found = calibrate(simulate(PLANTED, DATA + STEPS + " --workers 2 --epochs 2"), 2);
     String other = DATA + STEPS + " --workers 8 --epochs 2 --slow-worker 1:3x --no-control";

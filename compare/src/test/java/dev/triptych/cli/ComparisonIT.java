@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,6 +29,7 @@ class ComparisonIT {
   @TempDir Path folder;
 
   @Test
+  @Tag("slow")
   void itsTablesHoldWhatRunsJsonHoldsAndTheSessionLivesOn() throws IOException {
     SparkSession spark = SparkSessions.local2();
     Comparison done =
@@ -61,6 +63,7 @@ class ComparisonIT {
   }
 
   @Test
+  @Tag("slow")
   void theRankingHasTheTimesAndTheWinnersOfTheVerdict() {
     Comparison done =
         Comparison.run(

@@ -67,6 +67,7 @@ class InteractionLogIT {
   }
 
   @Test
+  @Tag("slow")
   void savedInteractionsOfTheFirstVersionGiveLists() throws IOException {
     CommandLineRun run =
         succeed("recommend --model " + FIXTURE + " --top 1 --users ann,nobody --out @top.csv");

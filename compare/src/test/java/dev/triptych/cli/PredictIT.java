@@ -41,6 +41,7 @@ class PredictIT {
   private final SplittableRandom random = new SplittableRandom(1);
 
   @Test
+  @Tag("slow")
   void weightsTrainedWithScalingApplyToRawRows() throws IOException {
     String data =
         write(

@@ -139,6 +139,7 @@ class RaceIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("slow")
   void trainingStopsAtAMetric(String mode) {
     Run run = runs("train --target auc=0.6 --mode " + mode + CLICKS).runs().get(0);
 

@@ -98,6 +98,7 @@ class RawFeaturesIT {
     "offsets,async,1940.4202531985688",
     "offsets,gossip,1235.889700433731"
   })
+  @Tag("slow")
   void aReleasedCheckpointResumesInItsOwnVariables(String name, String mode, double expected)
       throws IOException {
     JsonNode run =
@@ -162,6 +163,7 @@ class RawFeaturesIT {
   }
 
   @Test
+  @Tag("slow")
   void centeredWideDataKeepsSparseGradients() throws IOException {
     Path data = wideTable(20_000);
     double optimum = objective(train(data, "sync", "--lambda=0.05", "--no-weights"));

@@ -31,6 +31,7 @@ class ResultFolderIT {
   @TempDir Path folder;
 
   @Test
+  @Tag("slow")
   void reportAndModelsGoToAHadoopUrl() {
     String[] out = {
       "--out",

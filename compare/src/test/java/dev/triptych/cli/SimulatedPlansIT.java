@@ -139,6 +139,7 @@ class SimulatedPlansIT {
   }
 
   @Test
+  @Tag("slow")
   void replicasTakeOverTheRowsOfAStraggler() throws IOException {
     Costs usual = Measurement.USUAL;
     Costs slowCores =

@@ -39,6 +39,7 @@ class StragglerIT {
    */
   @ParameterizedTest
   @CsvSource({"async", "gossip --gossip-algorithm ad-psgd"})
+  @Tag("slow")
   void aSimulatedStragglerLeavesNoBiasUnlessItsRowsArePinned(String mode) throws IOException {
     String command =
         "simulate --no-calibrate --no-control --workers 2 --partition by-label --epochs 6 --batch 32 "

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -171,6 +172,7 @@ class GeneratorsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1_000, 1_000_000, 100_000_000})
+  @Tag("slow")
   void frequenciesFollowZipfsLawFromAThousandFeaturesToAHundredMillion(int numFeatures) {
     // One field. Ranks r in [a, 10a) have the share Σ r^-1.1 / Σ_all, each a binomial count.
     int n = 100_000;

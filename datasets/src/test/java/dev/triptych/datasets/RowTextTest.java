@@ -34,6 +34,7 @@ class RowTextTest {
         "interactions,features=9,classes=1",
         "heterogeneous,features=300"
       })
+  @Tag("slow")
   void whatIsWrittenIsReadBackExactly(String text) throws IOException {
     SyntheticSpec spec = SyntheticSpec.parse(SyntheticSpec.PREFIX + text);
     ExampleGenerator generator = spec.generator();

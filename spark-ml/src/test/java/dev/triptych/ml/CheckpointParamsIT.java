@@ -50,6 +50,7 @@ class CheckpointParamsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("slow")
   void credentialsOfTheDatasetsSessionReachTheCheckpointDirectory(String mode) {
     SparkSession session = DATA.sparkSession().newSession();
     KeyedFileSystem.SETTINGS.forEach(session.conf()::set);

@@ -23,6 +23,7 @@ import org.apache.spark.ml.param.Params;
 import org.apache.spark.ml.util.DefaultParamsWritable;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -46,6 +47,7 @@ class EstimatorsIT {
 
   @ParameterizedTest
   @MethodSource("estimators")
+  @Tag("slow")
   void aModelObeysTheParamsOfItsEstimator(Predictor<?, ?, ?> estimator) {
     PredictionModel<?, ?> model = (PredictionModel<?, ?>) estimator.fit(DATA);
     assertThat(model.uid()).isEqualTo(estimator.uid());

@@ -80,6 +80,7 @@ class FittedModelPersistenceIT {
   }
 
   @Test
+  @Tag("slow")
   void aGridOverOurOwnParamsKeepsOurEstimator() throws IOException {
     TrainValidationSplit search =
         new TrainValidationSplit()

@@ -43,6 +43,7 @@ class HeldOutQualityIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("slow")
   void regParamKeepsTheInteractionsOfAFactorizationMachine(String mode) {
     FMClassificationModel model =
         new FMClassifier()
@@ -84,6 +85,7 @@ class HeldOutQualityIT {
   }
 
   @Test
+  @Tag("slow")
   void aDefaultFactorizationMachineDoesNotMemorizeRareFeatures() {
     Clicks.Taste taste = (user, item) -> 1.5 * (Math.sin(user) + Math.cos(item));
     Dataset<Row> rows = Clicks.of(3000, 300, 1, taste);
@@ -148,6 +150,7 @@ class HeldOutQualityIT {
   /** The true model has AUC 0.84. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
+  @Tag("slow")
   void fifteenPositivesAreAllTrainedOn(long seed) {
     Dataset<Row> rows = rarePositives(1500, seed);
     List<Row> test = rarePositives(10_000, 0).collectAsList();

@@ -99,6 +99,7 @@ class IncrementalLearnerIT {
   }
 
   @Test
+  @Tag("slow")
   void aBadBatchGetsOneLineAndChangesNothing() throws IOException {
     IncrementalLearner<LogisticRegressionModel> learner = learner();
     learner.update(batch(1), 1);
@@ -214,6 +215,7 @@ class IncrementalLearnerIT {
   }
 
   @Test
+  @Tag("slow")
   void aStreamLearnsEachFileOnce() throws Exception {
     for (int file = 0; file < 3; file++) {
       batch(file).write().mode("append").parquet(folder + "/in");

@@ -56,6 +56,7 @@ class IncrementalQualityIT {
   /** The quadratic is exact for least squares, however correlated the features are. */
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("slow")
   void ridgeRegressionEqualsMllibsFitOfAllRows(String mode) {
     Dataset<Row> all = Frames.walks(600, 8, 1);
     LinearRegressionModel expected =
@@ -207,6 +208,7 @@ class IncrementalQualityIT {
   }
 
   @Test
+  @Tag("slow")
   void aHalfLifeFollowsDrift() {
     IncrementalLearner<LogisticRegressionModel> fading =
         new LogisticRegression().setRegParam(0.001).incremental(folder + "/a").setHalfLife(0.5);

@@ -25,6 +25,7 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.RowFactory;
 import org.apache.spark.sql.types.StructType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,6 +43,7 @@ class InitialModelIT {
   /** A copy reports the initial model's loss before its first update. */
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("slow")
   void classifiersStartAtTheLossOfTheInitialModel(String mode) {
     FMClassifier machine = new FMClassifier().setFactorSize(2).setMaxIter(10).setSeed(1);
     var first = machine.fit(CLASSES);
@@ -94,6 +96,7 @@ class InitialModelIT {
   }
 
   @Test
+  @Tag("slow")
   void networkWithoutHiddenLayersPassesItsStartToMllib() {
     var first = network(6, 2).setMaxIter(5).fit(CLASSES);
 
@@ -104,6 +107,7 @@ class InitialModelIT {
 
   /** Most users and some items have no rating, so the others get new numbers. */
   @Test
+  @Tag("slow")
   void ratingsKeepTheirPredictionsThroughBothForms() {
     Dataset<Row> some = RATINGS.where("user % 3 = 1 AND item > 4");
     ALS stochastic = brief(als(), "async").setStepSize(1e-9);
@@ -118,6 +122,7 @@ class InitialModelIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("slow")
   void newUsersAreFittedToTheKnownItems(String mode) {
     ALSModel first = als().setRegParam(0.01).setMaxIter(6).fit(RATINGS.where("user < 70"));
     ALS als = brief(als().setRegParam(0.01), mode);

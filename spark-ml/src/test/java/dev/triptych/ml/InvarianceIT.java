@@ -82,6 +82,7 @@ class InvarianceIT {
 
   @ParameterizedTest
   @EnumSource(names = {"LOGISTIC", "LINEAR", "FM_REGRESSOR"})
+  @Tag("slow")
   void unitsAndOffsetsDoNotMatter(Kind kind) {
     checkUnits(kind, 1);
   }
@@ -168,6 +169,7 @@ class InvarianceIT {
 
   @ParameterizedTest
   @CsvSource({"async,1e6", "gossip,1e-6"})
+  @Tag("slow")
   void alsFitsNegativeIdsAndRatingsInAnyUnit(String mode, double unit) {
     Dataset<Row> ratings =
         SparkSessions.local2()

@@ -16,6 +16,7 @@ import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.functions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What is wrong is told as MLlib tells it, and odd data sets give what they give there. */
@@ -23,6 +24,7 @@ class MllibWordsIT {
   private static final Dataset<Row> DATA = Frames.classes(60, 2, 8).cache();
 
   @Test
+  @Tag("slow")
   void wrongColumnsLabelsAndWeightsAreToldAlike() {
     assertSameFailure(lr -> lr.setFeaturesCol("nothing"), DATA);
     assertSameFailure(lr -> lr.setFeaturesCol("label"), DATA);
@@ -84,6 +86,7 @@ class MllibWordsIT {
   }
 
   @Test
+  @Tag("slow")
   void featuresThatAreAlwaysZeroGiveWhatMllibGives() {
     Dataset<Row> zeros =
         new VectorSlicer()

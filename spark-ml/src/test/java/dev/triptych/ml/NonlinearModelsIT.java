@@ -105,6 +105,7 @@ class NonlinearModelsIT {
   }
 
   @Test
+  @Tag("slow")
   void aNetworkLearnsWhatMllibsLearns() {
     MultilayerPerceptronClassificationModel mllib =
         new org.apache.spark.ml.classification.MultilayerPerceptronClassifier()

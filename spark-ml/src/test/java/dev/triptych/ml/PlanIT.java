@@ -83,6 +83,7 @@ class PlanIT {
   }
 
   @Test
+  @Tag("slow")
   void thePlanTheLogAndTheTraceShowThatLbfgsFinishesAnAsyncFit() {
     Dataset<Row> rows = text(1500);
     LogisticRegression estimator = new LogisticRegression().setMode("async").setRegParam(0.01);

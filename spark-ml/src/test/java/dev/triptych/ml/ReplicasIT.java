@@ -52,6 +52,7 @@ class ReplicasIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("slow")
   void fourReplicasPredictAsWellAsTwoWorkers(String mode) {
     Dataset<Row> rows = rows(20_000);
 

@@ -92,6 +92,7 @@ class ShardedFitIT {
 
   @ParameterizedTest
   @CsvSource({"2, 5, true, 0, 2", "3, 5, false, 0, 3", "2, 100, true, 0.5, 2"})
+  @Tag("slow")
   void theIterationsAreThoseOfTheDriver(
       int numClasses, int numRare, boolean standardizes, double l1, int numWorkers) {
 

@@ -92,6 +92,7 @@ class StochasticDefaultsIT {
   }
 
   @Test
+  @Tag("slow")
   void tolEndsARunUnlessEpochsAreSet() {
     Dataset<Row> rows = Frames.halves(10_000, 1);
     for (String mode : List.of("async", "gossip")) {

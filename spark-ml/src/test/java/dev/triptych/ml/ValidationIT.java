@@ -66,6 +66,7 @@ class ValidationIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"tree", "all-reduce", "reduce-scatter", "model", "async", "gossip"})
+  @Tag("slow")
   void theModelHasTheBestValidatedWeights(String way) {
     LogisticRegressionModel model = estimator(way).setRefinement(false).fit(DATA);
     TrainingRun run = run(model);

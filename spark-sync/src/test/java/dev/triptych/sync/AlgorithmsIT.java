@@ -35,6 +35,7 @@ import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -86,6 +87,7 @@ class AlgorithmsIT {
   }
 
   @Test
+  @Tag("slow")
   void svrgReachesTheOptimumWithTheStepSizeAtWhichSgdStopsAtItsNoise() {
     RunSettings run = settings(40, 10, 0.5, new Sgd());
     SyncSettings plain = new SyncSettings(run, Algorithm.SGD).with(Aggregation.ALL_REDUCE);

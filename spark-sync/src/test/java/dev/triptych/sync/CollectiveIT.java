@@ -32,6 +32,7 @@ import java.util.SplittableRandom;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,6 +54,7 @@ class CollectiveIT {
     "ALL_REDUCE,adagrad,8",
     "ALL_REDUCE,adam,0",
   })
+  @Tag("slow")
   void weightsAndTraceAreThoseOfTreeBitForBit(Aggregation aggregation, String name, int batch) {
     Optimizer optimizer = Optimizers.byName(name).orElseThrow();
     SyncSettings tree = settings(optimizer, batch, 0.1, null, Duration.ofSeconds(30));

@@ -50,6 +50,7 @@ import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerTaskStart;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -92,6 +93,7 @@ class ModelParallelIT {
 
   @ParameterizedTest
   @MethodSource("models")
+  @Tag("slow")
   void everyModelGetsTheDataParallelWeights(String name) {
     Model model = model(name, true);
     assertSameSteps(new Objective(model, 0.01), settings(Algorithm.LBFGS, "sgd", 8));
@@ -139,6 +141,7 @@ class ModelParallelIT {
   }
 
   @Test
+  @Tag("slow")
   void batchesAndPassesSpanTheBlocksOfLargeWorkers() {
     TrainingData data = load(rows(LabelKind.BINARY, 530_000, 5, 1), 2);
     RunSettings run = run(2, "sgd", 1.2).with(new Steps(50_000, StepSize.constant(1), new Sgd()));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -36,6 +37,7 @@ class JavaProcessIT {
   }
 
   @Test
+  @Tag("slow")
   void waitsAreBoundedAndShowTheOutput() {
     try (JavaProcess process = sample("hello", "stay")) {
       process.awaitOutput(Pattern.compile("said hello"), LONG);

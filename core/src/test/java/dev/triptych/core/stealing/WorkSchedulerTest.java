@@ -23,6 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -148,6 +149,7 @@ class WorkSchedulerTest {
 
   @ParameterizedTest
   @CsvSource({"2,1,2", "2,1,20", "2,12,5", "4,1,5", "4,12,20", "16,1,5", "16,12,20"})
+  @Tag("slow")
   void everyRowCountsAboutOncePerEpochDespiteAStraggler(
       int numWorkers, int numBlocks, double factor) {
     Run fixed = new Run(numWorkers, numBlocks).train((worker, epoch) -> worker == 1 ? factor : 1);

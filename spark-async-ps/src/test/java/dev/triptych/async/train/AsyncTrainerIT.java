@@ -146,6 +146,7 @@ class AsyncTrainerIT {
   }
 
   @Test
+  @Tag("slow")
   void sparsePushesAreChosenForManyFeaturesAndReachTheSameOptimum() {
     List<ExampleBlock> blocks = Problems.sparseLogistic(3, 400, 5000, 10);
     Objective objective = new Objective(new LinearModel(new LogisticLoss(), 5000, true), 1e-3);

@@ -53,6 +53,7 @@ class CheckpointIT {
   }
 
   @Test
+  @Tag("slow")
   void aRunThatFailedGoesOnAndEndsWithTheSameBits(@TempDir Path folder) throws Exception {
     assertThatThrownBy(
             () ->

@@ -20,6 +20,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.testing.SparkSessions;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -31,6 +32,7 @@ class TrafficIT {
       new Objective(new LinearModel(new LogisticLoss(), 5000, true), 1e-3);
 
   @Test
+  @Tag("slow")
   void everyFormatSavesBytesAndStaysNearTheObjectiveOfThePlainOne() {
     // bsp: every run sees the same mini-batches in the same order
     TrainingRun plain = train(Traffic.plain(), new AdaGrad());
@@ -102,6 +104,7 @@ class TrafficIT {
   }
 
   @Test
+  @Tag("slow")
   void coalescedPushesSaveBytesWithEveryOtherWayToSendLess() {
     RunSettings run = Problems.settings(3, 12, 8, 0.5, new AdaGrad());
     for (Traffic traffic : List.of(Traffic.plain(), Traffic.plain().withValues(ValueFormat.INT8))) {

@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.spark.SparkConf;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -178,6 +179,7 @@ class RingAllReduceIT {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void valuesAreReadableOnTheWireOnlyWithoutEncryption(Protection protection, @TempDir Path folder)
       throws Exception {
     List<RingAllReduce> ring = open(protection.conf(folder), WAIT, 1, 1);

@@ -32,6 +32,7 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,6 +72,7 @@ class DataLoaderIT {
   }
 
   @Test
+  @Tag("slow")
   void theShuffleDependsOnTheSeedButNotOnHowTheInputWasSplit() throws IOException {
     // 3 MB in one task, in several, in one packed file that cannot be split, and in three files.
     List<String> lines = numberedLines(150_000);
@@ -227,6 +229,7 @@ class DataLoaderIT {
   }
 
   @Test
+  @Tag("slow")
   void whatSparkCanReadIsReadInTheSameWay() throws IOException {
     Dataset<Row> table = spark.sql("SELECT 1 label, 3 x, 4.5 y UNION ALL SELECT 0, 5, 0");
     table.createOrReplaceTempView("made");
@@ -329,6 +332,7 @@ class DataLoaderIT {
   }
 
   @Test
+  @Tag("slow")
   void aBadLineIsNamedInPlainPackedAndLaterFiles() throws IOException {
     List<String> lines = numberedLines(120_000);
     lines.set(110_000, "5 3:1 3:1");
@@ -379,6 +383,7 @@ class DataLoaderIT {
   }
 
   @Test
+  @Tag("slow")
   void unusableDataIsRefusedInOneLine() throws IOException {
     assertRefused(dir.resolve("nowhere"), binary(1), "/nowhere: no such file or folder");
     assertRefused(write("empty", List.of()), binary(1), ": no examples (empty)");

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,12 +57,14 @@ class FileDialectsIT {
 
   @ParameterizedTest
   @MethodSource("dialects")
+  @Tag("slow")
   void theContentDecidesHowAFileIsRead(String text) throws IOException {
     assertThat(rows(files.write("rows 1.data", text))).isEqualTo(ROWS);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-16", "x-UTF-16LE-BOM", "windows-1252"})
+  @Tag("slow")
   void detectsTheEncodingAndLineBreaksInFields(String encoding) throws IOException {
     Path file =
         Files.writeString(

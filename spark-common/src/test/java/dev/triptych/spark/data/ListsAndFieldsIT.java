@@ -14,6 +14,7 @@ import dev.triptych.spark.table.InputSchema;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,6 +62,7 @@ class ListsAndFieldsIT {
         "~\"['t%d', 't%d']\"~:['t%d']:TAGS",
         "t%d|u%d:t%d|v:ONE_HOT"
       })
+  @Tag("slow")
   void listsInTextHaveVaryingLengths(String two, String one, FeatureColumn.Kind kind)
       throws IOException {
     Path file =

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class OccurringStatisticsIT {
@@ -37,6 +38,7 @@ class OccurringStatisticsIT {
   }
 
   @Test
+  @Tag("slow")
   void statisticsMergedByRangeEqualThoseOfAllRows() {
     List<ExampleBlock> blocks =
         IntStream.range(0, 4).mapToObj(OccurringStatisticsIT::block).toList();

@@ -14,6 +14,7 @@ import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.storage.StorageLevel;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ class SerializersIT {
   @TempDir Path dir;
 
   @Test
+  @Tag("slow")
   void blocksOfEveryLayoutSurviveStorageShuffleAndLoading() throws Exception {
     String kryo = "org.apache.spark.serializer.KryoSerializer";
     try (SparkSession spark = SparkSessions.local2(Map.of("spark.serializer", kryo))) {

@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -45,6 +46,7 @@ class StreamedDataIT {
    */
   @ParameterizedTest
   @ValueSource(strings = {"iid", "by-label"})
+  @Tag("slow")
   void workersWithSeveralBlocksKeepTheReleasedRowOrder(String distribution) {
     JavaSparkContext spark = SparkSessions.local2Context();
     JavaRDD<ExampleBlock> input =

@@ -14,6 +14,7 @@ import java.util.List;
 import org.apache.commons.io.FileUtils;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +53,7 @@ class TableFoldersIT {
     "Hudi, .hoodie/hoodie.properties, 2024/01, t, --packages",
     "Hudi, .hoodie/hoodie.properties, 2024/01, t/*/*, table:NAME"
   })
+  @Tag("slow")
   void aTableOrAPartOfItIsRefusedWithTheWayOut(
       String format, String marker, String data, String path, String wayOut) throws IOException {
     InputFolder files = new InputFolder(folder);
@@ -91,6 +93,7 @@ class TableFoldersIT {
   }
 
   @Test
+  @Tag("slow")
   void otherMetadataAndTextFilesBesideATableAreNoObstacle() throws IOException {
     InputFolder files = new InputFolder(folder);
     files.write("plain/metadata/notes.json", "{}");

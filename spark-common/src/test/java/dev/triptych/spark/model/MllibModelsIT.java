@@ -26,6 +26,7 @@ import org.apache.spark.ml.regression.FMRegressionModel;
 import org.apache.spark.ml.util.MLWritable;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,6 +66,7 @@ class MllibModelsIT {
   }
 
   @Test
+  @Tag("slow")
   void aNetworkPredictsTheSameClasses() throws Exception {
     MultilayerPerceptron model = new MultilayerPerceptron(FEATURES, 5, 4, 3);
     double[] weights = weights(model);
@@ -73,6 +75,7 @@ class MllibModelsIT {
   }
 
   @Test
+  @Tag("slow")
   void ratingsArePredictedByAlsToSinglePrecision() throws Exception {
     SparkSession spark = SparkSessions.local2();
     int[] users = {3, 17, 40};

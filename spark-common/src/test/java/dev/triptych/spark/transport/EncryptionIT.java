@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.apache.spark.SparkConf;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,7 @@ class EncryptionIT {
 
   @ParameterizedTest
   @EnumSource(names = {"AES_CTR", "AES_GCM"})
+  @Tag("slow")
   void pipelinedCallsAndUploadsOfAnySizeArriveUnchanged(Protection protection, @TempDir Path folder)
       throws Exception {
     SparkConf conf = protection.conf(folder);

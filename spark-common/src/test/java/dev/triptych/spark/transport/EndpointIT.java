@@ -348,6 +348,7 @@ class EndpointIT {
   }
 
   @Test
+  @Tag("slow")
   void withTlsCallsWorkAndWithoutItTheyAreRefused(@TempDir Path folder) throws Exception {
     SparkConf tls = withTls(plain(), folder);
     Endpoint server = open("server", ECHO, tls);

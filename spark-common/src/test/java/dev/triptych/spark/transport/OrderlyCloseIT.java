@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.spark.SparkConf;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ class OrderlyCloseIT {
 
   @ParameterizedTest
   @EnumSource(names = {"NONE", "AES_CTR", "TLS"})
+  @Tag("slow")
   void eitherSideMayCloseWhileCallsAreInFlight(Protection protection, @TempDir Path folder)
       throws Exception {
     SparkConf conf = protection.conf(folder);

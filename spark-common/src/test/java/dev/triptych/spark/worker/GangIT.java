@@ -25,6 +25,7 @@ import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,7 @@ class GangIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"FIFO", "FAIR"})
+  @Tag("slow")
   void concurrentGangsNeverHoldEachOthersSlots(String mode) throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(4);
     try (SparkSession session = SparkSessions.local2(Map.of("spark.scheduler.mode", mode));

@@ -55,6 +55,7 @@ class WatchedJobIT {
   }
 
   @Test
+  @Tag("slow")
   void aJobThatStandsStillIsCancelledAndNamed() throws Exception {
     // Until its task has started the job makes progress.
     LongSupplier progress = () -> STARTED.isEmpty() ? System.nanoTime() : 0;

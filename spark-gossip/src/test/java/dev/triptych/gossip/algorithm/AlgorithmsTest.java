@@ -16,6 +16,7 @@ import dev.triptych.gossip.topology.TopologyFile;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -113,6 +114,7 @@ class AlgorithmsTest {
   /** CHECKS 6. The first rounds still remember the start. */
   @ParameterizedTest
   @ValueSource(strings = {"ring", "exponential", "complete"})
+  @Tag("slow")
   void noiseOfTheMeanShrinksWithTheNumberOfNodesWhateverTheGraph(String graph) {
     int rounds = 100_000;
     SplittableRandom random = new SplittableRandom(20261123);

@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.spark.SparkConf;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -51,6 +52,7 @@ class PairExchangeIT {
   }
 
   @Test
+  @Tag("slow")
   void noAverageIsHalfDoneWhenConnectionsBreak() throws Exception {
     Task here = open(false, 0, 1);
     Task there = open(false, 2, 3);

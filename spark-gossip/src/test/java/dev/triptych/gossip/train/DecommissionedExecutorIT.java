@@ -99,6 +99,7 @@ class DecommissionedExecutorIT {
   }
 
   @Test
+  @Tag("slow")
   void aTaskLostAfterItsLastRoundIsRecorded() {
     JavaRDD<ExampleBlock> blocks =
         SparkSessions.local2Context()

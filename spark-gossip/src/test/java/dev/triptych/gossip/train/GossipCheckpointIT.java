@@ -40,6 +40,7 @@ class GossipCheckpointIT {
       new Objective(new LinearModel(new DyingLoss(), FEATURES, true), 1e-3);
 
   @Test
+  @Tag("slow")
   void aRunGoesOnFromItsCheckpointAndEndsWithTheSameBits(@TempDir Path folder) {
     assertGoesOn(folder, List.of("gradient-tracking"));
   }

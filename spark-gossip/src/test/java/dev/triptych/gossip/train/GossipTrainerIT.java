@@ -38,6 +38,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.spark.SparkContext;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerTaskEnd;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -191,6 +192,7 @@ class GossipTrainerIT {
   }
 
   @Test
+  @Tag("slow")
   void targetStopsTheRunAndSegmentsDoNotChangeTheWeights() {
     List<ExampleBlock> blocks = GeneratedData.logistic(4, 60, FEATURES, SEED);
     Objective objective = logistic(FEATURES);

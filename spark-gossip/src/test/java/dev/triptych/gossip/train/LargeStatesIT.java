@@ -18,6 +18,7 @@ import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.apache.spark.storage.BlockId;
 import org.apache.spark.storage.RDDBlockId;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +36,7 @@ class LargeStatesIT {
   private final int firstRdd = spark.sc().newRddId();
 
   @Test
+  @Tag("slow")
   void resultsAndBroadcastsDoNotGrowWithTheNodes(@TempDir Path folder) throws TimeoutException {
     WideProblem problem = new WideProblem(24, 90_000, 2);
     AtomicLong results = new AtomicLong();
@@ -69,6 +71,7 @@ class LargeStatesIT {
 
   @ParameterizedTest
   @CsvSource({"shared, 4", "driver-only, 0"})
+  @Tag("slow")
   void checkpointsResumeToIdenticalWeights(String name, int partsInTasks, @TempDir Path folder) {
     spark.hadoopConfiguration().set("fs.observed.impl", ObservedFileSystem.class.getName());
     ObservedFileSystem.TASK_WRITES.set(0);

@@ -34,6 +34,7 @@ import dev.triptych.testing.SparkSessions;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,6 +98,7 @@ class PairTrainerIT {
   }
 
   @Test
+  @Tag("slow")
   void aTargetEndsTheRunBetweenSegmentsAndStatesGoOn() {
     List<ExampleBlock> blocks = GeneratedData.logistic(4, 60, FEATURES, SEED);
     Adam adam = new Adam(0.9, 0.999);

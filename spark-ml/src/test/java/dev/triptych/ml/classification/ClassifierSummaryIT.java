@@ -16,6 +16,7 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +41,7 @@ class ClassifierSummaryIT {
   }
 
   @Test
+  @Tag("slow")
   void metricsIgnoreRowsAppendedAfterTheFit() {
     Dataset<Row> table = SPARK.table("clicks");
     var mllib =

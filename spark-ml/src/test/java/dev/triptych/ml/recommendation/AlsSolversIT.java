@@ -12,6 +12,7 @@ import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.functions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -70,6 +71,7 @@ class AlsSolversIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("slow")
   void implicitFeedbackPrefersTheItemsOfSimilarUsers(String mode) {
     Dataset<Row> pairs =
         SparkSessions.local2()
@@ -100,6 +102,7 @@ class AlsSolversIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"async", "gossip"})
+  @Tag("slow")
   void factorsBeyondTheRankOfTheDataAreDropped(String mode) {
     ALSModel model =
         new ALS()
@@ -155,6 +158,7 @@ class AlsSolversIT {
   }
 
   @Test
+  @Tag("slow")
   void markedRatingsChooseTheResultButAreNotTrainedOn() {
     Dataset<Row> rows =
         ratings(0, 4000)
@@ -184,6 +188,7 @@ class AlsSolversIT {
     "gossip, 30, 9, 1e-5",
     "sync, 1, 1, 0"
   })
+  @Tag("slow")
   void nearlyConstantRatingsOfFewUsersArePredicted(
       String mode, int numUsers, int numItems, double spread) {
     Dataset<Row> rows =
@@ -201,6 +206,7 @@ class AlsSolversIT {
   /** A user has as many ratings as factors, and an item twice as many. */
   @ParameterizedTest
   @CsvSource({"sync, 0, false", "sync, 1e-10, false", "sync, 0, true", "gossip, 0, false"})
+  @Tag("slow")
   void factorsThatExplodeWithoutAPenaltyAreRefused(
       String mode, double regParam, boolean isNonnegative) {
     ALS als = new ALS("uid").setMode(mode).setNonnegative(isNonnegative).setRegParam(regParam);
@@ -226,6 +232,7 @@ class AlsSolversIT {
   }
 
   @Test
+  @Tag("slow")
   void enoughRatingsNeedNoPenaltyWhateverAnInitialModelPredictsForOthers() {
     ALS als = new ALS().setRank(2).setRegParam(0).setMaxIter(5).setSeed(1);
     ALSModel model = als.fit(ratings(0, 6000));

@@ -92,6 +92,7 @@ class GeneralizedLinearRegressionIT {
 
   /** With consistency bsp nothing depends on who is first. */
   @Test
+  @Tag("slow")
   void everyModeComesNearTheOptimum() {
     GeneralizedLinearRegression estimator =
         new GeneralizedLinearRegression()

@@ -19,6 +19,7 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,6 +49,7 @@ class ColumnKindsIT {
   }
 
   @Test
+  @Tag("slow")
   void everySpellingAndPlainSparkGiveTheSamePredictions() throws IOException {
     Path iso =
         tables.write(
@@ -116,6 +118,7 @@ class ColumnKindsIT {
   }
 
   @Test
+  @Tag("slow")
   void textAndDatesAreOptionalInPredictions() throws IOException {
     InputSchema schema =
         tables.fit(

@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.List;
 import org.apache.spark.sql.Encoders;
 import org.apache.spark.sql.Row;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class DateSpellingIT {
@@ -62,6 +63,7 @@ class DateSpellingIT {
   }
 
   @Test
+  @Tag("slow")
   void aPipelineWithoutAnOrderRefusesADateThatNeedsOne() {
     assertThatThrownBy(
             () ->

@@ -19,6 +19,7 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,6 +83,7 @@ class TimeZonesIT {
 
   /** PySpark makes instants of pandas' local times, in a zone that depends on its settings. */
   @Test
+  @Tag("slow")
   void localNanosecondsAreServedOnlyAsLocalTimes() throws IOException {
     Path file = nanoseconds(false);
 
@@ -95,6 +97,7 @@ class TimeZonesIT {
 
   @ParameterizedTest
   @CsvSource({"' EST', ' EST'", "'', Z"})
+  @Tag("slow")
   void zoneNamesAndPartialOffsetsAreServedOnlyAsText(String firstZone, String secondZone)
       throws IOException {
     Path file = csv(firstZone, secondZone);
@@ -110,6 +113,7 @@ class TimeZonesIT {
   }
 
   @Test
+  @Tag("slow")
   void aNumberIsNoDateButMayBeMissing() throws IOException {
     InputSchema schema = tables.fit(csv("", ""));
 
@@ -120,6 +124,7 @@ class TimeZonesIT {
   }
 
   @Test
+  @Tag("slow")
   void predictWarnsOfInstantsForAModelOfLocalTimes() throws IOException {
     InputSchema schema = tables.fit(csv("", ""));
 
