@@ -1,4 +1,4 @@
-"""Runs the measurements behind docs/internals/benchmarks.md, which take about seven hours in all."""
+"""Runs the measurements behind docs/internals/benchmarks.md, which take about ten hours on two 2 GHz cores."""
 
 from __future__ import annotations
 
