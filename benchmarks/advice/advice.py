@@ -68,7 +68,7 @@ def stability(repeats: int, out: Path) -> bool:
     passed, results = True, []
     for repeat in range(1, repeats + 1):
         folder = out / f"default-{repeat}"
-        if not folder.exists():
+        if not (folder / "seconds").exists():
             command = [str(clusters.HOME / "bin" / "triptych"), "compare", "--out", str(folder)]
             start = time.monotonic()
             subprocess.run(command, capture_output=True, check=True, timeout=600)

@@ -57,9 +57,15 @@ class Cluster:
             self.run(arguments, log, max(TIMEOUT_SECONDS, SECONDS_PER_COMMAND * len(left)))
 
 
+def is_finished(out: Path) -> bool:
+    """An interrupted comparison also leaves a runs.json, with the runs that it had finished."""
+    file = out / "runs.json"
+    return file.exists() and json.loads(file.read_text()).get("protocol", {}).get("ending") != "interrupted"
+
+
 def unfinished(steps: dict[Path, list[str]]) -> dict[Path, list[str]]:
     """Returns the commands whose output folder has no result yet."""
-    return {out: words for out, words in steps.items() if not (out / "runs.json").exists()}
+    return {out: words for out, words in steps.items() if not is_finished(out)}
 
 
 @contextmanager

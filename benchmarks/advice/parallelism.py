@@ -32,10 +32,6 @@ def load(folder: Path) -> Any:
     return json.loads((folder / "runs.json").read_text())
 
 
-def is_done(folder: Path) -> bool:
-    return (folder / "runs.json").exists()
-
-
 def options(features: int) -> list[str]:
     return ["--data", f"synthetic:clicklog,rows={ROWS},features={features},nonzeros=50,test=0", "--workers", "4"]
 
@@ -78,7 +74,7 @@ def cell(runs: list[Any], target: float) -> str:
 
 def train_with_small_driver(out: Path) -> None:
     folder = out / "small-driver"
-    if not is_done(folder):
+    if not clusters.is_finished(folder):
         command = ["train", *options(100_000_000), "--parallelism", "model", "--out", str(folder)]
         with clusters.start("local-cluster") as cluster:
             small = clusters.Cluster([*cluster.submit, "--driver-memory", "512m"])
