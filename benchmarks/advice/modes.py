@@ -94,17 +94,24 @@ def _cells(contest: Any, file: Any, mode: str) -> tuple[str, str]:
     return seconds, cells[table["columns"].index("Between executors")]["text"]
 
 
+def _winner(contest: Any) -> str:
+    """A dagger marks a ranking that the budget left unsettled."""
+    if len(contest["entries"]) < len(MODES) or not contest["first"]:
+        return "none †"
+    names = "tie" if len(contest["first"]) == len(MODES) else " or ".join(contest["first"])
+    return names + ("" if all(each["settled"] for each in contest["entries"]) else " †")
+
+
 def table(out: Path, problems: list[str]) -> bool:
-    """Prints the table of docs/internals/benchmarks.md; a dagger marks a ranking that the budget left unsettled."""
+    """Prints the table of docs/internals/benchmarks.md."""
     _compare(out, problems)
     names = " | ".join(MODES)
     print(f"| Model | Condition | Winner | Seconds: {names} | Sent: {names} |")
     print("|---" * (2 * len(MODES) + 3) + "|")
     for problem, condition, contest, file in _contests(out, product(problems, CONDITIONS), SEED):
         seconds, sent = zip(*(_cells(contest, file, mode) for mode in MODES))
-        is_settled = len(contest["entries"]) == len(MODES) and all(each["settled"] for each in contest["entries"])
-        winner = (" or ".join(contest["first"]) or "none") + ("" if is_settled else " †")
-        print("| " + " | ".join([problem if condition == FAST else "", condition, winner, *seconds, *sent]) + " |")
+        cells = [problem if condition == FAST else "", condition, _winner(contest), *seconds, *sent]
+        print("| " + " | ".join(cells) + " |")
     return True
 
 
