@@ -269,6 +269,7 @@ public final class Comparison {
    * there was a {@code straggler}, {@code mode} (its label in the report), {@code optimizer}, the
    * median {@code seconds} and {@code passes} until the level (null if it was not reached), whether
    * it is the {@code fastest} or ties with it, and {@code conditions}, which describes the workers.
+   * No mode is the fastest if the time limit stopped another too early to tell.
    */
   public Dataset<Row> ranking() {
     List<Row> rows = new ArrayList<>();
@@ -283,7 +284,7 @@ public final class Comparison {
                 entry.method(),
                 entry.seconds(),
                 entry.passes(),
-                contest.first().contains(entry.label()),
+                contest.winners(runs).contains(entry.label()),
                 contest.workers()));
       }
     }

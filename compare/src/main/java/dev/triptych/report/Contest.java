@@ -187,6 +187,11 @@ public record Contest(
     return entry.ratio != null ? entry.ratio : entry.spent.total() / fastest.orNever();
   }
 
+  /** Returns {@link #first}, or nothing if the time limit stopped a mode that might have won. */
+  public List<String> winners(RunsFile file) {
+    return Doubt.stoppedEarly(file, this).isEmpty() ? first : List.of();
+  }
+
   int numContenders() {
     return (int) entries.stream().filter(Entry::contends).count();
   }

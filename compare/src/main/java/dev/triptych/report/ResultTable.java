@@ -78,8 +78,7 @@ public record ResultTable(String caption, List<String> columns, List<Row> rows) 
     Map<List<String>, Entry> controls = new LinkedHashMap<>();
     for (Contest contest : contests) {
       String question = hasQuestions ? Objects.requireNonNull(contest.question()).title() : "";
-      boolean hasWinner =
-          contest.numContenders() > 1 && Doubt.stoppedEarly(file, contest).isEmpty();
+      List<String> winners = contest.numContenders() > 1 ? contest.winners(file) : List.of();
       for (Entry entry : contest.entries()) {
         List<String> key = List.of(question, entry.label());
         List<Cell> cells =
@@ -92,7 +91,7 @@ public record ResultTable(String caption, List<String> columns, List<Row> rows) 
                             entry.label(),
                             new ArrayList<>(Collections.nCopies(columns.size(), NONE))))
                 .cells;
-        boolean isBest = hasWinner && contest.first().contains(entry.label());
+        boolean isBest = winners.contains(entry.label());
         if (cells.get(0).equals(NONE)) {
           cells.set(0, plain(entry.method()));
         }
