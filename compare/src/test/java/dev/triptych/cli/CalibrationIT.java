@@ -97,6 +97,7 @@ class CalibrationIT {
   }
 
   @Test
+  @Tag("slow")
   void theCalibrationOfAnotherProblemIsIgnored() throws IOException {
     String other = DATA + "0" + STEPS + " --modes gossip --workers 2 --epochs 0.2";
 

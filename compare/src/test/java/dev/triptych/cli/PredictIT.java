@@ -277,6 +277,7 @@ class PredictIT {
   }
 
   @Test
+  @Tag("slow")
   void warnsOfAGuessedLabelAndOfAMissingIntercept() throws IOException {
     String data =
         write(

@@ -123,6 +123,7 @@ class RawFeaturesIT {
   }
 
   @Test
+  @Tag("slow")
   void aStandardizedRunResumesToTheSameResult() throws IOException {
     Path saved = folder.resolve("checkpoints");
     JsonNode whole =
@@ -192,6 +193,7 @@ class RawFeaturesIT {
   }
 
   @Test
+  @Tag("slow")
   void trainWarnsOfAShortRunAndCompareDoesNot() throws IOException {
     try (LoggedWarnings warnings = new LoggedWarnings(ExperimentRunner.class)) {
       CommandLineRun comparison =

@@ -79,6 +79,7 @@ class SimulationIT {
 
   @ParameterizedTest
   @ValueSource(ints = {8, 64, 256})
+  @Tag("slow")
   void oneWorkerTenTimesSlowerHoldsUpThoseThatWait(int n) {
     RunSettings slow = settings(n, 100, Stragglers.of(0, false, Map.of(n - 1, 10.0), 0));
     assertThat(rate(sync(ONE_SECOND, slow, Aggregation.TREE))).isCloseTo(n / 10.0, within(1e-6));

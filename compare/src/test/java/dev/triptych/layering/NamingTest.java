@@ -17,9 +17,11 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What things are called, and what every package and every test must say about itself. */
+@Tag("slow")
 class NamingTest {
   /** The tests of all modules that have been compiled; Maven compiles them before this one. */
   private static final JavaClasses TESTS = new ClassFileImporter().importPaths(testClassFolders());

@@ -42,6 +42,7 @@ class FittedModelPersistenceIT {
   @TempDir Path folder;
 
   @Test
+  @Tag("slow")
   void oneVsRestKeepsOurClassifierOnlyUntilItIsFitted() throws IOException {
     OneVsRest estimator = new OneVsRest().setClassifier(logistic);
     estimator.save(path("unfitted"));

@@ -21,6 +21,7 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.RowFactory;
 import org.apache.spark.sql.types.StructType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -49,6 +50,7 @@ class HardProblemsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"async", "gossip"})
+  @Tag("slow")
   void heavyTailedWeightsReachTheOptimumWithoutRefinement(String mode) {
     SeededTable table = new SeededTable(Labels.TWO_CLASSES, 1000, 5, 2);
     Random random = new Random(2);
@@ -62,6 +64,7 @@ class HardProblemsIT {
 
   @ParameterizedTest
   @CsvSource({"1e9,0", "1e-9,0", "1e9,1"})
+  @Tag("slow")
   void lbfgsOnUnconditionedDataIgnoresTheLabelUnit(double unit, double l1Share) {
     SeededTable table = new SeededTable(Labels.NUMBERS, 200, 3, 3);
     LinearRegression estimator =
@@ -74,6 +77,7 @@ class HardProblemsIT {
   }
 
   @Test
+  @Tag("slow")
   void onlyRunsThatStopFarFromAStationaryPointWarn() {
     SeededTable table = new SeededTable(Labels.TWO_CLASSES, 300, 3, 4);
     table.changeFeature(0, 5, 403);

@@ -111,6 +111,7 @@ class HeldOutQualityIT {
   }
 
   @Test
+  @Tag("slow")
   void aModelOfNoiseIsAConstantAndSaysSo() {
     Dataset<Row> rows = Clicks.of(2000, 300, 1, (user, item) -> -1);
     double share = rows.where("label = 1").count() / 2000.0;
@@ -210,6 +211,7 @@ class HeldOutQualityIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"async", "gossip"})
+  @Tag("slow")
   void predictedAndObservedTotalsAgree(String mode) {
     Random random = new Random(7);
     List<Row> rows = new ArrayList<>();

@@ -85,6 +85,7 @@ class IncrementalLearnerIT {
   }
 
   @Test
+  @Tag("slow")
   void eachIdCountsOnceInAnyOrder() {
     learner().update(batch(1), 1);
     learner().update(batch(3), 3);
@@ -262,6 +263,7 @@ class IncrementalLearnerIT {
   }
 
   @Test
+  @Tag("slow")
   void aProgramMaySkipTheFirstBatchesOfItsStream() throws Exception {
     batch(0).write().mode("append").parquet(folder + "/in");
     batch(1).write().mode("append").parquet(folder + "/in");

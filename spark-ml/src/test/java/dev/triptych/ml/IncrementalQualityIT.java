@@ -81,6 +81,7 @@ class IncrementalQualityIT {
   }
 
   @Test
+  @Tag("slow")
   void theLassoHasTheZerosOfAFitOfAllRows() {
     Dataset<Row> all = Frames.walks(600, 8, 2);
     double[] expected =
@@ -151,6 +152,7 @@ class IncrementalQualityIT {
   }
 
   @Test
+  @Tag("slow")
   void aTinyFirstBatchOfOneClassDoesNoLastingHarm() {
     Dataset<Row> all = Frames.halves(1200, 1);
     Dataset<Row> test = Frames.halves(2000, 2);
@@ -165,6 +167,7 @@ class IncrementalQualityIT {
   }
 
   @Test
+  @Tag("slow")
   void softmaxPredictsLikeAFitOfAllRows() {
     Dataset<Row> all = Frames.classes(1500, 4, 1);
     Dataset<Row> test = Frames.classes(2000, 4, 2);
@@ -257,6 +260,7 @@ class IncrementalQualityIT {
   }
 
   @Test
+  @Tag("slow")
   void aFactorizationMachineLearnsAProductOfUncenteredColumns() {
     Random random = new Random(1);
     Dataset<Row> all =

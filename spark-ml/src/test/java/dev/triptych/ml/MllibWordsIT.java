@@ -78,6 +78,7 @@ class MllibWordsIT {
   }
 
   @Test
+  @Tag("slow")
   void constantLabelsGiveWhatMllibGives() {
     Dataset<Row> ones = DATA.withColumn("label", functions.lit(1.0));
     assertSameConstant(new LogisticRegression("uid"), ones);

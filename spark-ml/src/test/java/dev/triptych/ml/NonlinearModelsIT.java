@@ -76,6 +76,7 @@ class NonlinearModelsIT {
 
   /** One feature has no product, which leaves ridge regression: one minimum. */
   @Test
+  @Tag("slow")
   void thePenaltyOfAnFmRegressorWeighsAsMuchAsMllibs() {
     double mllib =
         new org.apache.spark.ml.regression.FMRegressor()

@@ -122,6 +122,7 @@ class PlanIT {
   }
 
   @Test
+  @Tag("slow")
   void ftrlFitsAnIntercept() {
     Dataset<Row> rows = Frames.halves(2000, 3);
     LogisticRegressionModel exact = new LogisticRegression().fit(rows);
@@ -135,6 +136,7 @@ class PlanIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("slow")
   void preparationTakesAtMostThreeJobsAndLeavesNoCache(String mode) throws TimeoutException {
     SparkContext spark = SparkSessions.local2().sparkContext();
     Dataset<Row> heavyRows =

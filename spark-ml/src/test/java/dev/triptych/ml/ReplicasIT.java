@@ -171,6 +171,7 @@ class ReplicasIT {
   }
 
   @Test
+  @Tag("slow")
   void settingsOfWorkersKeepTheirMeaning() {
     FMClassifier machine = PairwiseClicks.machine("gossip").setNumReplicas(3);
     Dataset<Row> rows = rows(1000);

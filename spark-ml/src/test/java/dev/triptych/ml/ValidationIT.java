@@ -84,6 +84,7 @@ class ValidationIT {
   }
 
   @Test
+  @Tag("slow")
   void aRefinementThatOverfitsIsDiscarded() {
     LogisticRegressionModel model = estimator("gossip").fit(DATA);
     Dataset<Row> trace = RunSummary.of(model.summary()).trace();
@@ -137,6 +138,7 @@ class ValidationIT {
   }
 
   @Test
+  @Tag("slow")
   void validationRowsTakeNoPartInAFitByMllib() {
     Dataset<Row> rows =
         Frames.numbers(100, 1, 1)

@@ -216,6 +216,7 @@ class ModelParallelIT {
   }
 
   @Test
+  @Tag("slow")
   void aKilledTaskMakesTheRunStartAgain() {
     Objective objective = new Objective(model("logistic", true), 0.01);
     SyncSettings settings =

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,6 +17,7 @@ class TopItemsTest {
   /** Small whole factors make every score exact, and many of them equal. */
   @ParameterizedTest
   @CsvSource({"1, 1, 5", "3, 700, 10", "17, 2000, 10", "8, 600, 1000"})
+  @Tag("slow")
   void listsEqualASortOfAllScores(int rank, int numItems, int length) {
     SplittableRandom random = new SplittableRandom(rank);
     float[][] items = new float[numItems][];

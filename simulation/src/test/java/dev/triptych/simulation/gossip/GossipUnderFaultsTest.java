@@ -17,6 +17,7 @@ import dev.triptych.simulation.Faults;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -157,6 +158,7 @@ class GossipUnderFaultsTest {
   }
 
   @Test
+  @Tag("slow")
   void aPathThatLosesItsMiddleForGoodStopsWithTheReason() {
     for (long seed = 0; seed < seeds(100); seed++) {
       SplittableRandom random = new SplittableRandom(seed);

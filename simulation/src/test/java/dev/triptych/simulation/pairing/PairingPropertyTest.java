@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,6 +37,7 @@ class PairingPropertyTest {
   }
 
   @Test
+  @Tag("slow")
   void tenThousandRoundsWithRandomDelaysNeverDeadlockAndKeepTheSum() {
     for (long seed = 1; seed <= seeds(50); seed++) {
       SplittableRandom random = new SplittableRandom(seed);

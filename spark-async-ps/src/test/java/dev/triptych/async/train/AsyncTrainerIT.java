@@ -61,6 +61,7 @@ class AsyncTrainerIT {
   }
 
   @Test
+  @Tag("slow")
   void workersLeaveADecommissioningExecutorAndEveryGradientCountsOnce() {
     JavaSparkContext spark = SparkSessions.local2Context();
     List<ExampleBlock> blocks = Problems.logistic(2, 40);
@@ -215,6 +216,7 @@ class AsyncTrainerIT {
   }
 
   @Test
+  @Tag("slow")
   void aRunThatStandsStillFailsAndNamesTheWorkerItWaitsFor() {
     List<ExampleBlock> blocks = new ArrayList<>(Problems.logistic(3, 20));
     double[] stuck = new double[20];

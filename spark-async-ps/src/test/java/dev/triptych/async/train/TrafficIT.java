@@ -51,6 +51,7 @@ class TrafficIT {
   }
 
   @Test
+  @Tag("slow")
   void theKktFilterSavesBytesWithFtrlAndIsRefusedWithoutAnL1Threshold() {
     Optimizer ftrl = new Ftrl(1, 1, 0);
     TrainingRun plain = train(Traffic.plain(), ftrl);
@@ -66,6 +67,7 @@ class TrafficIT {
 
   /** H mini-batches in a row have the examples of one that is H times as large. */
   @Test
+  @Tag("slow")
   void coalescedPushesOfFourMiniBatchesAreThePushesOfOneFourTimesAsLargeBitForBit() {
     Objective dense =
         new Objective(new LinearModel(new LogisticLoss(), Problems.FEATURES, true), 1e-2);

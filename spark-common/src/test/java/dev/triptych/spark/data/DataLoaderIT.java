@@ -278,6 +278,7 @@ class DataLoaderIT {
   }
 
   @Test
+  @Tag("slow")
   void theLabelOfACsvIsTheColumnCalledLabelElseTheFirst() throws IOException {
     assertThat(rows(load(write("a.csv", List.of("a,Label,b", "7,1,2")), binary(1))))
         .containsExactly("1.0:[7.0, 2.0]");

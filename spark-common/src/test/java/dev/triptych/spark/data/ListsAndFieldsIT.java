@@ -29,6 +29,7 @@ class ListsAndFieldsIT {
   }
 
   @Test
+  @Tag("slow")
   void fieldsAndArraysOfTagsBecomeFeatures() throws IOException {
     Path training =
         files()

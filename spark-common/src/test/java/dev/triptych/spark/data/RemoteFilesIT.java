@@ -165,6 +165,7 @@ class RemoteFilesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"rows.csv.gz", "rows.csv.bz2"})
+  @Tag("slow")
   void compressedFilesAreReadCompletelyInAnySplits(String name) throws IOException {
     Path file = write(name, "1,5\n0,7\n".repeat(50), 10, "");
     SparkSession spark = SparkSessions.local2().newSession();

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,7 @@ class RowLimitIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"csv", "libsvm"})
+  @Tag("slow")
   void aSampleIsUniformAndSaysSo(String format) throws IOException {
     List<Double> sample = load(write(format, -1), 15_000, AMPLE);
 

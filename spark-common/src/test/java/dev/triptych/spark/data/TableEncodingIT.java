@@ -52,6 +52,7 @@ class TableEncodingIT {
   }
 
   @Test
+  @Tag("slow")
   void encodesTextAndImputesGapsWithTheTrainingMean() throws IOException {
     InputLoader loader = loader();
     TrainingData data =

@@ -52,6 +52,7 @@ class MllibModelsIT {
   }
 
   @Test
+  @Tag("slow")
   void factorizationMachinesPredictTheSameClassesAndNumbers() throws Exception {
     FactorizationMachine classes = new FactorizationMachine(new LogisticLoss(), FEATURES, 3, 0.1);
     double[] weights = weights(classes);

@@ -68,6 +68,7 @@ class WatchedJobIT {
   }
 
   @Test
+  @Tag("slow")
   void timeInTheQueueIsNoTimeout() throws Exception {
     FutureTask<Long> queued =
         new FutureTask<>(

@@ -105,6 +105,7 @@ class LargeStatesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"gradient-tracking", "ad-psgd"})
+  @Tag("slow")
   void lostStateIsReplacedByANeighborsWeights(String algorithm) {
     GossipSettings settings = new WideProblem(4, PROBLEM.numFeatures(), 2).settings(algorithm, 0.0);
     TrainingRun run = PROBLEM.train(spark, settings, () -> remove(storedBlocks().get(0)));

@@ -66,6 +66,7 @@ class AlsIT {
           film  | 2.5       | a whole number from -2147483648 to 2147483647
           film  | 3.0E9     | a whole number from -2147483648 to 2147483647
           """)
+  @Tag("slow")
   void aBadValueIsReportedWithItsColumn(String column, String value, String expected) {
     Dataset<Row> ratings =
         SparkSessions.local2()
@@ -81,6 +82,7 @@ class AlsIT {
   }
 
   @Test
+  @Tag("slow")
   void syncModeFitsBiasesWithinItsRankUnlessRegParamIsSet() {
     Dataset<Row> ratings =
         SparkSessions.local2()

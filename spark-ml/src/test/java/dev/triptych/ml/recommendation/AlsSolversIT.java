@@ -117,6 +117,7 @@ class AlsSolversIT {
   }
 
   @Test
+  @Tag("slow")
   void ratingsWithoutAPatternGiveTheirMean() {
     Dataset<Row> noise =
         ratings(0, 3000).withColumn("rating", functions.expr("float(hash(id, 4) / 1e9)"));
@@ -144,6 +145,7 @@ class AlsSolversIT {
 
   /** The marked ratings are the predictions of the second iteration, which is thus the best. */
   @Test
+  @Tag("slow")
   void syncModeReturnsTheIterationWithTheLowestValidationError() {
     Dataset<Row> rows = ratings(0, 1000).withColumn("isMarked", functions.lit(false));
     ALS als = new ALS().setRank(3).setRegParam(0.05).setMaxIter(2);
@@ -218,6 +220,7 @@ class AlsSolversIT {
   }
 
   @Test
+  @Tag("slow")
   void aWeakPenaltyOnlyWarnsSoThatASearchCanContinue() throws ClassNotFoundException {
     ALS als = new ALS("uid").setRegParam(4e-5).setRank(4).setMaxIter(20).setNumBlocks(1).setSeed(1);
 
@@ -244,6 +247,7 @@ class AlsSolversIT {
   }
 
   @Test
+  @Tag("slow")
   void aLargeCatalogIsTrainedWithSparseMessages() {
     Dataset<Row> rows =
         SparkSessions.local2()

@@ -129,6 +129,7 @@ class AlternatingRunIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("slow")
   void theTraceFallsToMllibsObjectiveOfTheModel(boolean isImplicit) {
     ALS als = new ALS().setRank(3).setRegParam(0.2).setMaxIter(3).setImplicitPrefs(isImplicit);
     ALSModel model = als.fit(ratings());

@@ -13,6 +13,7 @@ import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RecommenderIT {
@@ -45,6 +46,7 @@ class RecommenderIT {
   }
 
   @Test
+  @Tag("slow")
   void unknownUsersGetPopularItemsIfAnyWereSeen() {
     Dataset<Row> users = pairs("(1L, 0), (7L, 0), (7L, 1), (4294967297L, 0)");
 

@@ -137,6 +137,7 @@ class GeneralizedLinearRegressionIT {
           poisson  | weight | -2       | Weights MUST NOT be Negative or Infinity, but got -2.0
           poisson  | label  | -2       | column label: expected a label of at least 0, got -2.0
           """)
+  @Tag("slow")
   void aBadValueBesideOffsetsIsReportedAsGiven(
       String family, String column, String value, String message) {
     Dataset<Row> rows =

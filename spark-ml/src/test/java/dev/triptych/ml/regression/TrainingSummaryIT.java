@@ -18,6 +18,7 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.util.LongAccumulator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,6 +43,7 @@ class TrainingSummaryIT {
   }
 
   @Test
+  @Tag("slow")
   void metricsIgnoreRowsAppendedAfterTheFit() {
     DATA.write().option("path", folder.resolve("growing").toString()).saveAsTable("growing");
     try {
@@ -106,6 +108,7 @@ class TrainingSummaryIT {
   }
 
   @Test
+  @Tag("slow")
   void metricsHoldOnWideSparseData() {
     Dataset<Row> words =
         new HashingTF()
