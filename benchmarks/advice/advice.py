@@ -133,4 +133,7 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    status = main()
+    if status:
+        print("The benchmark ran to its end, but its results are outside its tolerance.")
+    sys.exit(status)
