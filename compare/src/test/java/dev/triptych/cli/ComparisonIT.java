@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The command {@code compare} on a session that is there already. */
 @Timeout(120)
+@Tag("slow")
 class ComparisonIT {
   private static final String DATA =
       "--data synthetic:clicklog,rows=2000,features=100,nonzeros=8,seed=9 --lambda 1e-3";
@@ -29,7 +30,6 @@ class ComparisonIT {
   @TempDir Path folder;
 
   @Test
-  @Tag("slow")
   void itsTablesHoldWhatRunsJsonHoldsAndTheSessionLivesOn() throws IOException {
     SparkSession spark = SparkSessions.local2();
     Comparison done =
@@ -63,7 +63,6 @@ class ComparisonIT {
   }
 
   @Test
-  @Tag("slow")
   void theRankingHasTheTimesAndTheWinnersOfTheVerdict() {
     Comparison done =
         Comparison.run(

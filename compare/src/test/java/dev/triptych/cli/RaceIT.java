@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real comparisons that run to a level. No assertion depends on a time. */
 @Timeout(180)
+@Tag("slow")
 class RaceIT {
   private static final String CLICKS =
       " --data synthetic:clicklog,rows=3000,features=300,nonzeros=10,test=1000 --lambda 1e-3";
@@ -139,7 +140,6 @@ class RaceIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("slow")
   void trainingStopsAtAMetric(String mode) {
     Run run = runs("train --target auc=0.6 --mode " + mode + CLICKS).runs().get(0);
 

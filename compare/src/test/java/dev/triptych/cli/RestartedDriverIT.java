@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One command line serves a run and its restart. bin/check-clusters kills a driver on YARN. */
 @Timeout(180)
+@Tag("slow")
 class RestartedDriverIT {
   private static final String[] TRAIN =
       ("train --master local[2] --data synthetic:clicklog,rows=400,features=30,nonzeros=4"

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The simulator runs the plans of a cluster: replicas, and servers in the executors. */
+@Tag("slow")
 class SimulatedPlansIT {
   private static final String CLICKS =
       " --data synthetic:clicklog,rows=4000,features=600,nonzeros=10,test=0 --no-control ";
@@ -139,7 +140,6 @@ class SimulatedPlansIT {
   }
 
   @Test
-  @Tag("slow")
   void replicasTakeOverTheRowsOfAStraggler() throws IOException {
     Costs usual = Measurement.USUAL;
     Costs slowCores =

@@ -10,10 +10,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The page of learners in a browser. */
+@Tag("slow")
 class LearnerReportIT {
   private static final String LABEL = "<i>a</i>";
   private static final String OPTION =

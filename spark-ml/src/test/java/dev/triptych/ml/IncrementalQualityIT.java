@@ -41,6 +41,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A learner's model beside a fit of all its batches. */
+@Tag("slow")
 class IncrementalQualityIT {
   @TempDir Path folder;
 
@@ -56,7 +57,6 @@ class IncrementalQualityIT {
   /** The quadratic is exact for least squares, however correlated the features are. */
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("slow")
   void ridgeRegressionEqualsMllibsFitOfAllRows(String mode) {
     Dataset<Row> all = Frames.walks(600, 8, 1);
     LinearRegressionModel expected =
@@ -81,7 +81,6 @@ class IncrementalQualityIT {
   }
 
   @Test
-  @Tag("slow")
   void theLassoHasTheZerosOfAFitOfAllRows() {
     Dataset<Row> all = Frames.walks(600, 8, 2);
     double[] expected =
@@ -152,7 +151,6 @@ class IncrementalQualityIT {
   }
 
   @Test
-  @Tag("slow")
   void aTinyFirstBatchOfOneClassDoesNoLastingHarm() {
     Dataset<Row> all = Frames.halves(1200, 1);
     Dataset<Row> test = Frames.halves(2000, 2);
@@ -167,7 +165,6 @@ class IncrementalQualityIT {
   }
 
   @Test
-  @Tag("slow")
   void softmaxPredictsLikeAFitOfAllRows() {
     Dataset<Row> all = Frames.classes(1500, 4, 1);
     Dataset<Row> test = Frames.classes(2000, 4, 2);
@@ -211,7 +208,6 @@ class IncrementalQualityIT {
   }
 
   @Test
-  @Tag("slow")
   void aHalfLifeFollowsDrift() {
     IncrementalLearner<LogisticRegressionModel> fading =
         new LogisticRegression().setRegParam(0.001).incremental(folder + "/a").setHalfLife(0.5);
@@ -260,7 +256,6 @@ class IncrementalQualityIT {
   }
 
   @Test
-  @Tag("slow")
   void aFactorizationMachineLearnsAProductOfUncenteredColumns() {
     Random random = new Random(1);
     Dataset<Row> all =

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Predictions do not depend on units, offsets, row order or partitioning. */
+@Tag("slow")
 class InvarianceIT {
   private static final List<String> MODES = List.of("sync", "async", "gossip");
   private static final int ROWS = 300;
@@ -82,7 +83,6 @@ class InvarianceIT {
 
   @ParameterizedTest
   @EnumSource(names = {"LOGISTIC", "LINEAR", "FM_REGRESSOR"})
-  @Tag("slow")
   void unitsAndOffsetsDoNotMatter(Kind kind) {
     checkUnits(kind, 1);
   }
@@ -169,7 +169,6 @@ class InvarianceIT {
 
   @ParameterizedTest
   @CsvSource({"async,1e6", "gossip,1e-6"})
-  @Tag("slow")
   void alsFitsNegativeIdsAndRatingsInAnyUnit(String mode, double unit) {
     Dataset<Row> ratings =
         SparkSessions.local2()

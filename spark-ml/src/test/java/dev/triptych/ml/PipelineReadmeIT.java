@@ -6,10 +6,12 @@ import java.nio.file.Path;
 import java.util.stream.Collectors;
 import org.apache.spark.ml.PipelineModel;
 import org.apache.spark.sql.Dataset;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The pipeline in the README, word for word. */
+@Tag("slow")
 class PipelineReadmeIT {
   private static final String MARK = "<!-- PipelineReadmeIT compiles and runs this block. -->";
 

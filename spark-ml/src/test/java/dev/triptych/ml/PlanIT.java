@@ -42,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class PlanIT {
   @TempDir Path folder;
 
@@ -83,7 +84,6 @@ class PlanIT {
   }
 
   @Test
-  @Tag("slow")
   void thePlanTheLogAndTheTraceShowThatLbfgsFinishesAnAsyncFit() {
     Dataset<Row> rows = text(1500);
     LogisticRegression estimator = new LogisticRegression().setMode("async").setRegParam(0.01);
@@ -122,7 +122,6 @@ class PlanIT {
   }
 
   @Test
-  @Tag("slow")
   void ftrlFitsAnIntercept() {
     Dataset<Row> rows = Frames.halves(2000, 3);
     LogisticRegressionModel exact = new LogisticRegression().fit(rows);
@@ -136,7 +135,6 @@ class PlanIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("slow")
   void preparationTakesAtMostThreeJobsAndLeavesNoCache(String mode) throws TimeoutException {
     SparkContext spark = SparkSessions.local2().sparkContext();
     Dataset<Row> heavyRows =

@@ -13,9 +13,11 @@ import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.util.LongAccumulator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import scala.jdk.javaapi.CollectionConverters;
 
+@Tag("slow")
 class SharedRowsIT {
   @Test
   void paramMapsReadTheRowsOncePerSetOfColumnsAndGiveTheModelsOfSeparateFits() {

@@ -26,6 +26,7 @@ import org.apache.spark.sql.types.StructType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class StochasticDefaultsIT {
   private static TrainingRun run(LogisticRegression estimator, Dataset<Row> rows) {
     return RunSummary.of(estimator.fit(rows).summary()).run();
@@ -92,7 +93,6 @@ class StochasticDefaultsIT {
   }
 
   @Test
-  @Tag("slow")
   void tolEndsARunUnlessEpochsAreSet() {
     Dataset<Row> rows = Frames.halves(10_000, 1);
     for (String mode : List.of("async", "gossip")) {

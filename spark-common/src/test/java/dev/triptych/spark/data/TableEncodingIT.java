@@ -41,6 +41,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
+@Tag("slow")
 class TableEncodingIT {
   private static final AtomicInteger NUM_READS = new AtomicInteger();
 
@@ -52,7 +53,6 @@ class TableEncodingIT {
   }
 
   @Test
-  @Tag("slow")
   void encodesTextAndImputesGapsWithTheTrainingMean() throws IOException {
     InputLoader loader = loader();
     TrainingData data =
@@ -77,7 +77,6 @@ class TableEncodingIT {
   }
 
   @Test
-  @Tag("slow")
   void optionsAssignRolesToNumberedColumns() throws IOException {
     InputLoader loader =
         loader(

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * connector on this class path; {@code bin/check-spark-versions} tests real tables.
  */
 @Timeout(120)
+@Tag("slow")
 class TableFoldersIT {
   @TempDir static Path parquet;
   @TempDir Path folder;
@@ -53,7 +54,6 @@ class TableFoldersIT {
     "Hudi, .hoodie/hoodie.properties, 2024/01, t, --packages",
     "Hudi, .hoodie/hoodie.properties, 2024/01, t/*/*, table:NAME"
   })
-  @Tag("slow")
   void aTableOrAPartOfItIsRefusedWithTheWayOut(
       String format, String marker, String data, String path, String wayOut) throws IOException {
     InputFolder files = new InputFolder(folder);
@@ -93,7 +93,6 @@ class TableFoldersIT {
   }
 
   @Test
-  @Tag("slow")
   void otherMetadataAndTextFilesBesideATableAreNoObstacle() throws IOException {
     InputFolder files = new InputFolder(folder);
     files.write("plain/metadata/notes.json", "{}");

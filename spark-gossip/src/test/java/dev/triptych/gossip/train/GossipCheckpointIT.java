@@ -34,13 +34,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A gossip run that saves itself, ends in the middle, and goes on in another run. */
 @Timeout(120)
+@Tag("slow")
 class GossipCheckpointIT {
   private static final int FEATURES = 5;
   private static final Objective OBJECTIVE =
       new Objective(new LinearModel(new DyingLoss(), FEATURES, true), 1e-3);
 
   @Test
-  @Tag("slow")
   void aRunGoesOnFromItsCheckpointAndEndsWithTheSameBits(@TempDir Path folder) {
     assertGoesOn(folder, List.of("gradient-tracking"));
   }

@@ -29,6 +29,7 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /** Runs whose node states stay in the block manager. */
 @Timeout(120)
+@Tag("slow")
 class LargeStatesIT {
   private static final WideProblem PROBLEM = WideProblem.FOUR_NODES;
 
@@ -36,7 +37,6 @@ class LargeStatesIT {
   private final int firstRdd = spark.sc().newRddId();
 
   @Test
-  @Tag("slow")
   void resultsAndBroadcastsDoNotGrowWithTheNodes(@TempDir Path folder) throws TimeoutException {
     WideProblem problem = new WideProblem(24, 90_000, 2);
     AtomicLong results = new AtomicLong();
@@ -71,7 +71,6 @@ class LargeStatesIT {
 
   @ParameterizedTest
   @CsvSource({"shared, 4", "driver-only, 0"})
-  @Tag("slow")
   void checkpointsResumeToIdenticalWeights(String name, int partsInTasks, @TempDir Path folder) {
     spark.hadoopConfiguration().set("fs.observed.impl", ObservedFileSystem.class.getName());
     ObservedFileSystem.TASK_WRITES.set(0);
@@ -105,7 +104,6 @@ class LargeStatesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"gradient-tracking", "ad-psgd"})
-  @Tag("slow")
   void lostStateIsReplacedByANeighborsWeights(String algorithm) {
     GossipSettings settings = new WideProblem(4, PROBLEM.numFeatures(), 2).settings(algorithm, 0.0);
     TrainingRun run = PROBLEM.train(spark, settings, () -> remove(storedBlocks().get(0)));

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The trace and the checkpoints of alternating least squares. */
+@Tag("slow")
 class AlternatingRunIT {
   @TempDir Path folder;
 
@@ -129,7 +130,6 @@ class AlternatingRunIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("slow")
   void theTraceFallsToMllibsObjectiveOfTheModel(boolean isImplicit) {
     ALS als = new ALS().setRank(3).setRegParam(0.2).setMaxIter(3).setImplicitPrefs(isImplicit);
     ALSModel model = als.fit(ratings());

@@ -16,6 +16,7 @@ import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class RecommenderIT {
   private final SparkSession spark = SparkSessions.local2();
 
@@ -46,7 +47,6 @@ class RecommenderIT {
   }
 
   @Test
-  @Tag("slow")
   void unknownUsersGetPopularItemsIfAnyWereSeen() {
     Dataset<Row> users = pairs("(1L, 0), (7L, 0), (7L, 1), (4294967297L, 0)");
 

@@ -102,6 +102,7 @@ class LeastSquaresIT {
   }
 
   @Test
+  @Tag("slow")
   void aTweedieModelWithOffsetsAndWeightsIsMllibs() {
     assertAgreesWithMllib(
         new GeneralizedLinearRegression()

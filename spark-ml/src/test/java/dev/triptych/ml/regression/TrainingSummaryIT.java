@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The metrics that MLlib computes during a linear regression's fit describe the training rows. */
+@Tag("slow")
 class TrainingSummaryIT {
   private static final SparkSession SPARK = SparkSessions.local2();
   private static final Dataset<Row> DATA = Frames.numbers(300, 5, 2);
@@ -43,7 +44,6 @@ class TrainingSummaryIT {
   }
 
   @Test
-  @Tag("slow")
   void metricsIgnoreRowsAppendedAfterTheFit() {
     DATA.write().option("path", folder.resolve("growing").toString()).saveAsTable("growing");
     try {
@@ -108,7 +108,6 @@ class TrainingSummaryIT {
   }
 
   @Test
-  @Tag("slow")
   void metricsHoldOnWideSparseData() {
     Dataset<Row> words =
         new HashingTF()

@@ -12,6 +12,7 @@ import org.apache.spark.sql.Row;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class DateSpellingIT {
   /** Each cell with its instant when the day comes first; empty if it is no date. */
   private static final List<String[]> CASES =
@@ -63,7 +64,6 @@ class DateSpellingIT {
   }
 
   @Test
-  @Tag("slow")
   void aPipelineWithoutAnOrderRefusesADateThatNeedsOne() {
     assertThatThrownBy(
             () ->

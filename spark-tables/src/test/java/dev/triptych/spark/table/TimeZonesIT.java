@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * 10:00 of one day, so their only feature is the hour, and they predict it plus one.
  */
 @Timeout(120)
+@Tag("slow")
 class TimeZonesIT {
   private static final String COMPLAINT =
       "column at: expected the times as written, in text or timestamp_ntz, got";
@@ -83,7 +84,6 @@ class TimeZonesIT {
 
   /** PySpark makes instants of pandas' local times, in a zone that depends on its settings. */
   @Test
-  @Tag("slow")
   void localNanosecondsAreServedOnlyAsLocalTimes() throws IOException {
     Path file = nanoseconds(false);
 
@@ -97,7 +97,6 @@ class TimeZonesIT {
 
   @ParameterizedTest
   @CsvSource({"' EST', ' EST'", "'', Z"})
-  @Tag("slow")
   void zoneNamesAndPartialOffsetsAreServedOnlyAsText(String firstZone, String secondZone)
       throws IOException {
     Path file = csv(firstZone, secondZone);
@@ -113,7 +112,6 @@ class TimeZonesIT {
   }
 
   @Test
-  @Tag("slow")
   void aNumberIsNoDateButMayBeMissing() throws IOException {
     InputSchema schema = tables.fit(csv("", ""));
 
@@ -124,7 +122,6 @@ class TimeZonesIT {
   }
 
   @Test
-  @Tag("slow")
   void predictWarnsOfInstantsForAModelOfLocalTimes() throws IOException {
     InputSchema schema = tables.fit(csv("", ""));
 
