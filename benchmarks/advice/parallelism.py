@@ -19,11 +19,11 @@ SUBOPTIMALITY = 1e-3
 REQUIRED_SPEEDUP = 3
 MODEL_PARALLEL = "model-parallel"
 MODES = [MODEL_PARALLEL, "all-reduce", "async", "tree"]
-# Modes that send the widest model whole take minutes, so they run once. Gossip does not finish in that time.
+# Modes that send the widest model whole take minutes, so they run once.
 WIDEST_COMPARISONS = [
     "--modes sync,async --parallelism model --seeds 5",
-    "--modes sync --aggregation all-reduce --seeds 1 --budget 200s",
-    "--modes sync --aggregation tree --seeds 1 --budget 120s",
+    "--modes sync --aggregation all-reduce --seeds 1 --budget 6m",
+    "--modes sync --aggregation tree --seeds 1 --budget 6m",
 ]
 OTHER_COMPARISONS = ["--modes sync,async --parallelism data,model --aggregation all-reduce --seeds 3"]
 
@@ -86,8 +86,10 @@ def train_with_small_driver(out: Path) -> None:
 def benchmark(out: Path) -> bool:
     """Prints the seconds to the target. Returns whether model parallelism wins clearly on the widest data."""
     goals = targets(out)
+    # Runs with a common optimizer would otherwise enter the medians of each mode's defaults.
+    defaults = ["--no-control", "--best-effort-only"]
     steps = {
-        out / f"compare-{d}-{k}": ["compare", *options(d), "--target", str(goals[d]), "--no-control", *words.split()]
+        out / f"compare-{d}-{k}": ["compare", *options(d), "--target", str(goals[d]), *defaults, *words.split()]
         for d in FEATURES
         for k, words in enumerate(WIDEST_COMPARISONS if d == WIDEST else OTHER_COMPARISONS)
     }
