@@ -14,16 +14,19 @@ case ${1-} in
 esac
 oldest=4.0.0
 [[ $# -gt 0 ]] || set -- "$oldest" "$(sed -n 's:.*<spark.version>\(.*\)</spark.version>.*:\1:p' pom.xml)"
+last=${!#}
 jar=compare/target/triptych.jar
 program=system-tests/spark-versions/check-spark-versions.py
 unset SPARK_HOME PYSPARK_PYTHON PYSPARK_DRIVER_PYTHON
+# pip compiles nothing below, so without a bytecode cache every process would compile pandas and PySpark.
+unset PYTHONDONTWRITEBYTECODE
 export SPARK_LOCAL_IP=127.0.0.1 JAVA_TOOL_OPTIONS="${JAVA_TOOL_OPTIONS:-} -XX:TieredStopAtLevel=1 -Xss4m" # compiles less: half the time; the stack that Spark's own tests have
 
 # part NAME COMMAND: one program of this Spark's.
 part() {
   local name=$1 start=$SECONDS status=0 outcome=failed
   shift
-  PATH="$PWD/$spark/bin:$PATH" timeout 1200 "$@" >"$log" 2>&1 || status=$?
+  PATH="$PWD/$spark/bin:$PATH" timeout 1800 "$@" >"$log" 2>&1 || status=$?
   if ((status != 0)); then
     ((status != 124)) || outcome="timed out after $((SECONDS - start)) s"
     grep -v ' INFO ' "$log" | tail -n 30 >&2
@@ -58,6 +61,37 @@ own_tests() {
   echo "check-spark-versions: Spark $version: its own tests: passed in $((SECONDS - start)) s ($(grep "^Tests: succeeded" "$log"))"
 }
 
+install_spark() {
+  [[ -x $spark/bin/pip ]] || python3 -m venv "$spark"
+  "$spark/bin/python3" -m pip install --no-compile "pyspark[ml,connect]==$version" "pandas<3" pytest
+}
+
+our_tests() {
+  part "the jar's references" java --add-modules jdk.incubator.vector -cp "$(echo "$spark"/lib/python*/site-packages/pyspark/jars)/*:$jar" \
+    system-tests/spark-versions/Linkage.java "$jar"
+  # The notebook and MLflow on the last Spark only; without these packages their tests are skipped.
+  [[ $version != "$last" ]] || "$spark/bin/python3" -m pip install --no-compile mlflow-skinny nbclient ipykernel matplotlib >>"$log" 2>&1 || true
+  out=$spark/out
+  rm -rf "$out"
+  [[ $version != 4.0.* || -n $split ]] || part "Delta and Iceberg tables" system-tests/spark-versions/check-table-formats.sh "$jar" "$out/tables"
+  if [[ -z $split$connect || $version != "$last" ]]; then
+    part "the three modes on a cluster, with servers in its executors" spark-submit --master "local-cluster[2,1,1024]" --class dev.triptych.cli.Triptych "$jar" \
+      compare --data synthetic:clicklog,rows=2000,features=200 --epochs 2 --deployment executors --shards 2 --out "$out/report"
+    part "training on a raw table" spark-submit --master "local[2]" --class dev.triptych.cli.Triptych "$jar" \
+      train --data docs/examples/churn.csv --label-column churned --intercept --holdout 0.2 --out "$out/churn"
+    part "predicting" spark-submit --master "local[2]" --class dev.triptych.cli.Triptych "$jar" \
+      predict --model "$out/churn" --data docs/examples/churn.csv --out "$out/scores.csv"
+    part "all estimators" spark-submit --master "local[2]" \
+      --packages "$packages" --conf spark.jars.ivySettings=target/ivysettings.xml --conf spark.jars.ivy="$PWD/$out/ivy" \
+      --conf spark.plugins=dev.triptych.async.plugin.TriptychPlugin "$program" fit "$out"
+    part "saved models without our jar" spark-submit --master "local[2]" "$program" load "$out"
+    [[ -z $split ]] || return 0
+  fi
+  [[ $connect ]] || part "the Python package" pytest -q python/tests
+  # Over Spark Connect on the last Spark only: it is the same Python.
+  [[ $version != "$last" || $split ]] || part "the Python package over Spark Connect" env SPARK_REMOTE="local[2]" pytest -q python/tests
+}
+
 mkdir -p target/spark-versions
 if [[ $own ]]; then
   if ! mvn -B -q -f system-tests/spark-versions/pom.xml -Dspark.version="$oldest" -DoutputDirectory="$PWD/target/spark-versions/tests" \
@@ -73,47 +107,31 @@ elif [[ -z $connect ]]; then
   mvn -B -q -Pquick -Dmaven.install.skip -pl compare -am deploy -DaltDeploymentRepository="local::file:$repository"
   echo "<ivysettings><settings defaultResolver='folder'/><resolvers><ibiblio name='folder' m2compatible='true' root='file:$repository'/></resolvers></ivysettings>" >target/ivysettings.xml
 fi
-side_by_side=()
+# One version keeps little more than one core busy, so the versions are installed and tested in parallel.
+[[ -z $connect ]] || set -- "$last"
+installations=() side_by_side=() failed=
 for version in "$@"; do
-  [[ -z $connect || $version == "${!#}" ]] || continue
+  spark=target/spark-versions/$version
+  install_spark >"$spark.log" 2>&1 &
+  installations+=("$version:$!")
+done
+for installation in "${installations[@]}"; do
+  version=${installation%:*}
   spark=target/spark-versions/$version
   log=$spark.log
-  if ! { [[ -x $spark/bin/pip ]] || python3 -m venv "$spark"; } >"$log" 2>&1 ||
-    ! "$spark/bin/python3" -m pip install --no-compile "pyspark[ml,connect]==$version" "pandas<3" pytest >"$log" 2>&1; then
+  if ! wait "${installation#*:}"; then
     echo "check-spark-versions: skipped Spark $version, which cannot be installed here: $(tail -n 1 "$log")"
-    continue
-  fi
-  if [[ $own ]]; then
+  elif [[ $own ]]; then
     own_tests &
     side_by_side+=($!)
-    continue
+  # pip builds inside ./python, so this step runs for one version at a time.
+  elif (part "installing the Python package" python3 -m pip install --no-compile ./python); then
+    our_tests &
+    side_by_side+=($!)
+  else
+    failed=1
   fi
-  part "the jar's references" java --add-modules jdk.incubator.vector -cp "$(echo "$spark"/lib/python*/site-packages/pyspark/jars)/*:$jar" \
-    system-tests/spark-versions/Linkage.java "$jar"
-  part "installing the Python package" python3 -m pip install --no-compile ./python
-  # The notebook and MLflow on the last Spark only; without these packages their tests are skipped.
-  [[ $version != "${!#}" ]] || "$spark/bin/python3" -m pip install --no-compile mlflow-skinny nbclient ipykernel matplotlib >>"$log" 2>&1 || true
-  out=$spark/out
-  rm -rf "$out"
-  [[ $version != 4.0.* || -n $split ]] || part "Delta and Iceberg tables" system-tests/spark-versions/check-table-formats.sh "$jar" "$out/tables"
-  if [[ -z $split$connect || $version != "${!#}" ]]; then
-    part "the three modes on a cluster, with servers in its executors" spark-submit --master "local-cluster[2,1,1024]" --class dev.triptych.cli.Triptych "$jar" \
-      compare --data synthetic:clicklog,rows=2000,features=200 --epochs 2 --deployment executors --shards 2 --out "$out/report"
-    part "training on a raw table" spark-submit --master "local[2]" --class dev.triptych.cli.Triptych "$jar" \
-      train --data docs/examples/churn.csv --label-column churned --intercept --holdout 0.2 --out "$out/churn"
-    part "predicting" spark-submit --master "local[2]" --class dev.triptych.cli.Triptych "$jar" \
-      predict --model "$out/churn" --data docs/examples/churn.csv --out "$out/scores.csv"
-    part "all estimators" spark-submit --master "local[2]" \
-      --packages "$packages" --conf spark.jars.ivySettings=target/ivysettings.xml --conf spark.jars.ivy="$PWD/$out/ivy" \
-      --conf spark.plugins=dev.triptych.async.plugin.TriptychPlugin "$program" fit "$out"
-    part "saved models without our jar" spark-submit --master "local[2]" "$program" load "$out"
-    [[ -z $split ]] || continue
-  fi
-  [[ $connect ]] || part "the Python package" pytest -q python/tests
-  # Over Spark Connect on the last Spark only: it is the same Python.
-  [[ $version != "${!#}" || $split ]] || part "the Python package over Spark Connect" env SPARK_REMOTE="local[2]" pytest -q python/tests
 done
-failed=
 for test in "${side_by_side[@]}"; do
   wait "$test" || failed=1
 done
