@@ -3,9 +3,12 @@ package dev.triptych.cli;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.spark.SparkConf;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.scheduler.TaskSchedulerImpl;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -15,6 +18,9 @@ import picocli.CommandLine.Option;
 final class SparkOptions {
   /** How often a local Spark tries a task, as clusters do. */
   private static final int LOCAL_TASK_FAILURES = 4;
+
+  private static final Duration CANCELLATION_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
   @Option(
       names = "--master",
@@ -30,7 +36,18 @@ final class SparkOptions {
     @Override
     public void close() {
       if (isOwn) {
+        awaitCancelledTasks();
         spark.stop();
+      }
+    }
+
+    /** A task outlives its cancelled job, and Spark logs an error if it ends during shutdown. */
+    private void awaitCancelledTasks() {
+      long start = System.nanoTime();
+      while (spark.sparkContext().taskScheduler() instanceof TaskSchedulerImpl scheduler
+          && scheduler.runningTasksByExecutors().values().exists(count -> (Integer) count > 0)
+          && System.nanoTime() - start < CANCELLATION_TIMEOUT.toNanos()) {
+        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
       }
     }
   }
