@@ -77,8 +77,9 @@ class WorkerClientIT {
       for (int step = 0; step < 30; step++) {
         assertThat(pulls.get(step).join()).containsExactly(0, 0.5 * step);
       }
-      assertThat(run.call(ServerFunctions.Largest.class, 1)).containsExactly(0, -30);
+      // Calls are ordered per client, so only the pull waits for the last push.
       assertThat(client.pull()).containsExactly(-30, 0, 0, 0, 15);
+      assertThat(run.call(ServerFunctions.Largest.class, 1)).containsExactly(0, -30);
       assertThat(client.clock()).isEqualTo(30);
     }
   }
