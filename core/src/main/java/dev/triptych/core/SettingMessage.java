@@ -2,6 +2,7 @@ package dev.triptych.core;
 
 import java.io.Serializable;
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +31,8 @@ public final class SettingMessage implements Serializable {
 
   /** Formats the message for a front end that has the settings in {@code names}. */
   public String spelled(Map<Setting, String> names) {
-    return format.formatted(Arrays.stream(values).map(value -> spelled(value, names)).toArray());
+    return String.format(
+        Locale.ROOT, format, Arrays.stream(values).map(value -> spelled(value, names)).toArray());
   }
 
   private static Object spelled(Object value, Map<Setting, String> names) {
@@ -45,7 +47,7 @@ public final class SettingMessage implements Serializable {
   /** Formats the message with command-line flags. */
   @Override
   public String toString() {
-    return format.formatted(values);
+    return String.format(Locale.ROOT, format, values);
   }
 
   /** An exception that carries such a message. */

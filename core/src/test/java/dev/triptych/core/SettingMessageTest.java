@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -39,5 +40,18 @@ class SettingMessageTest {
     }
     Object copy = new ObjectInputStream(new ByteArrayInputStream(bytes.toByteArray())).readObject();
     assertThat(((InvalidInputException) copy).spelled(NAMES)).hasMessage("resumeFrom: saved");
+  }
+
+  @Test
+  void numbersDoNotDependOnTheLocale() {
+    Locale before = Locale.getDefault(Locale.Category.FORMAT);
+    Locale.setDefault(Locale.Category.FORMAT, Locale.GERMANY);
+    try {
+      SettingMessage message = new SettingMessage("%,d rows, %.1f GB", 130_000, 1.5);
+      assertThat(message).hasToString("130,000 rows, 1.5 GB");
+      assertThat(message.spelled(NAMES)).isEqualTo("130,000 rows, 1.5 GB");
+    } finally {
+      Locale.setDefault(Locale.Category.FORMAT, before);
+    }
   }
 }
