@@ -1,10 +1,17 @@
 package dev.triptych.gossip.algorithm;
 
+import dev.triptych.core.Arguments;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.spark.transport.Values;
 
 /** All components of a vector, 8 bytes each, or 4 where it was rounded to single precision. */
 public record DenseMessage(Values vector) implements Message {
+  public DenseMessage {
+    Arguments.check(
+        vector instanceof Values.Doubles || vector instanceof Values.Floats,
+        "a dense message must hold doubles or floats");
+  }
+
   /** A message of these values, which it takes over. */
   public static DenseMessage of(double[] values) {
     return new DenseMessage(new Values.Doubles(values));
