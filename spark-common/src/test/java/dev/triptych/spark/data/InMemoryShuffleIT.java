@@ -35,13 +35,13 @@ class InMemoryShuffleIT {
     return rows.build();
   }
 
-  private static List<List<Long>> hashes(JavaRDD<ExampleBlock> blocks, WorkerShuffle shape) {
+  private static List<long[]> hashes(JavaRDD<ExampleBlock> blocks, WorkerShuffle shape) {
     return blocks
         .map(
             block -> {
               assertThat(block.numFeatures()).isEqualTo(shape.numFeatures());
               assertThat(block.isDense()).isEqualTo(shape.dense());
-              return IntStream.range(0, block.numRows()).mapToObj(block::rowHash).toList();
+              return IntStream.range(0, block.numRows()).mapToLong(block::rowHash).toArray();
             })
         .collect();
   }
@@ -61,7 +61,7 @@ class InMemoryShuffleIT {
 
     assertThat(hashes(InMemoryShuffle.apply(input, index, shape, 9, transform), shape))
         .hasSize(6)
-        .isEqualTo(
+        .containsExactlyElementsOf(
             hashes(
                 shape.throughFiles(input, index, LoadOptions.of(2, 9, LabelKind.REAL), transform),
                 shape));
