@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.spark.SparkContext;
-import org.apache.spark.api.java.function.ForeachFunction;
 import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.ml.classification.LogisticRegressionModel;
 import org.apache.spark.scheduler.SparkListener;
@@ -39,7 +38,7 @@ class ElasticClusterIT {
   private static final Map<String, String> DYNAMIC =
       Map.of(
           "spark.dynamicAllocation.enabled", "true",
-          "spark.dynamicAllocation.initialExecutors", "2",
+          "spark.dynamicAllocation.minExecutors", "2",
           "spark.dynamicAllocation.executorIdleTimeout", "1s",
           "spark.dynamicAllocation.shuffleTracking.timeout", "1s");
 
@@ -79,7 +78,8 @@ class ElasticClusterIT {
                 isDynamic ? DYNAMIC : Map.of()))) {
       SparkContext context = spark.sparkContext();
       Dataset<Row> rows = PairwiseClicks.rows(spark, 20_000, 1);
-      spark.range(0, 2, 1, 2).foreach((ForeachFunction<Long>) row -> {});
+      // The plan uses only the executors that are present.
+      await().atMost(Duration.ofSeconds(90)).until(() -> TaskSlots.now(context) == 2);
       AtomicInteger validations =
           atJob(
               spark,
@@ -90,8 +90,8 @@ class ElasticClusterIT {
       FMClassificationModel model =
           PairwiseClicks.machine("async").setNumReplicas(2).setMaxIter(8).fit(rows);
 
-      assertThat(validations).hasValueGreaterThan(3);
       assertThat(RunSummary.of(model).plan()).contains("in the executors");
+      assertThat(validations).hasValueGreaterThan(3);
       assertThat(PairwiseClicks.testLoss(model, spark)).isLessThan(0.55);
     }
   }

@@ -2,20 +2,27 @@ package dev.triptych.ml;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.testing.JavaProcess;
 import dev.triptych.testing.SparkSessions;
 import java.io.File;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.LongStream;
 import org.apache.commons.io.FileUtils;
 import org.apache.spark.ml.classification.LogisticRegressionModel;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.awaitility.Awaitility;
@@ -83,18 +90,50 @@ class IncrementalDrillIT {
       assertThat(process.awaitExit(Duration.ofMinutes(5))).as(process.output()).isZero();
     }
 
+    List<Dataset<Row>> batches = plannedBatches();
+    assertThat(batches.stream().mapToLong(Dataset::count).sum())
+        .isEqualTo(LongStream.range(300, 300 + NUM_FILES).sum());
     assertThat(reader.history().collectAsList())
         .extracting(row -> List.of(row.getLong(0), row.getLong(1)))
         .containsExactlyElementsOf(
-            LongStream.range(0, NUM_FILES).mapToObj(id -> List.of(id, 300 + id)).toList());
+            LongStream.range(0, batches.size())
+                .mapToObj(id -> List.of(id, batches.get((int) id).count()))
+                .toList());
     if (mode.equals("sync")) {
-      FileUtils.deleteDirectory(folder.resolve("offsets").toFile());
       IncrementalLearner<LogisticRegressionModel> undisturbed =
           learner(folder.resolve("undisturbed"), mode);
-      assertThat(Batches.stream(folder, undisturbed).awaitTermination(300_000)).isTrue();
+      for (int id = 0; id < batches.size(); id++) {
+        undisturbed.update(batches.get(id), id);
+      }
       assertThat(reader.model().coefficients()).isEqualTo(undisturbed.model().coefficients());
       assertThat(reader.model().intercept()).isEqualTo(undisturbed.model().intercept());
     }
+  }
+
+  /**
+   * The batches in Spark's offset log. If the driver dies after it has chosen a file but before it
+   * has logged the offset, the next batch has two files.
+   */
+  private List<Dataset<Row>> plannedBatches() throws IOException {
+    String[] files =
+        FileUtils.listFiles(folder.resolve("in").toFile(), new String[] {"parquet"}, false).stream()
+            .sorted(Comparator.comparingLong(File::lastModified))
+            .map(File::toString)
+            .toArray(String[]::new);
+    List<Dataset<Row>> batches = new ArrayList<>();
+    int begin = 0;
+    while (begin < files.length) {
+      List<String> log = Files.readAllLines(folder.resolve("offsets/offsets/" + batches.size()));
+      int end =
+          new ObjectMapper().readTree(log.get(log.size() - 1)).required("logOffset").asInt() + 1;
+      batches.add(
+          SparkSessions.local2()
+              .read()
+              .schema(Batches.SCHEMA)
+              .parquet(Arrays.copyOfRange(files, begin, end)));
+      begin = end;
+    }
+    return batches;
   }
 
   @Test
