@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Every command as users type it, on real (small) input. */
 @Timeout(180)
+@Tag("secondary")
 class CommandsIT {
   private static final String DATA = "synthetic:clicklog,rows=2000,features=100,nonzeros=8,seed=9";
 

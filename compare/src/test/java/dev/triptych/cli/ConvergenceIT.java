@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("drill")
 @Timeout(300)
+@Tag("secondary")
 class ConvergenceIT {
   private static final List<String> MODES = List.of("sync", "async", "gossip");
 

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What {@code train} and {@code predict} tell about a model's quality on held-out rows. */
 @Timeout(240)
+@Tag("secondary")
 class HeldOutOutputIT {
   @TempDir Path folder;
 

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** From a log of events or ratings to predictions and recommendations. */
+@Tag("secondary")
 class InteractionLogIT {
   private static final String FIXTURE = "src/test/resources/interactions-1";
   private static final long FIRST_USER = 9_007_199_254_740_993L;

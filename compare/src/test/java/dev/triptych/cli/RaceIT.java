@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Real comparisons that run to a level. No assertion depends on a time. */
 @Timeout(180)
 @Tag("slow")
+@Tag("secondary")
 class RaceIT {
   private static final String CLICKS =
       " --data synthetic:clicklog,rows=3000,features=300,nonzeros=10,test=1000 --lambda 1e-3";

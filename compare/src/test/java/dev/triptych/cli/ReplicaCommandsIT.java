@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Model replicas in {@code train} and {@code compare}. */
+@Tag("secondary")
 class ReplicaCommandsIT {
 
   private static final String CLICKS =

@@ -62,6 +62,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** L-BFGS against optima that others certified, and beside MLlib's solver. */
 @Timeout(120)
+@Tag("secondary")
 class LbfgsIT {
   private static final long SEED = 20261124;
   private static final int WORKERS = 4;

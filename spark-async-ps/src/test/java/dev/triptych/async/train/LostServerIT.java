@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Timeout;
 /** The kill -9 drill: server processes of their own, one of which is killed in the middle. */
 @Tag("drill")
 @Timeout(400)
+@Tag("secondary")
 class LostServerIT {
   private static final int WORKERS = 4;
   private static final Objective LOGISTIC =

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(180)
+@Tag("secondary")
 class DecommissionedExecutorIT {
   private static final Duration MAX_WAIT = Duration.ofSeconds(60);
   private static final int NODES = 4;

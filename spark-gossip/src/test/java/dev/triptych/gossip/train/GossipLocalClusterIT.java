@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Tag("drill")
 @Timeout(180)
+@Tag("secondary")
 class GossipLocalClusterIT {
   private static final int FEATURES = 6;
   private static SparkSession session;

@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("drill")
 @Timeout(120)
+@Tag("secondary")
 class RealDataIT {
   private static final int NODES = 8;
   private static final double OPTIMUM = 0.324506924713757;
