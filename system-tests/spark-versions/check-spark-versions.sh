@@ -38,7 +38,7 @@ part() {
 
 # Spark's own tests of its estimators, with ours in their place: those of the oldest version, on each.
 own_tests() {
-  local tests=$PWD/target/spark-versions/tests ours=$PWD/$spark/ours start=$SECONDS jars name suites=() opens known
+  local tests=$PWD/target/spark-versions/tests ours=$PWD/$spark/ours start=$SECONDS jars name suites=() opens known status=0
   jars=$(echo "$PWD/$spark"/lib/python*/site-packages/pyspark/jars)
   rm -rf "$ours"
   java -cp "$jars/*" system-tests/spark-versions/OurEstimators.java "$ours" "$tests"/spark-{mllib,sql}_2.13-"$oldest"-tests.jar \
@@ -50,11 +50,15 @@ own_tests() {
     suites+=(-s "org.apache.spark.ml.${name}Suite")
   done
   mapfile -t opens < <(grep -o -- '--add-opens=[^ )]*' bin/triptych)
-  SPARK_TESTING=1 timeout 1800 java "${opens[@]}" --add-modules jdk.incubator.vector -Dlog4j2.configurationFile=triptych-log4j2.properties -Xmx4g -Dspark.testing=true -cp "$ours:$tests/*:$PWD/$jar:$jars/*" \
-    org.scalatest.tools.Runner -R "$ours" -oWD "${suites[@]}" >"$log" 2>&1 || true
+  SPARK_TESTING=1 timeout 3600 java "${opens[@]}" --add-modules jdk.incubator.vector -Dlog4j2.configurationFile=triptych-log4j2.properties -Xmx4g -Dspark.testing=true -cp "$ours:$tests/*:$PWD/$jar:$jars/*" \
+    org.scalatest.tools.Runner -R "$ours" -oWD "${suites[@]}" >"$log" 2>&1 || status=$?
+  if ((status == 124)); then
+    echo "check-spark-versions: Spark $version: its own tests: timed out after $((SECONDS - start)) s; the whole log is in $log" >&2
+    return 1
+  fi
   # docs/models/estimators.md says why these fail.
   known="linearSVC comparison with R e1071|multinomial logistic regression with intercept with (strong )?L1 regularization"
-  if ! grep -q "^Tests: succeeded" "$log" || grep -F "*** FAILED ***" "$log" | grep -Ev "$known" >&2; then
+  if ! grep -q "^Tests: succeeded" "$log" || grep -F -e "*** FAILED ***" -e "ABORTED ***" "$log" | grep -Ev "$known" >&2; then
     echo "check-spark-versions: Spark $version: its own tests: failed; the whole log is in $log" >&2
     return 1
   fi
