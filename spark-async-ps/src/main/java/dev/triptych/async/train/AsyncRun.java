@@ -180,8 +180,12 @@ final class AsyncRun {
     long stillFor = silent.stillFor(shards, now);
     if (stillFor > run.maxWait().toNanos()) {
       throw new IllegalStateException(
-          "no progress for %d s at update %d; waiting for workers %s"
-              .formatted(run.maxWait().toSeconds(), first.version(), silent.missing(first)),
+          "no progress for %d s at update %d; waiting for workers %s%s"
+              .formatted(
+                  run.maxWait().toSeconds(),
+                  first.version(),
+                  silent.missing(first),
+                  SilentWorkers.unreachedShard(shards, parameters.loads())),
           stillRunning);
     }
     if (stillFor > run.maxWait().toNanos() / 2) {

@@ -1,6 +1,7 @@
 package dev.triptych.async.train;
 
 import dev.triptych.async.protocol.ShardStatus;
+import dev.triptych.core.training.ShardLoad;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -9,6 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /**
  * Notices that a run stands still, and finds the workers that say nothing while others wait for
@@ -66,6 +68,32 @@ final class SilentWorkers {
   Collection<Integer> missing(ShardStatus first) {
     givenUp.entrySet().removeIf(worker -> first.clocks()[worker.getKey()] > worker.getValue());
     return givenUp.isEmpty() ? first.waitingFor() : givenUp.keySet();
+  }
+
+  /**
+   * Describes the shard that lacks the most pushes that other shards have, or returns "" if there
+   * is none. When a server is unreachable, all workers stall, so the slowest one is not the cause.
+   *
+   * @param loads the shards' locations; empty without servers
+   */
+  static String unreachedShard(List<ShardStatus> shards, List<ShardLoad> loads) {
+    long[] latest = new long[shards.get(0).clocks().length];
+    shards.forEach(shard -> Arrays.setAll(latest, w -> Math.max(latest[w], shard.clocks()[w])));
+    String description = "";
+    int most = 0;
+    for (ShardLoad load : loads) {
+      long[] clocks = shards.get(load.shard()).clocks();
+      List<Integer> workers =
+          IntStream.range(0, clocks.length).filter(w -> clocks[w] < latest[w]).boxed().toList();
+      if (workers.size() > most) {
+        most = workers.size();
+        description =
+            "; the last push of workers %s has not reached shard %s%s"
+                .formatted(
+                    workers, load.shard(), load.server() == null ? "" : " at " + load.server());
+      }
+    }
+    return description;
   }
 
   /** Returns those of the candidates that pushed less than half as often as the median worker. */

@@ -13,29 +13,61 @@ import dev.triptych.async.shard.ShardMachine;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.training.ShardLoad;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Whom the others stop waiting for. */
 class SilentWorkersTest {
   private static final int WORKERS = 3;
   private static final long MAX = 100;
-  private final ShardMachine<Integer> shard =
-      new ShardMachine<>(
-          new ShardSettings(
-              WORKERS,
-              1,
-              new Sgd(),
-              StepSize.constant(1),
-              Consistency.bsp(),
-              10,
-              1000,
-              10,
-              4,
-              DelayRules.none(),
-              InitialWeights.zero()));
+  private final ShardMachine<Integer> shard = newShard();
   private final SilentWorkers silent = new SilentWorkers(0);
+
+  private static ShardMachine<Integer> newShard() {
+    return new ShardMachine<>(
+        new ShardSettings(
+            WORKERS,
+            1,
+            new Sgd(),
+            StepSize.constant(1),
+            Consistency.bsp(),
+            10,
+            1000,
+            10,
+            4,
+            DelayRules.none(),
+            InitialWeights.zero()));
+  }
+
+  private static ShardStatus afterPushesOf(int... workers) {
+    ShardMachine<Integer> machine = newShard();
+    for (int worker = 0; worker < WORKERS; worker++) {
+      machine.pull(new Request.Pull(worker, 0, 0, Selection.all()), worker, 0);
+    }
+    for (int worker : workers) {
+      Gradient gradient = Gradient.dense(new double[] {1});
+      machine.push(new Request.Push(worker, 0, 0, 0, 1, gradient, Selection.all()), worker, 0);
+    }
+    return machine.status();
+  }
+
+  private static String unreached(ShardStatus... statuses) {
+    List<ShardLoad> loads =
+        IntStream.range(0, statuses.length)
+            .mapToObj(index -> new ShardLoad(index, "host" + index + ":7300", 1, 0, 0, 0))
+            .toList();
+    return SilentWorkers.unreachedShard(List.of(statuses), loads);
+  }
+
+  @Test
+  void aStallNamesTheShardThatMostWorkersCannotReach() {
+    assertThat(unreached(afterPushesOf(0, 2), afterPushesOf(1), afterPushesOf(0, 2)))
+        .isEqualTo("; the last push of workers [0, 2] has not reached shard 1 at host1:7300");
+    assertThat(unreached(afterPushesOf(0, 2), afterPushesOf(0, 2))).isEmpty();
+  }
 
   @Test
   void aWorkerThatCameBackAndFallsSilentAgainIsFoundAgain() {
