@@ -154,6 +154,7 @@ public final class ShardCalls implements Shards {
               if (answer != null && !(answer instanceof Rejected)) {
                 result.complete(answer);
               } else if (mayAskAgain(answer, failure)
+                  && !endpoint.isClosed()
                   && sending.nanosLeft() > TimeUnit.MILLISECONDS.toNanos(pauseMillis)) {
                 LOG.info(
                     "{}: {}; trying again",
@@ -261,7 +262,9 @@ public final class ShardCalls implements Shards {
                     mine.completeExceptionally(
                         new ParameterServerException(lost.message(), lost.reason()));
                   } else {
-                    LOG.info("could not get shard locations from the driver: {}", failure);
+                    LOG.info(
+                        "could not get shard locations from the driver: {}",
+                        String.valueOf(failure));
                   }
                   mine.complete(null);
                 });

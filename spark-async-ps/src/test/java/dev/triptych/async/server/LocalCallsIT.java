@@ -21,6 +21,7 @@ import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -102,6 +103,17 @@ class LocalCallsIT {
             () -> DriverClient.join(worker(0, Duration.ofMillis(20)).pull(0, null, new double[2])))
         .isInstanceOf(ParameterServerException.class)
         .hasMessageContaining("no answer from " + server.address() + " within 20 ms");
+  }
+
+  @Test
+  void aCallFromAClosedEndpointIsNotRetried() {
+    ParameterClient remote = new ParameterClient(endpoint, run, 0, 0, Duration.ofHours(1));
+    var waiting = remote.pull(0, null, new double[2]);
+
+    endpoint.close();
+
+    assertThatThrownBy(() -> waiting.get(MAX_WAIT.toSeconds(), TimeUnit.SECONDS))
+        .hasCauseInstanceOf(ParameterServerException.class);
   }
 
   @Test

@@ -367,6 +367,11 @@ public final class Endpoint implements AutoCloseable {
     }
   }
 
+  /** Returns true once {@link #close} has begun; all calls fail from then on. */
+  public boolean isClosed() {
+    return closed;
+  }
+
   @Override
   public String toString() {
     return listener == null ? role : role + " at " + listener.address();
