@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +40,7 @@ class BadInputIT {
         "3 1:1 | :3: | label",
         "x 1:1 | :3: | x"
       })
+  @Tag("slow")
   void aMalformedLineIsNamedByFileAndNumber(String line, String where, String what)
       throws IOException {
     Path file = write(GOOD[0], GOOD[1], line, GOOD[2]);

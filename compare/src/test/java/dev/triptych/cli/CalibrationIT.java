@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The simulator's costs follow real runs of the user's problem. */
 @Timeout(180)
+@Tag("slow")
 class CalibrationIT {
   private static final Path FIXTURE = Path.of("src/test/resources/costs-2/costs.yaml");
   private static final int FEATURES = 200;
@@ -51,7 +52,6 @@ class CalibrationIT {
   private int numCommands;
 
   @Test
-  @Tag("slow")
   void costsFromTwoWorkersPredictEightWithAStraggler() throws IOException {
     Calibration found = calibrate(simulate(PLANTED, DATA + STEPS + " --workers 2 --epochs 2"), 2);
     String other = DATA + STEPS + " --workers 8 --epochs 2 --slow-worker 1:3x --no-control";
@@ -97,7 +97,6 @@ class CalibrationIT {
   }
 
   @Test
-  @Tag("slow")
   void theCalibrationOfAnotherProblemIsIgnored() throws IOException {
     String other = DATA + "0" + STEPS + " --modes gossip --workers 2 --epochs 0.2";
 

@@ -39,6 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Defaults, limits and interruption of a comparison. */
 @Timeout(400)
+@Tag("slow")
 class ExperimentIT {
   private static final String DATA = "--data=synthetic:clicklog,rows=1000,features=50,nonzeros=5";
 

@@ -39,6 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Files and programs of release 35fa6eb3 still work. ORIGIN.txt says how each was made. */
 @Timeout(300)
+@Tag("slow")
 class FirstReleaseIT {
   @TempDir Path folder;
 

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What {@code train} and {@code predict} tell about a model's quality on held-out rows. */
 @Timeout(240)
 @Tag("secondary")
+@Tag("slow")
 class HeldOutOutputIT {
   @TempDir Path folder;
 

@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Timeout(120)
 @Tag("secondary")
+@Tag("slow")
 class RawFeaturesIT {
   private static final Path FIXTURES =
       Path.of("src/test/resources/raw-checkpoints").toAbsolutePath();
@@ -98,7 +99,6 @@ class RawFeaturesIT {
     "offsets,async,1940.4202531985688",
     "offsets,gossip,1235.889700433731"
   })
-  @Tag("slow")
   void aReleasedCheckpointResumesInItsOwnVariables(String name, String mode, double expected)
       throws IOException {
     JsonNode run =
@@ -123,7 +123,6 @@ class RawFeaturesIT {
   }
 
   @Test
-  @Tag("slow")
   void aStandardizedRunResumesToTheSameResult() throws IOException {
     Path saved = folder.resolve("checkpoints");
     JsonNode whole =
@@ -164,7 +163,6 @@ class RawFeaturesIT {
   }
 
   @Test
-  @Tag("slow")
   void centeredWideDataKeepsSparseGradients() throws IOException {
     Path data = wideTable(20_000);
     double optimum = objective(train(data, "sync", "--lambda=0.05", "--no-weights"));
@@ -193,7 +191,6 @@ class RawFeaturesIT {
   }
 
   @Test
-  @Tag("slow")
   void trainWarnsOfAShortRunAndCompareDoesNot() throws IOException {
     try (LoggedWarnings warnings = new LoggedWarnings(ExperimentRunner.class)) {
       CommandLineRun comparison =

@@ -25,6 +25,7 @@ import org.apache.spark.ml.param.Params;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,6 +75,7 @@ class ReleasedFilesIT {
     "gossip, libsvm, 0.090180637, 0.6687111598463373, 0.5011145067737278, 1e-9",
     "gossip, csv, 0.076734878, 0.6411572533737435, 0.5144103601457313, 1e-9"
   })
+  @Tag("slow")
   void checkpointResumesWithDefaultTrainingSettings(
       String mode,
       String format,

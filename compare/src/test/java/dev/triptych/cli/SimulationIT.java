@@ -46,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What theory says of slow workers, staleness and bytes holds on a cluster that is not there. */
 @Timeout(180)
+@Tag("slow")
 class SimulationIT {
   private static final int ROWS = 4;
   private static final int FEATURES = 2;
@@ -79,7 +80,6 @@ class SimulationIT {
 
   @ParameterizedTest
   @ValueSource(ints = {8, 64, 256})
-  @Tag("slow")
   void oneWorkerTenTimesSlowerHoldsUpThoseThatWait(int n) {
     RunSettings slow = settings(n, 100, Stragglers.of(0, false, Map.of(n - 1, 10.0), 0));
     assertThat(rate(sync(ONE_SECOND, slow, Aggregation.TREE))).isCloseTo(n / 10.0, within(1e-6));

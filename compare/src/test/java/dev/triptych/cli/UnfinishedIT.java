@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What is left when a part of a comparison fails. */
 @Timeout(60)
+@Tag("slow")
 class UnfinishedIT {
   @TempDir Path folder;
 

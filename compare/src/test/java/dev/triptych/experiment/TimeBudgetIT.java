@@ -13,10 +13,12 @@ import java.util.List;
 import org.apache.hadoop.security.UserGroupInformation;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
+@Tag("slow")
 class TimeBudgetIT {
   private final TimeBudget budget = new TimeBudget(null);
   private final JavaSparkContext spark = SparkSessions.local2Context();

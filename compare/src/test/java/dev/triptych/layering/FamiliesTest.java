@@ -8,9 +8,11 @@ import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.ModelFamily;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A model's rules belong to its {@link ModelFamily}. */
+@Tag("slow")
 class FamiliesTest {
   private static final List<String> SHARED =
       List.of(

@@ -63,11 +63,13 @@ class BatchOrderPropertyTest {
   }
 
   @Property(tries = 4, seed = "1")
+  @Tag("slow")
   void aNarrowModelThatKeepsHalfOfItsRows(@ForAll @IntRange(max = 3) int seed) {
     assertNearFullFit(mushrooms(), seed, LOGISTIC, 0.01, 3250);
   }
 
   @Property(tries = 4, seed = "2")
+  @Tag("slow")
   void aWideModelThatKeepsHalfOfItsRows(@ForAll @IntRange(min = 4, max = 7) int seed) {
     assertNearFullFit(RandomBatches.withPairs(mushrooms()), seed, LOGISTIC, 0.01, 3250);
   }

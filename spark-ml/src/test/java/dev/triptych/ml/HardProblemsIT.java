@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Hard inputs reach the optimum, and runs that stop short of it say so. */
+@Tag("slow")
 class HardProblemsIT {
   private static LogisticRegression logistic(String mode) {
     return new LogisticRegression().setMode(mode).setConsistency("bsp").setNumWorkers(2);
@@ -50,7 +51,6 @@ class HardProblemsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"async", "gossip"})
-  @Tag("slow")
   void heavyTailedWeightsReachTheOptimumWithoutRefinement(String mode) {
     SeededTable table = new SeededTable(Labels.TWO_CLASSES, 1000, 5, 2);
     Random random = new Random(2);
@@ -64,7 +64,6 @@ class HardProblemsIT {
 
   @ParameterizedTest
   @CsvSource({"1e9,0", "1e-9,0", "1e9,1"})
-  @Tag("slow")
   void lbfgsOnUnconditionedDataIgnoresTheLabelUnit(double unit, double l1Share) {
     SeededTable table = new SeededTable(Labels.NUMBERS, 200, 3, 3);
     LinearRegression estimator =
@@ -77,7 +76,6 @@ class HardProblemsIT {
   }
 
   @Test
-  @Tag("slow")
   void onlyRunsThatStopFarFromAStationaryPointWarn() {
     SeededTable table = new SeededTable(Labels.TWO_CLASSES, 300, 3, 4);
     table.changeFeature(0, 5, 403);

@@ -37,13 +37,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Default fits, judged on rows that they have not seen. */
+@Tag("slow")
 class HeldOutQualityIT {
   /** Users click on the items of their own parity. The true model has log loss 0.27. */
   private static final Clicks.Taste PARITY = (user, item) -> (user + item) % 2 == 0 ? 2.5 : -2.5;
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("slow")
   void regParamKeepsTheInteractionsOfAFactorizationMachine(String mode) {
     FMClassificationModel model =
         new FMClassifier()
@@ -85,7 +85,6 @@ class HeldOutQualityIT {
   }
 
   @Test
-  @Tag("slow")
   void aDefaultFactorizationMachineDoesNotMemorizeRareFeatures() {
     Clicks.Taste taste = (user, item) -> 1.5 * (Math.sin(user) + Math.cos(item));
     Dataset<Row> rows = Clicks.of(3000, 300, 1, taste);
@@ -111,7 +110,6 @@ class HeldOutQualityIT {
   }
 
   @Test
-  @Tag("slow")
   void aModelOfNoiseIsAConstantAndSaysSo() {
     Dataset<Row> rows = Clicks.of(2000, 300, 1, (user, item) -> -1);
     double share = rows.where("label = 1").count() / 2000.0;
@@ -151,7 +149,6 @@ class HeldOutQualityIT {
   /** The true model has AUC 0.84. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  @Tag("slow")
   void fifteenPositivesAreAllTrainedOn(long seed) {
     Dataset<Row> rows = rarePositives(1500, seed);
     List<Row> test = rarePositives(10_000, 0).collectAsList();
@@ -211,7 +208,6 @@ class HeldOutQualityIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"async", "gossip"})
-  @Tag("slow")
   void predictedAndObservedTotalsAgree(String mode) {
     Random random = new Random(7);
     List<Row> rows = new ArrayList<>();

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class InitialModelIT {
   private static final int USERS = 100;
   private static final int ITEMS = 30;
@@ -43,7 +44,6 @@ class InitialModelIT {
   /** A copy reports the initial model's loss before its first update. */
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("slow")
   void classifiersStartAtTheLossOfTheInitialModel(String mode) {
     FMClassifier machine = new FMClassifier().setFactorSize(2).setMaxIter(10).setSeed(1);
     var first = machine.fit(CLASSES);
@@ -96,7 +96,6 @@ class InitialModelIT {
   }
 
   @Test
-  @Tag("slow")
   void networkWithoutHiddenLayersPassesItsStartToMllib() {
     var first = network(6, 2).setMaxIter(5).fit(CLASSES);
 
@@ -107,7 +106,6 @@ class InitialModelIT {
 
   /** Most users and some items have no rating, so the others get new numbers. */
   @Test
-  @Tag("slow")
   void ratingsKeepTheirPredictionsThroughBothForms() {
     Dataset<Row> some = RATINGS.where("user % 3 = 1 AND item > 4");
     ALS stochastic = brief(als(), "async").setStepSize(1e-9);
@@ -122,7 +120,6 @@ class InitialModelIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("slow")
   void newUsersAreFittedToTheKnownItems(String mode) {
     ALSModel first = als().setRegParam(0.01).setMaxIter(6).fit(RATINGS.where("user < 70"));
     ALS als = brief(als().setRegParam(0.01), mode);

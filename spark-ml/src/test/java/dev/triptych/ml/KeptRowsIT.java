@@ -31,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Estimators learn from batches that are not representative, by keeping a sample of the rows. */
+@Tag("slow")
 class KeptRowsIT {
   @TempDir Path folder;
 

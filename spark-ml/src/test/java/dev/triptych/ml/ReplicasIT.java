@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replicas in one JVM; {@link ReplicaClusterIT} has the network and the failures. */
+@Tag("slow")
 class ReplicasIT {
   @TempDir Path folder;
 
@@ -52,7 +53,6 @@ class ReplicasIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("slow")
   void fourReplicasPredictAsWellAsTwoWorkers(String mode) {
     Dataset<Row> rows = rows(20_000);
 
@@ -171,7 +171,6 @@ class ReplicasIT {
   }
 
   @Test
-  @Tag("slow")
   void settingsOfWorkersKeepTheirMeaning() {
     FMClassifier machine = PairwiseClicks.machine("gossip").setNumReplicas(3);
     Dataset<Row> rows = rows(1000);

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Wide linear models whose statistics exceed the driver's limit on results. */
+@Tag("slow")
 class ShardedFitIT {
   private static final String LIMIT = "spark.driver.maxResultSize";
   private static final int WIDTH = 70_000;
@@ -92,7 +93,6 @@ class ShardedFitIT {
 
   @ParameterizedTest
   @CsvSource({"2, 5, true, 0, 2", "3, 5, false, 0, 3", "2, 100, true, 0.5, 2"})
-  @Tag("slow")
   void theIterationsAreThoseOfTheDriver(
       int numClasses, int numRare, boolean standardizes, double l1, int numWorkers) {
 

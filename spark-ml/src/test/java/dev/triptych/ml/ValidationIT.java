@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three rows for each weight, so that the optimum of an unpenalized linear model overfits. */
+@Tag("slow")
 class ValidationIT {
   private static final Dataset<Row> DATA =
       Clicks.of(1600, 200, 1, (user, item) -> 1.5 * (Math.sin(user) + Math.cos(item)));
@@ -66,7 +67,6 @@ class ValidationIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"tree", "all-reduce", "reduce-scatter", "model", "async", "gossip"})
-  @Tag("slow")
   void theModelHasTheBestValidatedWeights(String way) {
     LogisticRegressionModel model = estimator(way).setRefinement(false).fit(DATA);
     TrainingRun run = run(model);
@@ -84,7 +84,6 @@ class ValidationIT {
   }
 
   @Test
-  @Tag("slow")
   void aRefinementThatOverfitsIsDiscarded() {
     LogisticRegressionModel model = estimator("gossip").fit(DATA);
     Dataset<Row> trace = RunSummary.of(model.summary()).trace();
@@ -138,7 +137,6 @@ class ValidationIT {
   }
 
   @Test
-  @Tag("slow")
   void validationRowsTakeNoPartInAFitByMllib() {
     Dataset<Row> rows =
         Frames.numbers(100, 1, 1)

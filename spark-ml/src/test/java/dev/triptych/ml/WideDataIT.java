@@ -27,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Far more features than any row stores, most of which never occur. */
+@Tag("slow")
 class WideDataIT {
   private static final int SPREAD = 30_000;
 

@@ -143,6 +143,7 @@ class AlgorithmsIT {
 
   @ParameterizedTest
   @CsvSource({"LBFGS,0", "LBFGS,.02", "GD_LINE_SEARCH,0"})
+  @Tag("slow")
   void minimizersInsideTheTasksEndWhereThoseOnTheDriverDo(Algorithm algorithm, double l1) {
     Objective objective =
         new Objective(

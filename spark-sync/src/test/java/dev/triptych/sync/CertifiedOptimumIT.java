@@ -23,6 +23,7 @@ import dev.triptych.sync.SyncSettings.Algorithm;
 import dev.triptych.testing.Mushrooms;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The synchronous trainer against an optimum that was certified without it. */
 @Timeout(120)
+@Tag("slow")
 class CertifiedOptimumIT {
   private static final int WORKERS = 4;
   private static final TrainingData DATA =

@@ -61,6 +61,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Model parallelism against data parallelism, with more workers than task slots. */
 @Timeout(60)
+@Tag("slow")
 class ModelParallelIT {
   private static final long SEED = 20261226;
   private static final int WORKERS = 3;
@@ -93,7 +94,6 @@ class ModelParallelIT {
 
   @ParameterizedTest
   @MethodSource("models")
-  @Tag("slow")
   void everyModelGetsTheDataParallelWeights(String name) {
     Model model = model(name, true);
     assertSameSteps(new Objective(model, 0.01), settings(Algorithm.LBFGS, "sgd", 8));
@@ -141,7 +141,6 @@ class ModelParallelIT {
   }
 
   @Test
-  @Tag("slow")
   void batchesAndPassesSpanTheBlocksOfLargeWorkers() {
     TrainingData data = load(rows(LabelKind.BINARY, 530_000, 5, 1), 2);
     RunSettings run = run(2, "sgd", 1.2).with(new Steps(50_000, StepSize.constant(1), new Sgd()));
@@ -216,7 +215,6 @@ class ModelParallelIT {
   }
 
   @Test
-  @Tag("slow")
   void aKilledTaskMakesTheRunStartAgain() {
     Objective objective = new Objective(model("logistic", true), 0.01);
     SyncSettings settings =

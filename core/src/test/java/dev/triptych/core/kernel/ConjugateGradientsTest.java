@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,6 +42,7 @@ class ConjugateGradientsTest {
     "100, 33, 0, 40",
     "20000, 128, 12, 1e5"
   })
+  @Tag("slow")
   void theyFindTheExactSolution(int numItems, int rank, int numRated, double maxConfidence) {
     double[] found = new double[rank];
     double decrease = solver(numItems, rank, numRated, maxConfidence).solve(rated, 0.5, found);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.DoubleUnaryOperator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -99,6 +100,7 @@ class ItemStepsTest {
 
   @ParameterizedTest
   @CsvSource({"0.1, 0", "1, 0", "40, 0", "1, 2", "40, 2", "1000, 1"})
+  @Tag("slow")
   void implicitFeedbackRanksAsWellAsAlternatingLeastSquares(double alpha, double spread) {
     DoubleUnaryOperator count = draw -> Math.ceil(Math.exp(spread * (1 + draw)));
     ExampleBlock byUser = ratings(1, true, count);

@@ -11,6 +11,7 @@ import java.util.Set;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
 /** What is kept of workers that do this and that for random times is checked against all of it. */
@@ -85,6 +86,7 @@ class TimelinePropertyTest {
   }
 
   @Property(tries = 300)
+  @Tag("slow")
   void keptSpansAreBoundedInOrderAndWithinWhatHappened(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 5) int numWorkers) {
     Workers workers = new Workers(seed, numWorkers, 2_000, SpanRecorder.MAX_SPANS);

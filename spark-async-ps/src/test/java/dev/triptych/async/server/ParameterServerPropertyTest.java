@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 
 /** Whatever bytes come, the server answers each request, and other runs notice nothing. */
 class ParameterServerPropertyTest {
@@ -46,6 +47,7 @@ class ParameterServerPropertyTest {
           InitialWeights.zero());
 
   @Property(tries = 200)
+  @Tag("slow")
   void randomAndDamagedBytesHarmNobody(@ForAll long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     List<ShardRequest> requests = new ArrayList<>(Samples.requests());

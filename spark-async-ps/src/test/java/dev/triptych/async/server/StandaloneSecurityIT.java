@@ -49,6 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A stand-alone server among strangers, over real sockets. */
 @Timeout(300)
+@Tag("slow")
 class StandaloneSecurityIT {
   private static final Duration LONG = Duration.ofSeconds(30);
   private static final Duration SHORT = Duration.ofSeconds(1);

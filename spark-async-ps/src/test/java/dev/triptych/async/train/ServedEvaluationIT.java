@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
+@Tag("slow")
 class ServedEvaluationIT {
   private static final int FEATURES = 5000;
   private static final int UPDATES = 3;

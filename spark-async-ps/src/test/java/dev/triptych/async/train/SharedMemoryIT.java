@@ -182,6 +182,7 @@ class SharedMemoryIT {
   }
 
   @Test
+  @Tag("slow")
   void theTrainingClockStandsStillWhenTheWorkersHaveLeft() {
     RunSettings run = Problems.settings(2, 20, 10, 0.05, new Sgd(), 1e-9, Stragglers.none());
     for (Transport transport : SHARED) {

@@ -9,11 +9,13 @@ import java.util.SplittableRandom;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 
 class GradientCompressorPropertyTest {
   private static final int LENGTH = 5000;
 
   @Property(tries = 200)
+  @Tag("slow")
   void whatWasSentAndWhatIsOwedIsAlwaysTheSumOfTheGradients(
       @ForAll ValueFormat format,
       @ForAll boolean filtered,

@@ -59,6 +59,7 @@ class RingAllReduceIT {
   }
 
   @Test
+  @Tag("slow")
   void betweenProcessesAllNodesGetTheExactSumAgainAndAgain() throws Exception {
     sumsAreExact(
         connect(open(plain(), WAIT, 1, 1, 1, 1)), 4, new int[] {0, 1, 3, 4, 200_001, 5, 1_000_000});

@@ -187,6 +187,7 @@ class DataLoaderIT {
   }
 
   @Test
+  @Tag("slow")
   void parquetIsReadAsVectorsAndAsColumns() {
     StructType vectors =
         new StructType()

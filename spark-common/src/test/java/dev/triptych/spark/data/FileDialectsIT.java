@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The same three rows, saved in many ways. */
 @Timeout(120)
+@Tag("slow")
 class FileDialectsIT {
   private static final String CLEAN = "label,a,b\n0,0.5,1200\n1,-1.5,3\n1,2.25,4\n";
   private static final List<String> ROWS = List.of("-1 [0.5, 1200]", "1 [-1.5, 3]", "1 [2.25, 4]");
@@ -57,14 +58,12 @@ class FileDialectsIT {
 
   @ParameterizedTest
   @MethodSource("dialects")
-  @Tag("slow")
   void theContentDecidesHowAFileIsRead(String text) throws IOException {
     assertThat(rows(files.write("rows 1.data", text))).isEqualTo(ROWS);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-16", "x-UTF-16LE-BOM", "windows-1252"})
-  @Tag("slow")
   void detectsTheEncodingAndLineBreaksInFields(String encoding) throws IOException {
     Path file =
         Files.writeString(

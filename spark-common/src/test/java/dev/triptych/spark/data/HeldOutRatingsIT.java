@@ -6,10 +6,12 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.testing.SparkSessions;
 import org.apache.spark.api.java.JavaRDD;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
+@Tag("slow")
 class HeldOutRatingsIT {
   /** Their job is the first to read the blocks, and so decides which executor caches each. */
   @Test

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tags, nested fields, rare integer codes and the columns of a log. */
+@Tag("slow")
 class ListsAndFieldsIT {
   @TempDir Path folder;
 
@@ -29,7 +30,6 @@ class ListsAndFieldsIT {
   }
 
   @Test
-  @Tag("slow")
   void fieldsAndArraysOfTagsBecomeFeatures() throws IOException {
     Path training =
         files()
@@ -63,7 +63,6 @@ class ListsAndFieldsIT {
         "~\"['t%d', 't%d']\"~:['t%d']:TAGS",
         "t%d|u%d:t%d|v:ONE_HOT"
       })
-  @Tag("slow")
   void listsInTextHaveVaryingLengths(String two, String one, FeatureColumn.Kind kind)
       throws IOException {
     Path file =

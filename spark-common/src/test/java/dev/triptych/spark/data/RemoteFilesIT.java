@@ -43,6 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** How much is read from a file system before loading starts, and by whom. */
 @Timeout(120)
+@Tag("slow")
 class RemoteFilesIT {
   private static final int MIB = 1 << 20;
   private static final AtomicLong BYTES_ON_DRIVER = new AtomicLong();
@@ -165,7 +166,6 @@ class RemoteFilesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"rows.csv.gz", "rows.csv.bz2"})
-  @Tag("slow")
   void compressedFilesAreReadCompletelyInAnySplits(String name) throws IOException {
     Path file = write(name, "1,5\n0,7\n".repeat(50), 10, "");
     SparkSession spark = SparkSessions.local2().newSession();

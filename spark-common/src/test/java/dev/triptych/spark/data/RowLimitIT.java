@@ -25,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
+@Tag("slow")
 class RowLimitIT {
   private static final int ROWS = 20_000;
   private static final Duration AMPLE = Duration.ofMinutes(10);
@@ -63,7 +64,6 @@ class RowLimitIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"csv", "libsvm"})
-  @Tag("slow")
   void aSampleIsUniformAndSaysSo(String format) throws IOException {
     List<Double> sample = load(write(format, -1), 15_000, AMPLE);
 

@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Saved, loaded by MLlib, and scored: as the model that was trained. */
 @Timeout(120)
+@Tag("slow")
 class MllibModelsIT {
   private static final int FEATURES = 6;
   private static final int ROWS = 40;
@@ -52,7 +53,6 @@ class MllibModelsIT {
   }
 
   @Test
-  @Tag("slow")
   void factorizationMachinesPredictTheSameClassesAndNumbers() throws Exception {
     FactorizationMachine classes = new FactorizationMachine(new LogisticLoss(), FEATURES, 3, 0.1);
     double[] weights = weights(classes);
@@ -67,7 +67,6 @@ class MllibModelsIT {
   }
 
   @Test
-  @Tag("slow")
   void aNetworkPredictsTheSameClasses() throws Exception {
     MultilayerPerceptron model = new MultilayerPerceptron(FEATURES, 5, 4, 3);
     double[] weights = weights(model);
@@ -76,7 +75,6 @@ class MllibModelsIT {
   }
 
   @Test
-  @Tag("slow")
   void ratingsArePredictedByAlsToSinglePrecision() throws Exception {
     SparkSession spark = SparkSessions.local2();
     int[] users = {3, 17, 40};

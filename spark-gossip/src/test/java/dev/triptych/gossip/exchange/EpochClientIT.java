@@ -10,10 +10,12 @@ import dev.triptych.spark.transport.RequestHandler;
 import dev.triptych.testing.LoggedWarnings;
 import java.util.concurrent.Semaphore;
 import org.apache.spark.SparkConf;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
+@Tag("slow")
 class EpochClientIT {
   /** A cancelled run closes its desk before Spark has killed the tasks. */
   @Test

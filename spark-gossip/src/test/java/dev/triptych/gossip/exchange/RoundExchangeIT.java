@@ -35,6 +35,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.spark.SparkConf;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -248,6 +249,7 @@ class RoundExchangeIT {
   }
 
   @Test
+  @Tag("slow")
   void aMessageWhoseReplyIsLostIsSentAgainAndCountsOnce() throws Exception {
     Task here = open(WAIT, 0, 1);
     Task there = open(WAIT, 2, 3);

@@ -11,6 +11,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.DoubleRange;
 import net.jqwik.api.constraints.IntRange;
 
@@ -61,6 +62,7 @@ class MixingRulesPropertyTest {
   }
 
   @Property(tries = 60)
+  @Tag("slow")
   void namedGraphsThatShouldBeRegularAreAndUniformWeightsAreDoublyStochasticOnThem(
       @ForAll @IntRange(min = 3, max = 9) int a, @ForAll @IntRange(min = 3, max = 9) int b) {
     for (Topology graph :

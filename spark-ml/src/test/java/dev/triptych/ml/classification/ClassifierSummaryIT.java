@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** As in MLlib, a classifier's metrics read the files that the table had during the fit. */
+@Tag("slow")
 class ClassifierSummaryIT {
   private static final SparkSession SPARK = SparkSessions.local2();
   private static final Dataset<Row> DATA = Frames.halves(200, 5).withColumnRenamed("label", "y");
@@ -41,7 +42,6 @@ class ClassifierSummaryIT {
   }
 
   @Test
-  @Tag("slow")
   void metricsIgnoreRowsAppendedAfterTheFit() {
     Dataset<Row> table = SPARK.table("clicks");
     var mllib =

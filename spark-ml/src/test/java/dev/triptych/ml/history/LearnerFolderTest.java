@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.commons.io.FileUtils;
 import org.apache.hadoop.conf.Configuration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -96,6 +97,7 @@ class LearnerFolderTest {
   }
 
   @Test
+  @Tag("slow")
   void aReaderSeesOnlyCompleteVersionsWhileAnotherWrites() throws Exception {
     LearnerFolder writer = open();
     append(writer, LongStream.range(0, 500));
@@ -178,6 +180,7 @@ class LearnerFolderTest {
   }
 
   @Test
+  @Tag("slow")
   void everyDamagedByteIsReported() throws IOException {
     append(open(), LongStream.of(1, 2));
     Path file = folder.resolve("version-0000000001");

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class AlsSolversIT {
   /** Ratings of rank 2 with noise of deviation 0.29. Users have negative and very large IDs. */
   private static Dataset<Row> ratings(long from, long to) {
@@ -71,7 +72,6 @@ class AlsSolversIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("slow")
   void implicitFeedbackPrefersTheItemsOfSimilarUsers(String mode) {
     Dataset<Row> pairs =
         SparkSessions.local2()
@@ -102,7 +102,6 @@ class AlsSolversIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"async", "gossip"})
-  @Tag("slow")
   void factorsBeyondTheRankOfTheDataAreDropped(String mode) {
     ALSModel model =
         new ALS()
@@ -117,7 +116,6 @@ class AlsSolversIT {
   }
 
   @Test
-  @Tag("slow")
   void ratingsWithoutAPatternGiveTheirMean() {
     Dataset<Row> noise =
         ratings(0, 3000).withColumn("rating", functions.expr("float(hash(id, 4) / 1e9)"));
@@ -145,7 +143,6 @@ class AlsSolversIT {
 
   /** The marked ratings are the predictions of the second iteration, which is thus the best. */
   @Test
-  @Tag("slow")
   void syncModeReturnsTheIterationWithTheLowestValidationError() {
     Dataset<Row> rows = ratings(0, 1000).withColumn("isMarked", functions.lit(false));
     ALS als = new ALS().setRank(3).setRegParam(0.05).setMaxIter(2);
@@ -160,7 +157,6 @@ class AlsSolversIT {
   }
 
   @Test
-  @Tag("slow")
   void markedRatingsChooseTheResultButAreNotTrainedOn() {
     Dataset<Row> rows =
         ratings(0, 4000)
@@ -190,7 +186,6 @@ class AlsSolversIT {
     "gossip, 30, 9, 1e-5",
     "sync, 1, 1, 0"
   })
-  @Tag("slow")
   void nearlyConstantRatingsOfFewUsersArePredicted(
       String mode, int numUsers, int numItems, double spread) {
     Dataset<Row> rows =
@@ -208,7 +203,6 @@ class AlsSolversIT {
   /** A user has as many ratings as factors, and an item twice as many. */
   @ParameterizedTest
   @CsvSource({"sync, 0, false", "sync, 1e-10, false", "sync, 0, true", "gossip, 0, false"})
-  @Tag("slow")
   void factorsThatExplodeWithoutAPenaltyAreRefused(
       String mode, double regParam, boolean isNonnegative) {
     ALS als = new ALS("uid").setMode(mode).setNonnegative(isNonnegative).setRegParam(regParam);
@@ -220,7 +214,6 @@ class AlsSolversIT {
   }
 
   @Test
-  @Tag("slow")
   void aWeakPenaltyOnlyWarnsSoThatASearchCanContinue() throws ClassNotFoundException {
     ALS als = new ALS("uid").setRegParam(4e-5).setRank(4).setMaxIter(20).setNumBlocks(1).setSeed(1);
 
@@ -235,7 +228,6 @@ class AlsSolversIT {
   }
 
   @Test
-  @Tag("slow")
   void enoughRatingsNeedNoPenaltyWhateverAnInitialModelPredictsForOthers() {
     ALS als = new ALS().setRank(2).setRegParam(0).setMaxIter(5).setSeed(1);
     ALSModel model = als.fit(ratings(0, 6000));
@@ -247,7 +239,6 @@ class AlsSolversIT {
   }
 
   @Test
-  @Tag("slow")
   void aLargeCatalogIsTrainedWithSparseMessages() {
     Dataset<Row> rows =
         SparkSessions.local2()

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The direct solvers beside MLlib's own estimators, on a Parquet table. */
+@Tag("slow")
 class LeastSquaresIT {
   @TempDir static Path folder;
 
@@ -102,7 +103,6 @@ class LeastSquaresIT {
   }
 
   @Test
-  @Tag("slow")
   void aTweedieModelWithOffsetsAndWeightsIsMllibs() {
     assertAgreesWithMllib(
         new GeneralizedLinearRegression()

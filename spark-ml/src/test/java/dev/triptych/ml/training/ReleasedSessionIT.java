@@ -30,9 +30,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Programs that were written before the planner call the session like this. */
+@Tag("slow")
 class ReleasedSessionIT {
   private static final RunSettings SETTINGS =
       new RunSettings(

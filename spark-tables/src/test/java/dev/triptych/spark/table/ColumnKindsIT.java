@@ -27,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
+@Tag("slow")
 class ColumnKindsIT {
   private static final List<String> PHRASES =
       List.of("Très BIEN merci", "очень плохо да", "这个手机很好用");
@@ -49,7 +50,6 @@ class ColumnKindsIT {
   }
 
   @Test
-  @Tag("slow")
   void everySpellingAndPlainSparkGiveTheSamePredictions() throws IOException {
     Path iso =
         tables.write(
@@ -118,7 +118,6 @@ class ColumnKindsIT {
   }
 
   @Test
-  @Tag("slow")
   void textAndDatesAreOptionalInPredictions() throws IOException {
     InputSchema schema =
         tables.fit(
