@@ -17,6 +17,7 @@ import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.testing.JavaProcess;
 import dev.triptych.testing.SparkSessions;
 import java.io.File;
@@ -50,6 +51,8 @@ class CollectiveClusterIT {
   void executorsGetTreesWeightsBitForBitEvenIfOneIsLost(@TempDir Path folder) throws Exception {
     try (SparkSession session = SparkSessions.localCluster(Map.of())) {
       JavaSparkContext spark = JavaSparkContext.fromSparkContext(session.sparkContext());
+      // Executors can take longer to start than the runs' short timeout.
+      TaskSlots.await(spark.sc(), 2, Duration.ofSeconds(90));
       TrainingData data = data(spark, 0);
       double[] tree = train(data, new SquaredLoss(), Aggregation.TREE);
       assertThat(train(data, new SquaredLoss(), Aggregation.REDUCE_SCATTER))
