@@ -122,7 +122,8 @@ class ListsAndFieldsIT {
     "user;a;b;rating, user, a, --item-column",
     "Unnamed: 0;InvoiceNo;rating;user, user, InvoiceNo, --item-column",
     "user;artist;track;rating, user, artist, --item-column",
-    "timestamp;artist;plays;user, user, artist, if plays holds ratings or counts"
+    "timestamp;artist;plays;user, user, artist, if plays holds ratings or counts",
+    "user;item;quantity;price, user, item, for counts also --feedback implicit"
   })
   void findsUserAndItemOrSaysThatItGuessed(String header, String user, String item, String warning)
       throws IOException {

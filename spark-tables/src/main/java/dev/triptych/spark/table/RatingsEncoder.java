@@ -67,7 +67,7 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
                 .toList());
     if (roles.label() < 0 && !unused.isEmpty()) {
       notes.warn(
-          "no column is called rating, so each row is one event; if %s holds ratings or counts, set --label-column"
+          "no column is called rating, so each row is one event; if %s holds ratings or counts, set --label-column, and for counts also --feedback implicit"
               .formatted(
                   (unused.size() > 1 ? "one of " : "")
                       + InputNotes.list(unused.stream().map(raw::shownName).toList())));
