@@ -111,8 +111,20 @@ final class JobObserver implements Algorithm.Observer {
         reason = reason == null && stops ? StopReason.COMPLETED : reason;
       }
       timeline.resume(workers.now());
+    } else if (isLast) {
+      keepFinal(updates, weights);
     }
     return reason;
+  }
+
+  /** A minimizer learns that an iterate was its last only after reporting it. */
+  private void keepFinal(long updates, Supplier<double[]> weights) {
+    TracePoint point = points.get(updates);
+    if (point != null
+        && data.test() != null
+        && snapshots.kept().stream().noneMatch(kept -> kept.progress().updates() == updates)) {
+      snapshots.keep(updates, new Snapshot(point.progress(), weights.get()));
+    }
   }
 
   /** Notes what the trace needs; whether the target is reached, as far as that is known. */

@@ -31,6 +31,7 @@ import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.evaluate.TestMetric;
 import dev.triptych.testing.DatasetMirror;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.ReferenceOptimum;
@@ -393,6 +394,32 @@ class LbfgsIT {
     assertThat(reached.stopReason()).isEqualTo(StopReason.TARGET_REACHED);
     assertThat(reached.finalObjective()).isLessThanOrEqualTo(target);
     assertThat(reached.updates()).isLessThanOrEqualTo(few.updates());
+    data.blocks().unpersist();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"TREE,12", "TREE,13", "ALL_REDUCE,12", "ALL_REDUCE,13"})
+  void theFinalWeightsHaveATestMetricEvenBetweenSnapshots(Aggregation aggregation, int passes) {
+    List<ExampleBlock> blocks = GeneratedData.logistic(WORKERS + 1, 300, 12, SEED);
+    ExampleBlock test = blocks.get(WORKERS);
+    TrainingData data =
+        DataLoader.fromBlocks(
+                SparkSessions.local2Context(), List.copyOf(blocks.subList(0, WORKERS)))
+            .withTest(SparkSessions.local2Context().parallelize(List.of(test), 1));
+    Model model = model("logistic", data.numFeatures(), true);
+
+    TrainingRun run =
+        new SyncTrainer()
+            .train(
+                new Objective(model, new Regularizer(1e-3, 1e-3)),
+                data,
+                settings(passes, 0, null, 4).with(aggregation),
+                ProgressListener.SILENT);
+
+    assertThat(run.updates()).as("more iterates than snapshots").isGreaterThan(8);
+    double numCorrect = TestMetric.ACCURACY.sum(model, test, run.collectedWeights());
+    assertThat(run.trace().get(run.trace().size() - 1).testMetric())
+        .isEqualTo(numCorrect / test.numRows());
     data.blocks().unpersist();
   }
 
