@@ -17,7 +17,7 @@ public final class HeapLimit {
    * @throws InvalidInputException if it exceeds the heap
    */
   public static void check(String purpose, int numFeatures, double numBytes) {
-    long heap = Runtime.getRuntime().maxMemory();
+    double heap = (double) Runtime.getRuntime().maxMemory();
     if (numBytes > heap) {
       throw new InvalidInputException(
           String.format(
@@ -25,8 +25,8 @@ public final class HeapLimit {
               "%d features (the largest index): %s needs at least %.1f GiB of driver memory, got %.1f GiB; check the indices, or raise --driver-memory (TRIPTYCH_JAVA_OPTS=-Xmx... without spark-submit)",
               numFeatures,
               purpose,
-              numBytes / GIB,
-              heap / GIB));
+              gibRoundedUp(numBytes),
+              gibRoundedDown(heap)));
     }
   }
 
@@ -47,8 +47,16 @@ public final class HeapLimit {
               "%d features (the largest index): %s needs at least %.1f GiB of executor memory, got %.1f GiB; check the indices, or raise --executor-memory (spark.executor.memory)",
               numFeatures,
               purpose,
-              executorBytes / GIB,
-              heap / GIB));
+              gibRoundedUp(executorBytes),
+              gibRoundedDown(heap)));
     }
+  }
+
+  private static double gibRoundedUp(double bytes) {
+    return Math.ceil(10 * bytes / GIB) / 10;
+  }
+
+  private static double gibRoundedDown(double bytes) {
+    return Math.floor(10 * bytes / GIB) / 10;
   }
 }
