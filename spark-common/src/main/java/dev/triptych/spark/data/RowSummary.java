@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What one Spark job finds out about the workers' rows. A plain class, for Kryo. */
+/** What loading finds out about the workers' rows. A plain class, for Kryo. */
 final class RowSummary implements Serializable {
   private static final long serialVersionUID = 1L;
 
@@ -20,7 +20,7 @@ final class RowSummary implements Serializable {
   @Nullable FeatureStatistics features;
   final List<ExampleBlock> samples = new ArrayList<>();
 
-  /** Runs the job, which also fills the blocks' cache. Sums are in the order of the workers. */
+  /** The first job also fills the blocks' cache. Sums are in the order of the workers. */
   static RowSummary of(
       WorkerBlocks blocks, int numFeatures, Statistics wanted, boolean withSample) {
     int numWorkers = blocks.layout.rowsPerWorker().length;
@@ -29,10 +29,22 @@ final class RowSummary implements Serializable {
     if (wanted == Statistics.ALL) {
       FeatureSums.checkHeap(blocks, numFeatures);
     }
-    return blocks.summarizeWorkers(
-        rows -> new RowSummary(rows, numFeatures, wanted, withSample ? numWorkers : 0),
-        RowSummary::merge,
-        bytesEach);
+    Statistics inFirstJob =
+        RangeReduction.isNeeded(blocks.context(), bytesEach) ? Statistics.LABELS : wanted;
+    RowSummary total =
+        blocks.summarizeWorkers(
+            rows -> new RowSummary(rows, numFeatures, inFirstJob, withSample ? numWorkers : 0),
+            RowSummary::merge,
+            bytesEach);
+    if (total.features == null && total.needsFeatures(wanted)) {
+      // They are large, or only some workers have values other than 0 and 1.
+      total.features = FeatureSums.statistics(blocks, numFeatures);
+    }
+    return total;
+  }
+
+  private boolean needsFeatures(Statistics wanted) {
+    return wanted == Statistics.ALL || (wanted == Statistics.SCALES && !isBinary);
   }
 
   private RowSummary(WorkerRows rows, int numFeatures, Statistics wanted, int numSampledWorkers) {
@@ -47,7 +59,7 @@ final class RowSummary implements Serializable {
             labels.addLabels(block);
           }
         });
-    if (wanted == Statistics.ALL || (wanted == Statistics.SCALES && !isBinary)) {
+    if (needsFeatures(wanted)) {
       features = FeatureSums.statistics(rows.iterator(), numFeatures);
     }
     if (numSampledWorkers > 0 && rows.numRows() > 0) {

@@ -19,8 +19,8 @@ import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Training data with what the planner knows about it. Each method runs at most one Spark job, and
- * the job that fills a cache also summarizes it.
+ * Training data with what the planner knows about it. The Spark job that fills a cache also
+ * summarizes it.
  *
  * @param uncachedBytes the size of a cache for rows that are still computed on every read; 0 if
  *     they need none
@@ -77,9 +77,6 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
             rows.numStored,
             rows.squaredNorms / (double) Arrays.stream(rowsPerWorker).sum());
     FeatureStatistics features = rows.features;
-    if (features == null && !rows.isBinary && wanted == Statistics.SCALES) {
-      features = data.featureStatistics(); // Only some workers have other values than 0 and 1.
-    }
     return of(
         data.with(null, features),
         layout,

@@ -185,6 +185,13 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
   /** The same for a summary that reads the rows more than once. */
   <T> T summarizeWorkers(
       Function<WorkerRows, T> summarizer, TreeReduction.Merge<T> merge, long bytesEach) {
+    return TreeReduction.reduce(
+        summaries(summarizer, merge, bytesEach), merge, bytesEach, layout.aggregationDepth());
+  }
+
+  /** Returns one summary per partition; runs no job. */
+  <T> JavaRDD<T> summaries(
+      Function<WorkerRows, T> summarizer, TreeReduction.Merge<T> merge, long bytesEach) {
     JavaRDD<WorkerRows> workers = workers();
     Reader<WorkerRows, T> reader =
         (group, members) -> {
@@ -197,11 +204,7 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
             return List.of(Objects.requireNonNull(total)).iterator();
           }
         };
-    return TreeReduction.reduce(
-        new GroupedRdd<>(workers, consecutive(workers.getNumPartitions(), 1), reader, List.of())
-            .toJavaRDD(),
-        merge,
-        bytesEach,
-        layout.aggregationDepth());
+    return new GroupedRdd<>(workers, consecutive(workers.getNumPartitions(), 1), reader, List.of())
+        .toJavaRDD();
   }
 }

@@ -20,9 +20,15 @@ public final class PiecewiseCollect {
    * @param totalBytes of all partitions, which must be of similar size
    */
   public static <T> void forEach(JavaRDD<T> rdd, long totalBytes, String what, Consumer<T> action) {
-    long limit = maxResultBytes(rdd.context());
+    forEach(rdd, totalBytes, maxResultBytes(rdd.context()) / 2, what, action);
+  }
+
+  /** The same in jobs whose results take about {@code jobBytes}. */
+  public static <T> void forEach(
+      JavaRDD<T> rdd, long totalBytes, long jobBytes, String what, Consumer<T> action) {
     int count = rdd.getNumPartitions();
-    int perJob = (int) Math.max(1, Math.min(count, limit / 2.0 / (double) totalBytes * count));
+    int perJob =
+        (int) Math.max(1, Math.min(count, (double) jobBytes / (double) totalBytes * count));
     for (int[] partitions : GroupedRdd.consecutive(count, perJob)) {
       for (List<T> elements :
           WatchedJob.run(

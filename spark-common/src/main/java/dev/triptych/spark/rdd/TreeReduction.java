@@ -1,6 +1,7 @@
 package dev.triptych.spark.rdd;
 
 import java.io.Serializable;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.BinaryOperator;
@@ -37,12 +38,33 @@ public final class TreeReduction {
   public static <T> T reduce(JavaRDD<T> values, Merge<T> merge, long bytesEach, int depth) {
     JavaRDD<T> level = values;
     if (!fitsDriver(values.context(), values.getNumPartitions(), bytesEach)) {
-      int fanIn = Math.max(2, (int) Math.ceil(Math.pow(values.getNumPartitions(), 1.0 / depth)));
+      int fanIn = fanIn(values, bytesEach, depth);
       while (level.getNumPartitions() > 1) {
         level = nextLevel(level, merge, fanIn);
       }
     }
     return fold(level.collect().iterator(), merge);
+  }
+
+  /** Returns how many consecutive values {@link #reduce} merges into one at each level. */
+  public static int fanIn(JavaRDD<?> values, long bytesEach, int depth) {
+    int count = values.getNumPartitions();
+    return fitsDriver(values.context(), count, bytesEach)
+        ? count
+        : Math.max(2, (int) Math.ceil(Math.pow(count, 1.0 / depth)));
+  }
+
+  /** Merges values in this JVM, in the order of {@link #reduce}. */
+  public static <T> T reduceLocally(List<T> values, Merge<T> merge, int fanIn) {
+    if (values.size() <= fanIn) {
+      return fold(values.iterator(), merge);
+    }
+    return reduceLocally(
+        Arrays.stream(GroupedRdd.consecutive(values.size(), fanIn))
+            .map(group -> fold(Arrays.stream(group).mapToObj(values::get).iterator(), merge))
+            .toList(),
+        merge,
+        fanIn);
   }
 
   /** Every value gets its own shuffle partition, because a reducer's fetch order is arbitrary. */
