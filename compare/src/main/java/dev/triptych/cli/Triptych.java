@@ -49,6 +49,7 @@ public final class Triptych extends Subcommand {
 
   public static void main(String[] args) {
     isMain = true;
+    OutOfMemoryExit.install();
     NETLIB.setLevel(Level.OFF);
     if (TaskProgress.isTerminal()) {
       System.setProperty("triptych.clearLine", "\r\033[K"); // For triptych-log4j2.properties.
@@ -81,11 +82,7 @@ public final class Triptych extends Subcommand {
     try {
       return commandLine.execute(args);
     } catch (OutOfMemoryError e) {
-      complain(
-          err,
-          "out of memory; increase the heap with TRIPTYCH_JAVA_OPTS=-Xmx8g or"
-              + " spark.driver.memory, or check whether a wrong feature index makes the model too"
-              + " large");
+      complain(err, OutOfMemoryExit.MESSAGE);
       return ExitStatus.INTERNAL_ERROR;
     }
   }
