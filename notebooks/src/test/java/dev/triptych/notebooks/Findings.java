@@ -158,9 +158,13 @@ final class Findings {
             "Objective by epoch",
             table -> assertThat(harmOfStaleness(table, "0.1")).isCloseTo(0, within(0.01))),
         inTable(
-            "At step size 2, eight workers end more than 0.05 above one worker",
+            "averaged over the epochs it is more than 0.05 above that of one worker",
             "Objective by epoch",
-            table -> assertThat(harmOfStaleness(table, "2")).isGreaterThan(0.05)));
+            table ->
+                assertThat(
+                        meanObjective(table, "step size 2, workers: 8")
+                            - meanObjective(table, "step size 2, workers: 1"))
+                    .isGreaterThan(0.05)));
   }
 
   private static List<Finding> graph() {
@@ -358,6 +362,10 @@ final class Findings {
     String run = "step size " + step + ", workers: ";
     return table.where("run", run + 8).last("objective")
         - table.where("run", run + 1).last("objective");
+  }
+
+  private static double meanObjective(Table table, String run) {
+    return table.where("run", run).numbers("objective").average().orElseThrow();
   }
 
   private static List<Long> ringAndComplete(Table table, String method) {
