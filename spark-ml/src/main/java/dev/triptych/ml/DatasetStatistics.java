@@ -6,7 +6,6 @@ import java.io.Serializable;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
-import org.apache.spark.ml.attribute.AttributeGroup;
 import org.apache.spark.ml.util.DatasetUtils$;
 import org.apache.spark.ml.util.MetadataUtils$;
 import org.apache.spark.sql.Dataset;
@@ -32,17 +31,6 @@ public record DatasetStatistics(
   /** d, by the column's metadata, else by its first row, which takes a Spark job. */
   public static int numFeatures(Dataset<?> dataset, String featuresCol) {
     return DatasetUtils$.MODULE$.getNumFeatures(dataset, featuresCol);
-  }
-
-  /** The same data set with d in the column's metadata, so that nobody has to look again. */
-  public static Dataset<?> withNumFeatures(Dataset<?> dataset, String featuresCol) {
-    boolean isNested = !List.of(dataset.columns()).contains(featuresCol);
-    if (isNested
-        || AttributeGroup.fromStructField(dataset.schema().apply(featuresCol)).size() >= 0) {
-      return dataset;
-    }
-    AttributeGroup counted = new AttributeGroup(featuresCol, numFeatures(dataset, featuresCol));
-    return dataset.withMetadata(featuresCol, counted.toMetadata());
   }
 
   /** Returns the statistics with further rows, without changing the class weights. */

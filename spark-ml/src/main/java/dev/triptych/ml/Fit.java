@@ -12,11 +12,14 @@ import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.model.MllibModels;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.spark.ml.param.shared.HasStandardization;
 import org.apache.spark.ml.regression.FMRegressor;
 import org.apache.spark.ml.regression.FactorizationMachinesParams;
 import org.apache.spark.ml.regression.LinearRegression;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A trained model, and the run behind it.
@@ -27,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Residuals residuals) {
+  private static final Logger LOG = LoggerFactory.getLogger(Fit.class);
+
   /**
    * MLlib erases its weights at a {@code regParam} of 1, and a weight decay most factors at 0.1.
    */
@@ -58,10 +63,25 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
       double @Nullable [] start,
       boolean standardizes) {
     DatasetStatistics statistics = rows.statistics();
+    if (!objective.model().hasIntercepts()) {
+      warnOfConstantFeatures(
+          params.uid(), statistics.features(), statistics.features().numFeatures());
+    }
     ShardedFit sharded = rows.sharded();
     return sharded == null
         ? of(params, rows, objective, start, statistics.factors(standardizes))
         : sharded.solver(params, rows, objective, start, standardizes);
+  }
+
+  /** Warns if one of the first columns is a constant that was probably meant as the intercept. */
+  public static void warnOfConstantFeatures(
+      String uid, FeatureStatistics columns, int numFeatures) {
+    if (IntStream.range(0, numFeatures)
+        .anyMatch(j -> columns.min(j) == columns.max(j) && columns.min(j) != 0)) {
+      LOG.warn(
+          "{}: constant features get a coefficient of 0, as in MLlib; set fitIntercept instead",
+          uid);
+    }
   }
 
   /**

@@ -28,11 +28,15 @@ public record Solver<M>(
 
   /** Fits without a trainer, and therefore without a run. */
   public static <M> Solver<M> direct(ModeParams<?> params, Decision solver, Supplier<M> model) {
-    List<Decision> plan = List.of(solver);
+    return direct(params, List.of(solver), model);
+  }
+
+  /** The same with a plan of several decisions, of which the first names the solver. */
+  public static <M> Solver<M> direct(ModeParams<?> params, List<Decision> plan, Supplier<M> model) {
     return new Solver<>(
         () -> {
           log(params, plan);
-          IgnoredParams.warnForDirect(params, solver.value());
+          IgnoredParams.warnForDirect(params, plan.get(0).value());
           return model.get();
         },
         () -> plan,

@@ -5,8 +5,8 @@ import dev.triptych.core.kernel.GramTile;
 import java.util.Arrays;
 
 /**
- * Accumulates Σ c z zᵀ over rows z = (x, 1, y) of weight c, which holds the normal equations of
- * weighted least squares and the moments that standardize them. Not thread-safe.
+ * Accumulates Σ c z zᵀ over rows z = (x, 1) of weight c, the matrix of the normal equations. Not
+ * thread-safe.
  */
 public final class LeastSquaresSums {
 
@@ -28,7 +28,7 @@ public final class LeastSquaresSums {
   /** Rows may have one further feature, which is ignored. */
   public LeastSquaresSums(int numFeatures) {
     this.numFeatures = numFeatures;
-    size = numFeatures + 2;
+    size = numFeatures + 1;
 
     packed = new double[startOf(size)];
     columns = new int[size];
@@ -44,15 +44,13 @@ public final class LeastSquaresSums {
     return column * (column + 1) / 2;
   }
 
-  /** Adds a row's features with this target and weight instead of its own. */
-  public void add(ExampleBlock block, int row, double target, double weight) {
+  /** Adds a row's features with this weight instead of its own. */
+  public void add(ExampleBlock block, int row, double weight) {
     block.copyRow(row, columns, values);
     int length = block.rowLength(row);
     length -= length > 0 && columns[length - 1] == numFeatures ? 1 : 0;
     columns[length] = numFeatures;
     values[length++] = 1;
-    columns[length] = numFeatures + 1;
-    values[length++] = target;
     if (length == size) {
       addToTile(values, weight);
     } else if (TILE_ADVANTAGE * length > size) {
@@ -102,6 +100,7 @@ public final class LeastSquaresSums {
         packed[startOf(j) + i] += matrix[i * stride + j];
       }
     }
+    matrix = new double[0];
     return packed;
   }
 }

@@ -13,10 +13,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LeastSquaresSumsTest {
   /** Rows of every density, with an offset, over more than two tiles. */
   @ParameterizedTest
-  @ValueSource(ints = {1, 6, 10, 14, 45})
-  void theyAreTheWeightedProductsOfFeaturesOneAndTarget(int numFeatures) {
+  @ValueSource(ints = {1, 7, 10, 15, 45})
+  void theyAreTheWeightedProductsOfFeaturesAndOne(int numFeatures) {
     Random random = new Random(numFeatures);
-    int size = numFeatures + 2;
+    int size = numFeatures + 1;
     LeastSquaresSums sums = new LeastSquaresSums(numFeatures);
     double[] expected = new double[LeastSquaresSums.startOf(size)];
     for (int row = 0; row < 200; row++) {
@@ -32,9 +32,8 @@ class LeastSquaresSumsTest {
       double[] z = new double[size];
       block.addRow(0, 1, z);
       z[numFeatures] = 1;
-      z[numFeatures + 1] = random.nextGaussian();
       double weight = 3 * random.nextDouble();
-      sums.add(row % 3 == 0 ? block.toDense() : block, 0, z[numFeatures + 1], weight);
+      sums.add(row % 3 == 0 ? block.toDense() : block, 0, weight);
       for (int j = 0, at = 0; j < size; j++) {
         for (int i = 0; i <= j; i++) {
           expected[at++] += weight * z[i] * z[j];

@@ -1,13 +1,16 @@
 package dev.triptych.ml.regression;
 
+import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.PoissonLoss;
 import dev.triptych.core.loss.SquaredLoss;
+import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Fallback;
+import dev.triptych.core.plan.HessianPlan;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
@@ -24,6 +27,7 @@ import dev.triptych.ml.Trainable;
 import dev.triptych.ml.ValidationColumn;
 import dev.triptych.ml.WarmStart;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.apache.spark.ml.linalg.Vectors;
@@ -95,10 +99,32 @@ public class GeneralizedLinearRegression
   @Override
   public Fitting<GeneralizedLinearRegressionModel> open(Dataset<?> dataset) {
     DatasetRows rows = rows(dataset);
-    return new Fitting<>(dataset, rows, () -> solver(dataset, rows));
+    DatasetRows directRows =
+        hasOffsetFeature()
+            ? DatasetRows.withOffsets(
+                this,
+                ValidationColumn.training(this, dataset),
+                DatasetUtils$.MODULE$.checkNonNanValues(getOffsetCol(), "Offsets"))
+            : rows;
+    AutoCloseable both =
+        () -> {
+          rows.close();
+          directRows.close();
+        };
+    return new Fitting<>(dataset, both, () -> solver(dataset, rows, directRows));
   }
 
-  private Solver<GeneralizedLinearRegressionModel> solver(Dataset<?> given, DatasetRows rows) {
+  /** Ordinary least squares subtract the offset from the label instead. */
+  private boolean hasOffsetFeature() {
+    return hasOffsetCol() && !isLeastSquares();
+  }
+
+  private boolean isLeastSquares() {
+    return loss(FamilyAndLink$.MODULE$.apply(this)) instanceof SquaredLoss;
+  }
+
+  private Solver<GeneralizedLinearRegressionModel> solver(
+      Dataset<?> given, DatasetRows rows, DatasetRows directRows) {
     FamilyAndLink distribution = FamilyAndLink$.MODULE$.apply(this);
     Loss loss = loss(distribution);
     if (loss == null) {
@@ -110,27 +136,31 @@ public class GeneralizedLinearRegression
                   hasOffsetCol() ? " and offsets" : "",
                   getRegParam() == 0 ? "" : " and a penalty"));
     }
-    Dataset<?> dataset =
-        DatasetStatistics.withNumFeatures(ValidationColumn.training(this, given), getFeaturesCol());
-    int numFeatures = DatasetStatistics.numFeatures(dataset, getFeaturesCol());
+    Dataset<?> dataset = ValidationColumn.training(this, given);
+    // Looking at the first row takes a job, so it pays only if the answer decides what to load.
+    int numFeatures =
+        hasOffsetFeature() || loss == null
+            ? DatasetStatistics.numFeatures(dataset, getFeaturesCol())
+            : rows.statisticsOfAny().numFeatures();
 
     boolean isSync = getMode().equals("sync") && !isSet(syncAlgorithm()) && !isModelParallel();
-    Decision direct = Fallback.ofLeastSquares(isSync || loss == null, true, () -> numFeatures);
-    if (numFeatures == 0 || (direct == null && loss == null)) {
+    Decision direct = Fallback.ofLeastSquares(true, true, () -> numFeatures);
+    if (direct != null && (isSync || loss == null || numFeatures == 0)) {
+      return direct(direct, dataset, directRows);
+    } else if (loss == null) {
       return Solver.mllib(
-          this, "reweighted least squares need 1 to 4096 features", () -> super.train(dataset));
-    } else if (direct != null) {
-      return Solver.direct(this, direct, () -> reweighted(dataset, rows));
+          this, "reweighted least squares need at most 4096 features", () -> super.train(dataset));
     }
 
     DatasetStatistics statistics = rows.statistics();
     String constant =
         Fallback.ofData(statistics.hasOnlyConstantFeatures(), statistics.labelDeviation() == 0);
     if (constant != null) {
-      return Solver.mllib(this, constant, () -> super.train(dataset));
+      return direct == null
+          ? Solver.mllib(this, constant, () -> super.train(dataset))
+          : direct(new Decision(direct.topic(), direct.value(), constant), dataset, directRows);
     }
-    LinearModel model =
-        new LinearModel(Objects.requireNonNull(loss), rows.modelWidth(false), getFitIntercept());
+    LinearModel model = new LinearModel(loss, rows.modelWidth(false), getFitIntercept());
     boolean isGaussian = loss instanceof SquaredLoss;
     // Least squares divide by n where these deviations divide by n − 1.
     double scale =
@@ -146,33 +176,29 @@ public class GeneralizedLinearRegression
         .map(fit -> withSummary(dataset, rows, fit));
   }
 
-  private GeneralizedLinearRegressionModel reweighted(Dataset<?> dataset, DatasetRows given) {
-    try (DatasetRows own =
-        hasOffsetCol()
-            ? DatasetRows.withOffsets(
-                this, dataset, DatasetUtils$.MODULE$.checkNonNanValues(getOffsetCol(), "Offsets"))
-            : null) {
-      ReweightedLeastSquares result =
-          ReweightedLeastSquares.fit(
-              this,
-              new NormalEquationsFit(
-                  own == null ? given : own, own != null, getAggregationDepth()));
-      GeneralizedLinearRegressionModel model =
-          copyValues(
-              new GeneralizedLinearRegressionModel(
-                      uid(), result.model().coefficients(), result.model().intercept())
-                  .setParent(this),
-              ParamMap.empty());
-      return (GeneralizedLinearRegressionModel)
-          model.setSummary(
-              Option.apply(
-                  new GeneralizedLinearRegressionTrainingSummary(
-                      dataset,
-                      model,
-                      result.model().diagInvAtWA().values(),
-                      result.numIterations(),
-                      getSolver())));
+  private Solver<GeneralizedLinearRegressionModel> direct(
+      Decision solver, Dataset<?> dataset, DatasetRows rows) {
+    HessianPlan hessian = HessianPlan.of(rows.statisticsOfAny().features());
+    return Solver.direct(
+            this,
+            isLeastSquares() ? List.of(solver) : List.of(solver, hessian.line()),
+            () -> DirectFit.run(this, rows, hasOffsetFeature(), all -> estimate(all, hessian)))
+        .map(estimate -> withSummary(dataset, estimate));
+  }
+
+  private Estimate estimate(RegressionRows rows, HessianPlan hessian) {
+    InvalidInputException.require(
+        rows.numFeatures() > 0 || getFitIntercept(),
+        "column %s: expected at least one feature, got none; set fitIntercept to fit only an intercept",
+        getFeaturesCol());
+    StopRule stop = new StopRule(getMaxIter(), getTol());
+    if (isLeastSquares()) {
+      return new LeastSquares(getFitIntercept(), 0, getRegParam(), true, stop).fit(rows);
     }
+    Deviance deviance =
+        Families.deviance(FamilyAndLink$.MODULE$.apply(this), getLabelCol(), rows.labels());
+    return ReweightedLeastSquares.fit(
+        rows, deviance, getFitIntercept(), getRegParam(), stop, hessian.isReused().value());
   }
 
   /** Whose minimum is what MLlib finds; null where there is none. */
@@ -226,6 +252,24 @@ public class GeneralizedLinearRegression
   /** Negative labels and weights are refused later, and the message shows them as given. */
   private static Column timesUnlessNegative(Column value, Column factor) {
     return functions.when(value.lt(0), value).otherwise(value.multiply(factor));
+  }
+
+  private GeneralizedLinearRegressionModel withSummary(Dataset<?> dataset, Estimate estimate) {
+    GeneralizedLinearRegressionModel model =
+        copyValues(
+            new GeneralizedLinearRegressionModel(
+                    uid(), Vectors.dense(estimate.coefficients()), estimate.intercept())
+                .setParent(this),
+            ParamMap.empty());
+    GeneralizedLinearRegressionTrainingSummary summary =
+        new GeneralizedLinearRegressionTrainingSummary(
+            dataset,
+            model,
+            estimate.inverseDiagonal(),
+            isLeastSquares() ? 1 : estimate.numIterations(),
+            getSolver());
+    Families.correct(summary);
+    return (GeneralizedLinearRegressionModel) model.setSummary(Option.apply(summary));
   }
 
   private GeneralizedLinearRegressionModel withSummary(

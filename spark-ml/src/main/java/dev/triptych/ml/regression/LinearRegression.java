@@ -2,6 +2,7 @@ package dev.triptych.ml.regression;
 
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.loss.SquaredLoss;
+import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
@@ -24,9 +25,7 @@ import dev.triptych.ml.WarmStart;
 import dev.triptych.ml.training.Residuals;
 import java.util.Objects;
 import java.util.function.Supplier;
-import org.apache.commons.lang3.ArrayUtils;
-import org.apache.spark.ml.optim.WeightedLeastSquares;
-import org.apache.spark.ml.optim.WeightedLeastSquaresModel;
+import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.regression.LinearRegressionModel;
 import org.apache.spark.ml.regression.LinearRegressionTrainingSummary;
@@ -95,7 +94,7 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     boolean isHuber = getLoss().equals("huber");
     if (isHuber) {
       requireModeSync("loss huber");
-      return Solver.mllib(this, "the loss is huber", () -> super.train(dataset));
+      return Solver.mllib(this, "the loss is huber", () -> byMllib(dataset, rows));
     }
     boolean isDirect =
         getMode().equals("sync")
@@ -115,7 +114,7 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     String constant =
         Fallback.ofData(statistics.hasOnlyConstantFeatures(), statistics.labelDeviation() == 0);
     if (constant != null) {
-      return Solver.mllib(this, constant, () -> super.train(dataset));
+      return Solver.mllib(this, constant, () -> byMllib(dataset, rows));
     }
     LinearModel model =
         new LinearModel(
@@ -134,31 +133,34 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
                     fit));
   }
 
+  private LinearRegressionModel byMllib(Dataset<?> dataset, DatasetRows rows) {
+    LinearRegressionModel model = super.train(dataset);
+    if (isDefined(weightCol()) && !getWeightCol().isEmpty()) {
+      RegressionSummaries.setR2(model.summary(), rows.statistics().labels(), getFitIntercept());
+    }
+    return model;
+  }
+
   private LinearRegressionModel solveDirectly(Dataset<?> dataset, DatasetRows rows) {
-    WeightedLeastSquaresModel solution =
-        new NormalEquationsFit(rows, false, getAggregationDepth())
-            .solve(
-                new WeightedLeastSquares(
-                    getFitIntercept(),
-                    getRegParam(),
-                    getElasticNetParam(),
-                    getStandardization(),
-                    true,
-                    WeightedLeastSquares.Auto$.MODULE$,
-                    getMaxIter(),
-                    getTol()));
+    LeastSquares problem =
+        new LeastSquares(
+            getFitIntercept(),
+            getElasticNetParam() * getRegParam(),
+            (1 - getElasticNetParam()) * getRegParam(),
+            getStandardization(),
+            new StopRule(getMaxIter(), getTol()));
+    Estimate solution = DirectFit.run(this, rows, false, problem::fit);
     LinearRegressionModel model =
         new LinearRegressionModel(
-            uid(), solution.coefficients().compressed(), solution.intercept());
-    double[] weights = ArrayUtils.add(solution.coefficients().values(), solution.intercept());
+            uid(), Vectors.dense(solution.coefficients()).compressed(), solution.intercept());
     LinearRegressionTrainingSummary summary =
         RegressionSummaries.of(
             forSummary(model),
             dataset,
             rows.statistics().labels(),
-            Residuals.of(rows.blocks(), model.numFeatures(), weights, 1),
-            solution.objectiveHistory(),
-            solution.diagInvAtWA().values());
+            Residuals.of(rows.blocks(), model.numFeatures(), solution.weights(), 1),
+            solution.objectives(),
+            solution.inverseDiagonal());
     return (LinearRegressionModel) model.setSummary(Option.apply(summary));
   }
 

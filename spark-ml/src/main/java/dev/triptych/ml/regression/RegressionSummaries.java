@@ -20,6 +20,9 @@ import org.objenesis.ObjenesisStd;
  * the fields are set by reflection. They differ between Spark 4.0 and 4.1.
  */
 final class RegressionSummaries {
+  private static final String INCOMPATIBLE =
+      "this version of Spark has an incompatible training summary";
+
   private RegressionSummaries() {}
 
   /**
@@ -39,7 +42,6 @@ final class RegressionSummaries {
     long numRows = labels.numRows();
     int numIntercepts = model.getFitIntercept() ? 1 : 0;
     long degreesOfFreedom = numRows - model.numFeatures() - numIntercepts;
-    double r2 = 1 - residuals.meanSquaredError() / baseline(labels, model.getFitIntercept());
 
     Map<String, Object> fields = new HashMap<>();
     fields.put("predictions", model.transform(dataset));
@@ -62,20 +64,32 @@ final class RegressionSummaries {
     fields.put("meanAbsoluteError", residuals.meanAbsoluteError());
     fields.put("meanSquaredError", residuals.meanSquaredError());
     fields.put("rootMeanSquaredError", Math.sqrt(residuals.meanSquaredError()));
-    fields.put("r2", r2);
-    fields.put(
-        "r2adj", 1 - (1 - r2) * (double) (numRows - numIntercepts) / (double) degreesOfFreedom);
+    fields.put("r2", Double.NaN);
+    fields.put("r2adj", Double.NaN);
     fields.put("degreesOfFreedom", degreesOfFreedom);
     LinearRegressionTrainingSummary summary = withFields(fields);
     summary.numInstances(); // A lazy value, whose source is lost in serialization.
+    setR2(summary, labels, model.getFitIntercept());
     return summary;
   }
 
-  /** Returns the mean squared error at which MLlib's R² is 0. */
-  private static double baseline(FeatureStatistics labels, boolean hasIntercept) {
-    return hasIntercept
-        ? Math.pow(labels.standardDeviation(0), 2) * (labels.weightSum() - 1) / labels.weightSum()
-        : labels.meanSquaredNorm();
+  /** Sets the weighted R² and its adjusted form. MLlib's depend on the unit of the weights. */
+  static void setR2(
+      LinearRegressionTrainingSummary summary, FeatureStatistics labels, boolean hasIntercept) {
+    double unexplained =
+        summary.meanSquaredError() / (hasIntercept ? labels.variance(0) : labels.meanSquaredNorm());
+    double freedom = (double) (labels.numRows() - (hasIntercept ? 1 : 0));
+    write(summary, "r2", 1 - unexplained);
+    write(summary, "r2adj", 1 - unexplained * freedom / (double) summary.degreesOfFreedom());
+  }
+
+  /** Overwrites a private field of one of MLlib's summaries. */
+  static void write(Object summary, String field, Object value) {
+    try {
+      FieldUtils.writeField(summary, field, value, true);
+    } catch (IllegalAccessException | IllegalArgumentException e) {
+      throw new IllegalStateException(INCOMPATIBLE, e);
+    }
   }
 
   private static LinearRegressionTrainingSummary withFields(Map<String, Object> values) {
@@ -90,8 +104,7 @@ final class RegressionSummaries {
           }
           FieldUtils.writeField(field, summary, values.get(field.getName()), true);
         } catch (ReflectiveOperationException | IllegalArgumentException e) {
-          throw new IllegalStateException(
-              "this version of Spark has an incompatible training summary", e);
+          throw new IllegalStateException(INCOMPATIBLE, e);
         }
       }
     }

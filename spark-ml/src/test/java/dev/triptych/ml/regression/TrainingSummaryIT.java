@@ -88,7 +88,14 @@ class TrainingSummaryIT {
         lbfgs().setMode("gossip").setWeightCol("weight").setEpochs(2).fit(rows);
 
     assertThat(RunSummary.of(model.summary()).plan()).contains("heavy rows split");
-    assertSameMetrics(model.summary(), model.evaluate(rows));
+    assertSameErrors(model.summary(), model.evaluate(rows));
+    double variance =
+        rows.selectExpr(
+                "sum(weight * label * label) / sum(weight) - pow(sum(weight * label) / sum(weight), 2)")
+            .first()
+            .getDouble(0);
+    assertThat(model.summary().r2())
+        .isCloseTo(1 - model.summary().meanSquaredError() / variance, withinPercentage(1e-6));
     assertThat(model.summary().devianceResiduals())
         .isEqualTo(model.evaluate(rows).devianceResiduals());
   }
@@ -134,6 +141,13 @@ class TrainingSummaryIT {
 
   private static void assertSameMetrics(
       LinearRegressionSummary actual, LinearRegressionSummary mllib) {
+    assertSameErrors(actual, mllib);
+    assertThat(actual.r2()).isCloseTo(mllib.r2(), withinPercentage(1e-6));
+    assertThat(actual.r2adj()).isCloseTo(mllib.r2adj(), withinPercentage(1e-6));
+  }
+
+  private static void assertSameErrors(
+      LinearRegressionSummary actual, LinearRegressionSummary mllib) {
     assertThat(actual.numInstances()).isEqualTo(mllib.numInstances());
     assertThat(actual.degreesOfFreedom()).isEqualTo(mllib.degreesOfFreedom());
     double[] expected = metrics(mllib);
@@ -149,9 +163,7 @@ class TrainingSummaryIT {
       summary.meanSquaredError(),
       summary.rootMeanSquaredError(),
       summary.meanAbsoluteError(),
-      summary.explainedVariance(),
-      summary.r2(),
-      summary.r2adj()
+      summary.explainedVariance()
     };
   }
 }

@@ -1,0 +1,74 @@
+package dev.triptych.ml.regression;
+
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.kernel.Kernels;
+import dev.triptych.ml.DatasetRows;
+import dev.triptych.ml.DatasetStatistics;
+import dev.triptych.ml.Fit;
+import dev.triptych.spark.rdd.HeapReservation;
+import dev.triptych.spark.rdd.TreeReduction;
+import java.util.List;
+import java.util.function.Function;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.ml.param.shared.HasAggregationDepth;
+import org.apache.spark.ml.param.shared.HasFitIntercept;
+import org.apache.spark.ml.param.shared.HasRegParam;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs a direct solver on the driver, with one Spark job over the cached rows for each pass. */
+final class DirectFit {
+  private static final Logger LOG = LoggerFactory.getLogger(DirectFit.class);
+
+  private DirectFit() {}
+
+  /**
+   * Returns the solver's estimate, and logs its warning.
+   *
+   * @param hasOffsets whether the last feature of the rows is an offset
+   */
+  static <E extends HasAggregationDepth & HasFitIntercept & HasRegParam> Estimate run(
+      E params, DatasetRows rows, boolean hasOffsets, Function<RegressionRows, Estimate> solver) {
+    DatasetStatistics statistics = rows.statisticsOfAny();
+    InvalidInputException.require(
+        statistics.numRows() > 0,
+        "%s: Sum of weights cannot be zero; expected at least one row with a positive weight",
+        params.uid());
+    // Counted in the rows, because a column's metadata can be wrong.
+    int numFeatures = statistics.numFeatures() - (hasOffsets ? 1 : 0);
+    if (!params.getFitIntercept() && params.getRegParam() > 0) {
+      Fit.warnOfConstantFeatures(params.uid(), statistics.features(), numFeatures);
+    }
+    JavaRDD<ExampleBlock> blocks = rows.blocks();
+    Estimate estimate =
+        solver.apply(
+            new RegressionRows(
+                numFeatures,
+                statistics.features(),
+                statistics.labels(),
+                (pass, length) -> sum(blocks, pass, length, params.getAggregationDepth())));
+    if (estimate.warning() != null) {
+      LOG.warn("{}: {}", params.uid(), estimate.warning());
+    }
+    return estimate;
+  }
+
+  private static double[] sum(
+      JavaRDD<ExampleBlock> blocks, RegressionRows.Pass pass, int length, int depth) {
+    long bytes = (long) Double.BYTES * length;
+    return TreeReduction.reduce(
+        blocks.mapPartitions(
+            each -> {
+              try (HeapReservation unused = new HeapReservation(3 * bytes)) {
+                return List.of(pass.over(each)).iterator();
+              }
+            }),
+        (sum, other) -> {
+          Kernels.axpy(1, other, 0, sum, 0, sum.length);
+          return sum;
+        },
+        bytes,
+        depth);
+  }
+}

@@ -1,0 +1,39 @@
+package dev.triptych.ml.regression;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureStatistics;
+import java.io.Serializable;
+import java.util.Iterator;
+
+/**
+ * The training rows as the direct solvers see them: statistics, and sums over all blocks.
+ *
+ * @param numFeatures without the offset, which is a further column if the rows have one
+ */
+record RegressionRows(
+    int numFeatures, FeatureStatistics columns, FeatureStatistics labels, Summation summation) {
+
+  /** Sums something over some of the blocks. */
+  interface Pass extends Serializable {
+    double[] over(Iterator<ExampleBlock> blocks);
+  }
+
+  /** Runs a pass over all blocks, and adds up its results, which have the given length. */
+  interface Summation {
+    double[] sum(Pass pass, int length);
+  }
+
+  boolean hasOffsets() {
+    return columns.numFeatures() > numFeatures;
+  }
+
+  /** Returns the root mean square of a feature, or 1 for the intercept, which follows them. */
+  double magnitude(int column) {
+    return column == numFeatures ? 1 : Math.hypot(columns.mean(column), deviation(column));
+  }
+
+  /** Returns the population standard deviation, by which MLlib's direct solvers standardize. */
+  double deviation(int feature) {
+    return Math.sqrt(columns.variance(feature));
+  }
+}
