@@ -1,6 +1,5 @@
 package dev.triptych.ml.regression;
 
-import static dev.triptych.core.model.LeastSquaresSums.startOf;
 import static dev.triptych.ml.regression.PivotedCholesky.indexOf;
 
 import dev.triptych.core.kernel.Kernels;
@@ -208,20 +207,7 @@ final class Basis {
           rows.columns().variance(j)
               + (hasIntercept() ? 0 : 1e-12 * Math.pow(rows.magnitude(j), 2));
     }
-    double[] products = new double[startOf(free.length)];
-    double[] overlaps = new double[free.length];
-    for (int k = 0; k < free.length; k++) {
-      double[] weighted = times(variances, free[k]);
-      overlaps[k] = Kernels.dot(weighted, 0, coefficients, 0, size());
-      for (int i = 0; i <= k; i++) {
-        products[indexOf(i, k)] = Kernels.dot(weighted, 0, free[i], 0, size());
-      }
-    }
-    double[] excess = new PivotedCholesky(free.length, products).solve(overlaps);
-    for (int k = 0; k < free.length; k++) {
-      Kernels.axpy(-excess[k], free[k], 0, coefficients, 0, size());
-    }
-    return coefficients;
+    return NullSpace.shortest(coefficients, free, variances);
   }
 
   /**

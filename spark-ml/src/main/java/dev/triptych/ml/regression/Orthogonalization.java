@@ -76,8 +76,11 @@ record Orthogonalization(LossSums sums, PivotedCholesky factor) {
         errors[k] += Basis.ROUNDING * Math.abs(coefficients[k][j]) * norms[j];
       }
     }
+    boolean spansAllRows = !basis.hasRidge() && factor.rank() >= rows.labels().numRows();
     double[] squares =
-        rows.summation().sum(basis.columns(columns, coefficients)::squares, columns.length);
+        spansAllRows
+            ? new double[columns.length]
+            : rows.summation().sum(basis.columns(columns, coefficients)::squares, columns.length);
     for (int k = 0; k < columns.length; k++) {
       basis.replace(columns[k], coefficients[k], Math.sqrt(squares[k]) <= errors[k]);
     }
