@@ -15,6 +15,7 @@ import org.apache.spark.sql.execution.SQLExecutionRDD;
 import org.apache.spark.sql.execution.SparkPlan;
 import org.apache.spark.sql.execution.WholeStageCodegenExec;
 import org.apache.spark.sql.internal.SQLConf;
+import org.apache.spark.sql.types.AtomicType;
 import org.apache.spark.sql.types.NumericType;
 import org.apache.spark.sql.types.StructType;
 import scala.collection.immutable.Seq;
@@ -74,11 +75,16 @@ public final class InternalRows {
         });
   }
 
-  /** Generated code would copy each vector, but computes new ones faster. */
+  /**
+   * Generated code would copy each vector, but computes new ones faster. The interpreter ignores
+   * nulls inside the arrays, maps and structs of a batch.
+   */
   private static boolean suitsInterpreter(Expression column) {
     Expression value = column instanceof Alias alias ? alias.child() : column;
     return value instanceof Attribute
-        || (value.deterministic() && value.dataType() instanceof NumericType);
+        || (value.deterministic()
+            && value.dataType() instanceof NumericType
+            && value.references().forall(input -> input.dataType() instanceof AtomicType));
   }
 
   /** Returns the same rows behind a fixed plan, which later queries do not optimize again. */
