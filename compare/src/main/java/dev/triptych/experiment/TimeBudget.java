@@ -1,5 +1,6 @@
 package dev.triptych.experiment;
 
+import dev.triptych.spark.worker.JobContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.PrivilegedAction;
@@ -83,13 +84,14 @@ public final class TimeBudget {
       throw new Expired();
     }
     String tag = "triptych-budget-" + NEXT_TAG.incrementAndGet();
-    FutureTask<T> task =
-        new FutureTask<>(
-            () -> {
-              spark.addJobTag(tag);
-              spark.setInterruptOnCancel(true);
-              return work.call();
-            });
+    JobContext caller = JobContext.capture(spark);
+    Callable<T> tagged =
+        () -> {
+          spark.addJobTag(tag);
+          spark.setInterruptOnCancel(true);
+          return work.call();
+        };
+    FutureTask<T> task = new FutureTask<>(() -> caller.call(tagged));
     Thread thread = new Thread(asCurrentUser(task), "triptych-experiment");
     thread.setDaemon(true);
     thread.start();

@@ -55,17 +55,17 @@ public final class WatchedJob {
       LongSupplier progress,
       Callable<T> jobs) {
     String tag = "triptych-" + NEXT_TAG.incrementAndGet();
-    FutureTask<T> task =
-        new FutureTask<>(
-            () -> {
-              // The thread starts with the caller's properties, and its own stay here.
-              spark.addJobTag(tag);
-              spark.setInterruptOnCancel(true);
-              if (spark.getLocalProperty("spark.job.description") == null) {
-                spark.setJobDescription(what);
-              }
-              return jobs.call();
-            });
+    JobContext caller = JobContext.capture(spark.sc());
+    Callable<T> tagged =
+        () -> {
+          spark.addJobTag(tag);
+          spark.setInterruptOnCancel(true);
+          if (spark.getLocalProperty("spark.job.description") == null) {
+            spark.setJobDescription(what);
+          }
+          return jobs.call();
+        };
+    FutureTask<T> task = new FutureTask<>(() -> caller.call(tagged));
     Thread thread = new Thread(task, "triptych-job");
     thread.setDaemon(true);
     thread.start();

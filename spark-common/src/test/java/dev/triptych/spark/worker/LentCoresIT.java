@@ -18,6 +18,9 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.BrokenBarrierException;
@@ -25,10 +28,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.commons.lang3.function.Failable;
+import org.apache.spark.JobArtifactSet;
+import org.apache.spark.JobArtifactState;
 import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import scala.Option;
 
 @Timeout(120)
 class LentCoresIT {
@@ -83,6 +90,39 @@ class LentCoresIT {
 
     assertThat(numTasks).isEqualTo(2);
     await().atMost(WAIT).until(() -> SlotCount.of(SparkSessions.local2Context().sc()).free() == 2);
+  }
+
+  private static int classLoaderId() {
+    return System.identityHashCode(Thread.currentThread().getContextClassLoader());
+  }
+
+  @Test
+  void lendersRunInTheSessionOfTheirGang() {
+    JavaSparkContext spark = SparkSessions.local2Context();
+    TaskBody<List<Integer>> loadersOfBothCores =
+        workers -> {
+          Map<Long, Integer> byTask = new ConcurrentHashMap<>();
+          long deadline = System.nanoTime() + WAIT.toNanos();
+          while (byTask.size() < 2 && System.nanoTime() < deadline) {
+            CyclicBarrier barrier = new CyclicBarrier(2);
+            new LentCores(WAIT)
+                .run(
+                    2,
+                    part -> {
+                      byTask.put(TaskContext.get().taskAttemptId(), classLoaderId());
+                      meet(barrier);
+                    });
+          }
+          return new ArrayList<>(byTask.values());
+        };
+    JobArtifactSet.withActiveJobArtifactState(
+        new JobArtifactState("lending", Option.empty()),
+        () -> {
+          int expected = spark.parallelize(List.of(1), 1).map(unused -> classLoaderId()).first();
+          return assertThat(Failable.call(() -> inReplica(loadersOfBothCores)))
+              .containsExactly(expected, expected);
+        });
+    await().atMost(WAIT).until(() -> SlotCount.of(spark.sc()).free() == 2);
   }
 
   @Test
