@@ -16,6 +16,7 @@ import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.properties.HasName;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.triptych.core.kernel.Lapack;
 import java.time.Clock;
 import java.time.InstantSource;
 import org.junit.jupiter.api.Test;
@@ -99,6 +100,22 @@ class LayeringTest {
                 "org.netlib.util..",
                 "org.slf4j..",
                 "org.jspecify.."))
+        .check(ProjectClasses.MAIN);
+  }
+
+  /** Java LAPACK is not thread-safe before {@link Lapack} has initialized it. */
+  @Test
+  void lapackHasOneEntryPoint() {
+    noClasses()
+        .that()
+        .doNotBelongToAnyOf(Lapack.class)
+        .should()
+        .callMethodWhere(
+            DescribedPredicate.describe(
+                "a LAPACK instance is requested",
+                call ->
+                    call.getName().equals("getInstance")
+                        && call.getTargetOwner().getName().endsWith("LAPACK")))
         .check(ProjectClasses.MAIN);
   }
 

@@ -1,6 +1,5 @@
 package dev.triptych.core.kernel;
 
-import dev.ludovic.netlib.lapack.JavaLAPACK;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +69,7 @@ public final class ConjugateGradients {
     }
     double[] values = new double[size];
     intW failure = new intW(0);
-    JavaLAPACK.getInstance()
+    Lapack.portable()
         .dsyev("V", "U", size, vectors, size, values, new double[3 * size], 3 * size, failure);
     if (failure.val != 0) {
       return null;

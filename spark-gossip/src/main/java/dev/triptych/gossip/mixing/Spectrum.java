@@ -1,6 +1,6 @@
 package dev.triptych.gossip.mixing;
 
-import dev.ludovic.netlib.lapack.LAPACK;
+import dev.triptych.core.kernel.Lapack;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
@@ -140,7 +140,7 @@ final class Spectrum {
     double[] values = new double[n];
     double[] work = new double[3 * n];
     intW info = new intW(0);
-    LAPACK.getInstance().dsyev(job, "U", n, matrix, n, values, work, work.length, info);
+    Lapack.fastest().dsyev(job, "U", n, matrix, n, values, work, work.length, info);
     check("dsyev", info);
     return values;
   }
@@ -155,8 +155,7 @@ final class Spectrum {
     double[] none = new double[1];
     double[] work = new double[4 * n];
     intW info = new intW(0);
-    LAPACK
-        .getInstance()
+    Lapack.fastest()
         .dgeev("N", "N", n, matrix, n, re, im, none, 1, none, 1, work, work.length, info);
     check("dgeev", info);
     return IntStream.range(0, n).mapToDouble(i -> Math.hypot(re[i], im[i])).max().orElse(0);
@@ -252,7 +251,7 @@ final class Spectrum {
     double[] d = Arrays.copyOf(diagonal, size);
     double[] e = Arrays.copyOf(offDiagonal, size);
     intW info = new intW(0);
-    LAPACK.getInstance().dsterf(size, d, e, info);
+    Lapack.fastest().dsterf(size, d, e, info);
     check("dsterf", info);
     return new Ends(d[0], d[size - 1]);
   }
