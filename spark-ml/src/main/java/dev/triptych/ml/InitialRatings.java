@@ -3,9 +3,11 @@ package dev.triptych.ml;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.model.RatingLoss;
+import dev.triptych.spark.rdd.UnboundedCollect;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Dataset;
@@ -54,19 +56,19 @@ record InitialRatings(
   }
 
   private static List<Tuple2<Integer, float[]>> collect(Dataset<Row> factors) {
-    return factors
-        .javaRDD()
-        .map(
-            row -> {
-              List<Float> boxed = row.getList(1);
-              float[] values = new float[boxed.size()];
-              for (int f = 0; f < values.length; f++) {
-                values[f] = boxed.get(f);
-              }
-              return new Tuple2<>(row.getInt(0), values);
-            })
-        .collect()
-        .stream()
+    JavaRDD<Tuple2<Integer, float[]>> rows =
+        factors
+            .javaRDD()
+            .map(
+                row -> {
+                  List<Float> boxed = row.getList(1);
+                  float[] values = new float[boxed.size()];
+                  for (int f = 0; f < values.length; f++) {
+                    values[f] = boxed.get(f);
+                  }
+                  return new Tuple2<>(row.getInt(0), values);
+                });
+    return UnboundedCollect.toList(rows).stream()
         .sorted(Comparator.comparingInt(Tuple2::_1))
         .toList();
   }

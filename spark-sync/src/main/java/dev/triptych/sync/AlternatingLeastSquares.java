@@ -14,6 +14,7 @@ import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.evaluate.ValidationRows;
 import dev.triptych.spark.rdd.Broadcasts;
+import dev.triptych.spark.rdd.UnboundedCollect;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.Pacer;
 import dev.triptych.spark.worker.WatchedJob;
@@ -81,7 +82,7 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
             WatchedJob.run(
                 JavaSparkContext.fromSparkContext(rows.context()),
                 "least squares",
-                solved::collect));
+                () -> UnboundedCollect.toList(solved)));
   }
 
   /** Returns the best weights of each block's users, with the number of its first. Runs no job. */

@@ -18,6 +18,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Versions;
 import dev.triptych.spark.data.EvenRanges;
+import dev.triptych.spark.rdd.PiecewiseCollect;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.NetworkMeasurement;
 import dev.triptych.spark.worker.TaskSlots;
@@ -247,7 +248,8 @@ public final class AlternatingTrainer {
             ofItems.ids().length,
             rows.numRatings,
             solver.loss().width(solver.rank()),
-            run.numWorkers());
+            run.numWorkers(),
+            PiecewiseCollect.maxResultBytes(rows.byUser.context()));
     SummedIteration.Result summed =
         new SummedIteration(solver, ranges, groupValues, !isLast, run.stragglers(), numSteps++)
             .run(rows.byUser, items);

@@ -72,9 +72,14 @@ record SummedIteration(
     long bytes;
   }
 
-  /** Returns ranges whose messages fit a task's memory even if they are all single ratings. */
-  static EvenRanges ranges(int numItems, long numRatings, int width, int numWorkers) {
+  /**
+   * Returns ranges whose messages fit a task's memory even if they are all single ratings, and
+   * whose factors fit a result.
+   */
+  static EvenRanges ranges(
+      int numItems, long numRatings, int width, int numWorkers, long maxResultBytes) {
     long count = Math.max(numWorkers, numRatings * Float.BYTES * (width + 1) / RANGE_BYTES);
+    count = Math.max(count, 2L * Float.BYTES * numItems * width / maxResultBytes + 1);
     return new EvenRanges(numItems, (int) Math.min(numItems, count));
   }
 

@@ -10,6 +10,7 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Broadcasts;
 import dev.triptych.spark.rdd.Shared;
+import dev.triptych.spark.rdd.UnboundedCollect;
 import dev.triptych.spark.worker.WatchedJob;
 import java.io.Serializable;
 import java.util.ArrayList;
@@ -168,17 +169,14 @@ public final class SnapshotEvaluator {
    * the parts, so that the same weights give the same bits.
    */
   public static double[] total(JavaRDD<double[]> parts, int numSnapshots) {
-    double[] total = new double[numSnapshots];
-    for (double[] sums :
-        WatchedJob.run(
-            JavaSparkContext.fromSparkContext(parts.context()),
-            "evaluation of " + numSnapshots + " snapshots",
-            parts::collect)) {
-      for (int i = 0; i < total.length; i++) {
-        total[i] += sums[i];
-      }
-    }
-    return total;
+    return WatchedJob.run(
+        JavaSparkContext.fromSparkContext(parts.context()),
+        "evaluation of " + numSnapshots + " snapshots",
+        () -> {
+          double[] total = new double[numSnapshots];
+          UnboundedCollect.forEach(parts, sums -> Arrays.setAll(total, i -> total[i] + sums[i]));
+          return total;
+        });
   }
 
   @FunctionalInterface

@@ -1,6 +1,7 @@
 package dev.triptych.spark.model;
 
 import dev.triptych.core.model.TopItems;
+import dev.triptych.spark.rdd.UnboundedCollect;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -86,7 +87,8 @@ public final class TopLists {
 
   private static Broadcast<TopItems> shared(Dataset<Row> factors) {
     List<Tuple2<Integer, float[]>> items =
-        factors.toJavaRDD().map(row -> new Tuple2<>(row.getInt(0), floats(row, 1))).collect();
+        UnboundedCollect.toList(
+            factors.toJavaRDD().map(row -> new Tuple2<>(row.getInt(0), floats(row, 1))));
     // The context cleaner frees it with the result.
     return JavaSparkContext.fromSparkContext(factors.sparkSession().sparkContext())
         .broadcast(

@@ -1,6 +1,7 @@
 package dev.triptych.spark.rdd;
 
 import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
@@ -36,6 +37,23 @@ public final class TreeReduction {
 
   /** Runs a Spark job with at most {@code depth} levels of merging. */
   public static <T> T reduce(JavaRDD<T> values, Merge<T> merge, long bytesEach, int depth) {
+    return bytesEach > PiecewiseCollect.maxResultBytes(values.context()) / 2
+        ? reduceUnbounded(values, merge, bytesEach, depth)
+        : fold(lastLevel(values, merge, bytesEach, depth).collect().iterator(), merge);
+  }
+
+  /** Like {@link #reduce}, for values that may be much larger than estimated. */
+  public static <T> T reduceUnbounded(
+      JavaRDD<T> values, Merge<T> merge, long bytesEach, int depth) {
+    List<T> total = new ArrayList<>(1);
+    UnboundedCollect.forEach(
+        lastLevel(values, merge, bytesEach, depth),
+        value -> total.add(total.isEmpty() ? value : merge.apply(total.remove(0), value)));
+    return total.get(0);
+  }
+
+  private static <T> JavaRDD<T> lastLevel(
+      JavaRDD<T> values, Merge<T> merge, long bytesEach, int depth) {
     JavaRDD<T> level = values;
     if (!fitsDriver(values.context(), values.getNumPartitions(), bytesEach)) {
       int fanIn = fanIn(values, bytesEach, depth);
@@ -43,7 +61,7 @@ public final class TreeReduction {
         level = nextLevel(level, merge, fanIn);
       }
     }
-    return fold(level.collect().iterator(), merge);
+    return level;
   }
 
   /** Returns how many consecutive values {@link #reduce} merges into one at each level. */
