@@ -1,6 +1,7 @@
 package dev.triptych.ml;
 
 import dev.triptych.core.training.Decision;
+import dev.triptych.spark.read.ReadFailure;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -55,7 +56,9 @@ public record Solver<M>(
   /** Makes the dataset's session the active one, so that its credentials reach the checkpoints. */
   static <R extends AutoCloseable, T> T with(Dataset<?> dataset, R rows, Function<R, T> action) {
     try (rows) {
-      return dataset.sparkSession().withActive(() -> action.apply(rows));
+      return dataset
+          .sparkSession()
+          .withActive(() -> ReadFailure.unwrapped(() -> action.apply(rows)));
     } catch (Exception e) {
       throw ParamNames.rethrow(e);
     }

@@ -3,6 +3,7 @@ package dev.triptych.spark.data;
 import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.spark.read.InternalRows;
 import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
@@ -30,9 +31,12 @@ public final class RatingTable implements AutoCloseable {
   final JavaRDD<int[]> triples;
 
   final Summary summary;
+  private final JavaRDD<int[]> cached;
 
-  private RatingTable(JavaRDD<int[]> triples, Summary summary) {
-    this.triples = triples;
+  private RatingTable(JavaRDD<int[]> cached, Summary summary) {
+    this.cached = cached;
+    this.triples =
+        RatingChecksum.verified(cached, summary.checksums.stream().mapToLong(sum -> sum).toArray());
     this.summary = summary;
   }
 
@@ -61,7 +65,7 @@ public final class RatingTable implements AutoCloseable {
             () ->
                 parts.getNumPartitions() == 0
                     ? new Summary(Collections.emptyIterator())
-                    : TreeReduction.reduce(
+                    : TreeReduction.reduceUnbounded(
                         parts, Summary::merge, 1 << 20, TreeReduction.DEFAULT_DEPTH)));
   }
 
@@ -145,8 +149,8 @@ public final class RatingTable implements AutoCloseable {
 
   @Override
   public void close() {
-    if (triples.getStorageLevel().isValid()) {
-      triples.unpersist(false);
+    if (cached.getStorageLevel().isValid()) {
+      cached.unpersist(false);
     }
   }
 
@@ -156,6 +160,10 @@ public final class RatingTable implements AutoCloseable {
 
     final RoaringBitmap users = new RoaringBitmap();
     final RoaringBitmap items = new RoaringBitmap();
+
+    /** The {@link RatingChecksum} of each partition, in order. */
+    final List<Long> checksums = new ArrayList<>();
+
     long count;
     double sum;
     double squares;
@@ -163,6 +171,7 @@ public final class RatingTable implements AutoCloseable {
     double max = Double.NEGATIVE_INFINITY;
 
     private Summary(Iterator<int[]> chunks) {
+      long checksum = 0;
       while (chunks.hasNext()) {
         int[] chunk = chunks.next();
         for (int k = 0; k < chunk.length; k += 3) {
@@ -175,12 +184,15 @@ public final class RatingTable implements AutoCloseable {
           max = rating > max ? rating : max;
         }
         count += chunk.length / 3;
+        checksum += RatingChecksum.of(chunk);
       }
+      checksums.add(checksum);
     }
 
     private Summary merge(Summary other) {
       users.or(other.users);
       items.or(other.items);
+      checksums.addAll(other.checksums);
       count += other.count;
       sum += other.sum;
       squares += other.squares;

@@ -5,6 +5,7 @@ import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
 import dev.triptych.spark.input.Input;
+import dev.triptych.spark.input.RowChecksum;
 import dev.triptych.spark.input.TableRows;
 import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.spark.read.RawTable;
@@ -90,8 +91,8 @@ public final class RatingsLoader {
     try (PackedRows rows = read(input)) {
       JavaRDD<ExampleBlock> ratings = rows.blocks();
       JavaRDD<ExampleBlock> all = testSet == null ? ratings : ratings.union(testSet);
-      int[] users = numbers(input.name(), all, 0);
-      int[] items = numbers(input.name(), all, 1);
+      int[] users = numbers(input.name(), all, 0, rows.index.numRows());
+      int[] items = numbers(input.name(), all, 1, rows.index.numRows());
       // Never destroyed: blocks that an executor takes with it are made again from it.
       Broadcast<int[][]> numbers =
           JavaSparkContext.fromSparkContext(ratings.context())
@@ -129,25 +130,22 @@ public final class RatingsLoader {
   }
 
   /** The different numbers in a column, ascending. */
-  private static int[] numbers(String name, JavaRDD<ExampleBlock> ratings, int column) {
+  private static int[] numbers(
+      String name, JavaRDD<ExampleBlock> ratings, int column, long numRatings) {
+    JavaRDD<double[]> parts =
+        ratings.mapPartitions(
+            blocks -> {
+              Set<Double> seen = new HashSet<>();
+              blocks.forEachRemaining(
+                  block ->
+                      IntStream.range(0, block.numRows())
+                          .forEach(row -> seen.add(number(block, row, column))));
+              return List.of(seen.stream().mapToDouble(Double::doubleValue).sorted().toArray())
+                  .iterator();
+            });
     double[] found =
-        ratings
-            .mapPartitions(
-                blocks -> {
-                  Set<Double> seen = new HashSet<>();
-                  blocks.forEachRemaining(
-                      block ->
-                          IntStream.range(0, block.numRows())
-                              .forEach(row -> seen.add(number(block, row, column))));
-                  return List.of(seen.stream().mapToDouble(Double::doubleValue).toArray())
-                      .iterator();
-                })
-            .treeAggregate(
-                new double[0],
-                RatingsLoader::union,
-                RatingsLoader::union,
-                TreeReduction.DEFAULT_DEPTH,
-                true);
+        TreeReduction.reduceUnbounded(
+            parts, RatingsLoader::union, Double.BYTES * numRatings, TreeReduction.DEFAULT_DEPTH);
     for (double number : found) {
       if (!(number >= Integer.MIN_VALUE
           && number <= Integer.MAX_VALUE
@@ -191,6 +189,7 @@ public final class RatingsLoader {
       if (isHeldOut(seed, user, item, testShare) == heldOut) {
         columns[0] = Arrays.binarySearch(numbers[0], user);
         columns[1] = numUsers + Arrays.binarySearch(numbers[1], item);
+        RowChecksum.requireUnchanged(columns[0] >= 0 && columns[1] >= numUsers);
         rows.addSparse(ratings.label(r), columns, ones, 2);
       }
     }
