@@ -12,9 +12,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param hasBackups whether each shard has a copy on another executor
  * @param serverBytes on the driver, or on each executor
+ * @param minServers the fewest whose heaps hold the shards, because busy executors may start none
  */
 public record ServerPlan(
-    Choice<Boolean> areOnExecutors, int numShards, Choice<Boolean> hasBackups, double serverBytes) {
+    Choice<Boolean> areOnExecutors,
+    int numShards,
+    Choice<Boolean> hasBackups,
+    double serverBytes,
+    int minServers) {
 
   /** The share of its process's heap that a server may take. */
   private static final double HEAP_SHARE = 0.5;
@@ -27,6 +32,15 @@ public record ServerPlan(
 
   /** The key and both values of a weight in a sparse push and pull. */
   private static final int SPARSE_BYTES = 17;
+
+  /** Creates a plan that one server can run. */
+  public ServerPlan(
+      Choice<Boolean> areOnExecutors,
+      int numShards,
+      Choice<Boolean> hasBackups,
+      double serverBytes) {
+    this(areOnExecutors, numShards, hasBackups, serverBytes, 1);
+  }
 
   /**
    * Plans the servers of an async plan.
@@ -77,7 +91,13 @@ public record ServerPlan(
             : SHARDS_WITH_BACKUPS * bytes * share <= onExecutor
                 ? new Choice<>(true, "")
                 : new Choice<>(false, "backups would not fit");
-    return new ServerPlan(place, numShards, backups, (backups.value() ? 2 : 1) * bytes * share);
+    double shardsPerServer = Math.max(1, Math.floor(onExecutor / (bytes / numShards)));
+    int minServers =
+        usesAll && place.value()
+            ? (int) Math.min(numExecutors, Math.ceil(numShards / shardsPerServer))
+            : 1;
+    return new ServerPlan(
+        place, numShards, backups, (backups.value() ? 2 : 1) * bytes * share, minServers);
   }
 
   private static boolean isLinkTheLimit(Plan plan, Workload work, Resources resources) {

@@ -43,6 +43,12 @@ class ServerPlanTest {
   }
 
   @Test
+  void aRunNeedsAsManyServersAsItsShardsFill() {
+    assertThat(servers(100_000_000, 1 << 20, cluster(640, 8192, 1e11)).minServers()).isOne();
+    assertThat(servers(100_000_000, 1 << 22, cluster(640, 1024, 1e11)).minServers()).isEqualTo(4);
+  }
+
+  @Test
   void aModelThatFitsNowhereIsRefusedWithASizeThatSuffices() {
     assertThatThrownBy(() -> servers(1_000_000, 1 << 24, cluster(640, 512, 1e9)))
         .isInstanceOf(InvalidInputException.class)

@@ -43,6 +43,9 @@ public final class ServerDirectory implements DriverPlugin {
   // An entry can arrive after the loss of its executor.
   private final Set<String> lost = new HashSet<>();
 
+  // Executors for which a task was submitted, wherever it then ran.
+  private final Set<String> attempted = new HashSet<>();
+
   ServerDirectory() {}
 
   /** The directory of this driver's application, or null if it runs without the plugin. */
@@ -61,13 +64,24 @@ public final class ServerDirectory implements DriverPlugin {
   }
 
   /**
-   * Starts a server in each executor that has none; a Spark job. An executor whose slots are all
-   * taken is left out, because its task then runs elsewhere.
+   * Starts a server in each executor that has none; a Spark job. The task for a full executor waits
+   * for {@code spark.locality.wait} and then runs elsewhere, so it is repeated only once that
+   * executor has a free slot.
    */
   public void startMissing(SparkContext spark) {
+    Set<String> skipped = new HashSet<>(TaskSlots.fullExecutors(spark));
+    synchronized (this) {
+      skipped.retainAll(attempted);
+    }
+    startMissing(spark, skipped);
+  }
+
+  private void startMissing(SparkContext spark, Set<String> skipped) {
     Map<String, String> missing = new TreeMap<>(TaskSlots.executors(spark));
+    missing.keySet().removeAll(skipped);
     synchronized (this) {
       missing.keySet().removeAll(servers.keySet());
+      attempted.addAll(missing.keySet());
     }
     if (this == current || missing.isEmpty()) {
       return;
@@ -155,7 +169,7 @@ public final class ServerDirectory implements DriverPlugin {
           maxWait,
           () -> {
             request(spark, required);
-            startMissing(spark);
+            startMissing(spark, Set.of());
           });
     }
     // Counted again while it waits, because one may be lost. The driver is among them.

@@ -145,7 +145,8 @@ public final class RunServers implements AutoCloseable {
       return placement.addresses();
     }
     int wanted = Math.max(placement.shards(), wantsBackups(spark) ? 2 : 1);
-    return directory.await(spark, wanted, durability.replicas(), maxWait);
+    int required = Math.max(durability.replicas(), placement.minServers());
+    return directory.await(spark, wanted, required, maxWait);
   }
 
   private void locate(ByteBuffer question, Reply reply) {

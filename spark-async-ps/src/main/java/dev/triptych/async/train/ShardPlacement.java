@@ -14,13 +14,25 @@ import java.util.List;
  *     come
  * @param isPlanned whether the planner chooses the shards and their deployment. The run then starts
  *     again if it loses a shard
+ * @param minServers how many servers in executors the run waits for
  */
 public record ShardPlacement(
     int shards,
     Deployment deployment,
     List<Address> addresses,
     List<Address> spares,
-    boolean isPlanned) {
+    boolean isPlanned,
+    int minServers) {
+
+  /** Creates a placement that one server can run. */
+  public ShardPlacement(
+      int shards,
+      Deployment deployment,
+      List<Address> addresses,
+      List<Address> spares,
+      boolean isPlanned) {
+    this(shards, deployment, addresses, spares, isPlanned, 1);
+  }
 
   /** Creates a placement that the user has chosen. */
   public ShardPlacement(
@@ -52,5 +64,10 @@ public record ShardPlacement(
   /** Returns the placement of a plan. */
   public static ShardPlacement planned(int shards, Deployment deployment) {
     return new ShardPlacement(shards, deployment, List.of(), List.of(), true);
+  }
+
+  /** Returns the same placement for shards that need the memory of this many servers. */
+  public ShardPlacement withMinServers(int count) {
+    return new ShardPlacement(shards, deployment, addresses, spares, isPlanned, count);
   }
 }

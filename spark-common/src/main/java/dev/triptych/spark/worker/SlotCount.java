@@ -2,7 +2,9 @@ package dev.triptych.spark.worker;
 
 import dev.triptych.spark.rdd.Placement;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.spark.SparkContext;
 import org.apache.spark.resource.ResourceProfile;
@@ -17,8 +19,9 @@ import scala.jdk.javaapi.CollectionConverters;
  * decommissioning nor excluded. Read from the scheduler, because the status tracker lags behind.
  *
  * @param executors their locations by ID; none in local mode
+ * @param full the IDs of those without a free slot
  */
-record SlotCount(int total, int free, Map<String, String> executors) {
+record SlotCount(int total, int free, Map<String, String> executors, Set<String> full) {
   static SlotCount of(SparkContext spark) {
     ResourceProfile profile = spark.resourceProfileManager().defaultResourceProfile();
     TaskSchedulerImpl scheduler = (TaskSchedulerImpl) spark.taskScheduler();
@@ -27,6 +30,7 @@ record SlotCount(int total, int free, Map<String, String> executors) {
       Map<String, Object> running =
           new HashMap<>(CollectionConverters.asJava(scheduler.runningTasksByExecutors()));
       Map<String, String> executors = new TreeMap<>();
+      Set<String> full = new HashSet<>();
       int total = spark.maxNumConcurrentTasks(profile);
       if (spark.schedulerBackend() instanceof CoarseGrainedSchedulerBackend backend) {
         Map<String, ExecutorData> usable = activeExecutors(backend, profile);
@@ -37,11 +41,18 @@ record SlotCount(int total, int free, Map<String, String> executors) {
           total = (int) (total * cores(usable) / activeCores);
         }
         running.keySet().retainAll(usable.keySet());
-        usable.forEach(
-            (id, data) -> executors.put(id, Placement.location(data.executorHost(), id)));
+        long usableCores = cores(usable);
+        for (Map.Entry<String, ExecutorData> each : usable.entrySet()) {
+          String id = each.getKey();
+          executors.put(id, Placement.location(each.getValue().executorHost(), id));
+          long slots = (long) total * each.getValue().totalCores() / usableCores;
+          if ((Integer) running.getOrDefault(id, 0) >= Math.max(1, slots)) {
+            full.add(id);
+          }
+        }
       }
       int busy = running.values().stream().mapToInt(tasks -> (Integer) tasks).sum();
-      return new SlotCount(total, Math.max(0, total - busy), executors);
+      return new SlotCount(total, Math.max(0, total - busy), executors, full);
     }
   }
 

@@ -9,6 +9,7 @@ import dev.triptych.spark.rdd.Placement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
@@ -136,6 +137,11 @@ public final class TaskSlots {
   /** Returns the preferred location of each executor that accepts our tasks, by its ID. */
   public static Map<String, String> executors(SparkContext spark) {
     return SlotCount.of(spark).executors();
+  }
+
+  /** Returns the IDs of the executors whose slots are all taken. */
+  public static Set<String> fullExecutors(SparkContext spark) {
+    return SlotCount.of(spark).full();
   }
 
   /** Describes the cluster to the planner. */

@@ -143,8 +143,9 @@ record ModeRunner(
         settings =
             settings.withPlacement(
                 ShardPlacement.planned(
-                    servers.numShards(),
-                    plan.hasServersOnExecutors() ? Deployment.EXECUTORS : Deployment.DRIVER));
+                        servers.numShards(),
+                        plan.hasServersOnExecutors() ? Deployment.EXECUTORS : Deployment.DRIVER)
+                    .withMinServers(servers.minServers()));
       }
       settings =
           settings
