@@ -2,6 +2,7 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.stealing.Chunk;
+import dev.triptych.spark.rdd.BlockCopies;
 import java.io.Serializable;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -35,7 +36,7 @@ public final class PeerRows implements Serializable {
     T read(int worker, TaskContext task) {
       TaskContext$.MODULE$.setTaskContext(task);
       // Only an exhausted iterator releases a cached block's read lock.
-      return rdd.iterator(partitions[worker], task).toList().head();
+      return BlockCopies.read(rdd, partitions[worker], task).toList().head();
     }
   }
 

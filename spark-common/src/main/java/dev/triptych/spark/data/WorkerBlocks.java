@@ -119,7 +119,7 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
   /** Returns a view after {@link RowSplitting}. */
   WorkerBlocks withHeavyRowsSplit() {
     return new WorkerBlocks(
-        parts.map(RowSplitting::split), layout.withRowsTimes(RowSplitting.GROWTH), storage);
+        view(RowSplitting::split).parts, layout.withRowsTimes(RowSplitting.GROWTH), storage);
   }
 
   /** Returns a copy that is cached on first use and released independently of this one. */

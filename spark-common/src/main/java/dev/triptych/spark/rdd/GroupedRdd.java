@@ -108,7 +108,7 @@ public class GroupedRdd<T, U> extends RDD<U> {
   /** A decommissioning executor refuses to cache a member, but can still compute it. */
   private scala.collection.Iterator<T> read(Partition member, TaskContext task) {
     try {
-      return parent.iterator(member, task);
+      return BlockCopies.read(parent, member, task);
     } catch (Exception e) { // Scala throws checked exceptions without declaring them.
       if (!Decommissioning.isRefusal(e) || !parent.getStorageLevel().isValid()) {
         throw e;

@@ -1,6 +1,7 @@
 package dev.triptych.spark.stealing;
 
 import dev.triptych.core.stealing.Chunk;
+import dev.triptych.spark.rdd.BlockCopies;
 import dev.triptych.spark.transport.LinkMeter;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -22,9 +23,9 @@ import scala.reflect.ClassTag;
 /**
  * Copies cached blocks from other executors into this one's block manager, in the background.
  *
- * <p>A copy has the ID of its original, so Spark reads it in that block's place and drops it with
- * its RDD. The driver does not learn of it, or it would start the owner's next task here. Nothing
- * is ever recomputed, so a lost executor cannot fail its helpers. Thread-safe.
+ * <p>Tasks read them through {@link BlockCopies}. The driver does not learn of a copy, or it would
+ * start the owner's next task here. Nothing is ever recomputed, so a lost executor cannot fail its
+ * helpers. Thread-safe.
  */
 final class Transfers {
   private static final Logger LOG = LoggerFactory.getLogger(Transfers.class);
@@ -72,9 +73,10 @@ final class Transfers {
     try {
       for (Map.Entry<RDDBlockId, StorageLevel> block : blocks.entrySet()) {
         RDDBlockId id = block.getKey();
+        RDDBlockId copy = BlockCopies.idOf(id);
         // Another run's copy is sent again, so that all runs of a comparison pay for their
         // transfers.
-        if (manager.getStatus(id).isDefined() && COPIES.getOrDefault(id, runId).equals(runId)) {
+        if (manager.getStatus(id).isDefined() || runId.equals(COPIES.get(copy))) {
           continue;
         }
         Option<ChunkedByteBuffer> bytes = manager.getRemoteBytes(id);
@@ -83,13 +85,14 @@ final class Transfers {
         }
         long size = bytes.get().size();
         numBytes += size;
-        if (manager.getStatus(id).isEmpty() && !store(manager, id, bytes.get(), block.getValue())) {
+        if (manager.getStatus(copy).isEmpty()
+            && !store(manager, copy, bytes.get(), block.getValue())) {
           return OptionalLong.empty();
         }
-        COPIES.put(id, runId);
+        COPIES.put(copy, runId);
         scala.collection.Seq<BlockManagerId> holders = manager.master().getLocations(id);
         if (holders.isEmpty()) { // Its RDD was released meanwhile.
-          manager.removeBlock(id, false);
+          manager.removeBlock(copy, false);
           return OptionalLong.empty();
         }
         LinkMeter.count(holders.head().host(), manager.blockManagerId().host(), size);
