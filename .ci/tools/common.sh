@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Shared by bin/lint and bin/check-api, which source it from the repository root.
-releases=(35fa6eb3 7490f2df e6d4b57c 7e8c8597)
+releases=(35fa6eb3 7490f2df e6d4b57c 7e8c8597 1a05cf10)
 PATH=${JAVA_HOME:+$JAVA_HOME/bin:}$PATH
 
 fail() {

@@ -19,7 +19,7 @@ class ReleasedFlagsTest {
 
   static List<String> commands() throws IOException {
     List<String> lines = new ArrayList<>();
-    for (String release : List.of("35fa6eb3", "7490f2df", "e6d4b57c", "7e8c8597")) {
+    for (String release : List.of("35fa6eb3", "7490f2df", "e6d4b57c", "7e8c8597", "1a05cf10")) {
       lines.addAll(
           Files.readAllLines(Path.of("src/test/resources/released", release, "flags.txt")));
     }

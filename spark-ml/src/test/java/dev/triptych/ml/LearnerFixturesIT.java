@@ -20,6 +20,8 @@ import org.apache.spark.sql.Row;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Folders that earlier versions wrote still open, and can be continued. */
 class LearnerFixturesIT {
@@ -56,13 +58,18 @@ class LearnerFixturesIT {
   }
 
   /**
-   * Checks the test loss of a model of release 7e8c8597, and after one more batch that it is within
-   * 3% of that release's. The batch is so small that learning it alone is at least 9% worse.
+   * Checks the test loss of a release's model, and after one more batch that it is within 3% of
+   * that release's. The batch is so small that learning it alone is at least 9% worse.
    */
   private <M extends org.apache.spark.ml.Model<M>> void assertContinues(
-      String name, Dataset<Row> next, ToDoubleFunction<M> testLoss, double before, double after)
+      String release,
+      String name,
+      Dataset<Row> next,
+      ToDoubleFunction<M> testLoss,
+      double before,
+      double after)
       throws IOException {
-    IncrementalLearner<M> learner = open("7e8c8597", "learner-" + name);
+    IncrementalLearner<M> learner = open(release, "learner-" + name);
     double stored = testLoss.applyAsDouble(learner.model());
     assertThat(stored).isCloseTo(before, within(1e-7));
 
@@ -76,52 +83,63 @@ class LearnerFixturesIT {
         .containsExactly(0L, 1L, 2L);
   }
 
-  @Test
+  @ParameterizedTest
+  @CsvSource({"7e8c8597, 0.4053628483672487, 0.4021", "1a05cf10, 0.40084611905975953, 0.3993"})
   @Tag("drill")
-  void aReleasedNarrowModelContinues() throws IOException {
+  void aReleasedNarrowModelContinues(String release, double before, double after)
+      throws IOException {
     this.<LogisticRegressionModel>assertContinues(
+        release,
         "narrow",
         Frames.halves(20, 2),
         model -> Clicks.logLoss(model, Frames.halves(1000, 3)),
-        0.4053628483672487,
-        0.4021);
+        before,
+        after);
   }
 
-  @Test
+  @ParameterizedTest
+  @CsvSource({"7e8c8597, 0.5940365310974739, 0.5897", "1a05cf10, 0.6880737727684856, 0.6716"})
   @Tag("drill")
-  void aReleasedWideModelContinues() throws IOException {
+  void aReleasedWideModelContinues(String release, double before, double after) throws IOException {
     Dataset<Row> test = Batches.clicks(1000, 1000, 300, 1, 4);
     this.<LogisticRegressionModel>assertContinues(
+        release,
         "wide",
         Batches.clicks(100, 1000, 300, 1, 3),
         model -> Clicks.logLoss(model, test),
-        0.5940365310974739,
-        0.5897);
+        before,
+        after);
   }
 
-  @Test
+  @ParameterizedTest
+  @CsvSource({"7e8c8597, 0.44815933331797114, 0.4467", "1a05cf10, 0.44755045023717865, 0.4474"})
   @Tag("drill")
-  void aReleasedFactorizationMachineContinues() throws IOException {
+  void aReleasedFactorizationMachineContinues(String release, double before, double after)
+      throws IOException {
     Clicks.Taste taste = (user, item) -> 4 * Math.sin(user) * Math.cos(item);
     Dataset<Row> test = Clicks.of(1000, 10, 4, taste);
     this.<FMClassificationModel>assertContinues(
+        release,
         "fm",
         Clicks.of(100, 10, 3, taste),
         model -> Clicks.logLoss(model, test),
-        0.44815933331797114,
-        0.4467);
+        before,
+        after);
   }
 
-  @Test
+  @ParameterizedTest
+  @CsvSource({"7e8c8597, 0.17424570058985583, 0.1723", "1a05cf10, 0.17397912234991686, 0.1722"})
   @Tag("drill")
-  void releasedRatingFactorsContinue() throws IOException {
+  void releasedRatingFactorsContinue(String release, double before, double after)
+      throws IOException {
     RegressionEvaluator rmse = new RegressionEvaluator().setLabelCol("rating");
     this.<ALSModel>assertContinues(
+        release,
         "als",
         ratings(2000, 2100),
         model -> rmse.evaluate(model.transform(ratings(3000, 4000))),
-        0.17424570058985583,
-        0.1723);
+        before,
+        after);
   }
 
   @Test

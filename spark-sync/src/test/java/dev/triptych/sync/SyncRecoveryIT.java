@@ -12,8 +12,10 @@ import dev.triptych.core.loss.NamedLoss;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Adam;
+import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.Steps;
@@ -200,6 +202,17 @@ class SyncRecoveryIT {
     assertThat(resumed.weights()).containsExactly(whole.weights(), within(1e-12));
   }
 
+  /** The checkpoint is after 8 of 12 epochs, and the objective is the original run's. */
+  @Test
+  void releasedReplicasOfAConvexModelResume() {
+    Path fixture = Path.of("src/test/resources/checkpoints/1a05cf10").toAbsolutePath();
+
+    TrainingRun resumed = train(replicas().withDurability(null, fixture.toString()));
+
+    assertThat(DERIVATIVES).hasValue(4L * WORKERS * ROWS);
+    assertThat(resumed.finalObjective()).isCloseTo(0.43866587165006027, within(1e-8));
+  }
+
   @Test
   void kryoCarriesTheResultOfATaskWithoutATimeline() {
     SerializerInstance kryo = new KryoSerializer(new SparkConf(false)).newInstance();
@@ -230,14 +243,20 @@ class SyncRecoveryIT {
         .with(aggregation);
   }
 
+  private static SyncSettings replicas() {
+    Steps local = new Steps(5, StepSize.constant(0.1), new AveragedAdaGrad(16));
+    Steps rounds = new LocalSteps(local, 4, 1, 1.5, false).outer(1);
+    return new SyncSettings(run(WORKERS, EPOCHS, rounds), SyncSettings.Algorithm.SGD)
+        .with(Aggregation.ALL_REDUCE);
+  }
+
   private static RunSettings run(int workers, double epochs) {
+    return run(workers, epochs, new Steps(ROWS / 2, StepSize.constant(0.05), new Adam(0.9, 0.999)));
+  }
+
+  private static RunSettings run(int workers, double epochs, Steps steps) {
     return new RunSettings(
-        workers,
-        Budget.of(epochs, 6),
-        new Steps(ROWS / 2, StepSize.constant(0.05), new Adam(0.9, 0.999)),
-        SEED,
-        Stragglers.none(),
-        Duration.ofSeconds(30));
+        workers, Budget.of(epochs, 6), steps, SEED, Stragglers.none(), Duration.ofSeconds(30));
   }
 
   private static TrainingRun train(SyncSettings settings) {
