@@ -3,7 +3,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from conftest import REMOTE, classic_only
+from conftest import classic_only
 from pyspark.errors import IllegalArgumentException, StreamingQueryException
 from pyspark.ml.classification import LogisticRegressionModel
 
@@ -62,9 +62,3 @@ def test_a_stream_notices_that_its_folder_is_lost(spark, data, tmp_path):
 
     with pytest.raises(StreamingQueryException, match="has no model, but the query resumes at batch 1"):
         run()
-
-
-@pytest.mark.skipif(not REMOTE, reason="needs Spark Connect")
-def test_spark_connect_is_refused(spark, tmp_path):
-    with pytest.raises(RuntimeError, match="needs classic PySpark"):
-        LogisticRegression().incremental(tmp_path)

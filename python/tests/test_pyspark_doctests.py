@@ -72,6 +72,7 @@ class Numbers(doctest.OutputChecker):
             (regression, triptych.ml.regression),
         ]
         for name in ours.__all__
+        if getattr(ours, name) is not getattr(module, name)
     ],
 )
 def test_pysparks_examples_print_what_they_say(spark, tmp_path, module, ours, name):

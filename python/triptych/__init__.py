@@ -17,6 +17,7 @@ from pyspark.sql import DataFrame, SparkSession
 from pyspark.sql.utils import is_remote
 
 from triptych import _jar, ml  # ml registers the class names that saved estimators have
+from triptych._classic import classic_session as _classic_session
 from triptych._comparison import Comparison, compare
 from triptych._recommend import recommend
 
@@ -46,7 +47,8 @@ def trace(model: object) -> DataFrame:
 
     model : what ``fit`` has returned, in this session
     """
-    return DataFrame(_run(model).trace(), SparkSession.active())
+    spark = _classic_session("trace", "use model.summary.objectiveHistory if the model has one")
+    return DataFrame(_run(spark, model).trace(), spark)
 
 
 def plan(model: object) -> str:
@@ -54,11 +56,12 @@ def plan(model: object) -> str:
 
     model : what ``fit`` has returned, in this session
     """
-    return _run(model).plan()
+    spark = _classic_session("plan", "the server logs the plan of a fit")
+    return _run(spark, model).plan()
 
 
-def _run(model: Any) -> Any:
-    return SparkSession.active()._jvm.dev.triptych.ml.RunSummary.of(model._java_obj)
+def _run(spark: Any, model: Any) -> Any:
+    return spark._jvm.dev.triptych.ml.RunSummary.of(model._java_obj)
 
 
 _MOVED = {

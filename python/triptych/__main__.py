@@ -11,14 +11,14 @@ from pyspark.sql import DataFrame
 from pyspark.sql.utils import is_remote
 
 from triptych import _jar
-from triptych.ml import ModeParams, classification, recommendation, regression
+from triptych.ml import ModeParams
+from triptych.ml._estimators import REPLACEMENTS
 
 USAGE = "usage: python -m triptych SCRIPT [ARGUMENT ...]"
 
 
-def _redirect_fit(replacement: Any) -> None:
+def _redirect_fit(original: Any, replacement: Any) -> None:
     """Replaces only the fit of PySpark's namesake, so that its params and saved files stay PySpark's."""
-    original = replacement.__bases__[-1]
     original_fit = original._fit
 
     def fit(self: Any, dataset: DataFrame) -> Any:
@@ -39,9 +39,8 @@ def main(arguments: list[str]) -> int:
         problem = f"{arguments[0]}: no such file" if arguments else "expected a PySpark script"
         print(f"triptych: {problem}; {USAGE}", file=sys.stderr)
         return 2
-    for module in (classification, recommendation, regression):
-        for name in module.__all__:
-            _redirect_fit(getattr(module, name))
+    for original, replacement in REPLACEMENTS.items():
+        _redirect_fit(original, replacement)
     _jar.extend_class_path()
     sys.argv = arguments
     sys.path.insert(0, str(Path(arguments[0]).resolve().parent))

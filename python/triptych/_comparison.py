@@ -10,7 +10,8 @@ from typing import TYPE_CHECKING, Any, Optional, Union
 
 from pyspark.sql import DataFrame, SparkSession
 
-from triptych.ml import classification, recommendation, regression
+from triptych._classic import classic_session
+from triptych.ml._estimators import REPLACEMENTS
 from triptych.ml._mode import ModeParams
 
 if TYPE_CHECKING:
@@ -117,11 +118,8 @@ def _ours(estimator: Any) -> Any:
     """Copies one of Triptych's estimators, or the params of its PySpark namesake."""
     if isinstance(estimator, ModeParams):
         return estimator.copy()
-    for module in (classification, recommendation, regression):
-        for name in module.__all__:
-            own = getattr(module, name)
-            if type(estimator) in own.__bases__:
-                return estimator._copyValues(own())
+    if type(estimator) in REPLACEMENTS:
+        return estimator._copyValues(REPLACEMENTS[type(estimator)]())
     raise TypeError(
         "estimator: expected a linear model, a factorization machine, a multilayer perceptron or ALS, got"
         f" {type(estimator).__name__}; of a pipeline, pass the last stage and transformed rows"
@@ -147,7 +145,7 @@ def compare(data: Union[DataFrame, str], estimator: Optional[Any] = None, **opti
     options : those of the command ``compare`` with underscores, such as ``workers=8``,
         ``modes="sync,async"``, ``slow_worker="2:10x"``; ``ignore_columns=["id"]``; True for those without a value
     """
-    spark = SparkSession.active()
+    spark = classic_session("compare", "save the rows and run the command `triptych compare` on them")
     java = spark._jvm.dev.triptych.cli.Comparison
     if estimator is not None:
         if not isinstance(data, DataFrame):

@@ -13,6 +13,8 @@ from pyspark.util import default_api_mode, is_remote_only
 
 PATH = Path(__file__).with_name("triptych.jar")
 
+_is_added_to_driver = False
+
 
 def session(builder: SparkSession.Builder) -> SparkSession:
     """Returns the builder's session, with the jar on the driver and the executors."""
@@ -29,6 +31,18 @@ def session(builder: SparkSession.Builder) -> SparkSession:
         _add_to_driver(SparkContext._jvm)
         ship(SparkContext._active_spark_context)
     return spark
+
+
+def attach() -> None:
+    """Adds the jar to this process's running context, unless the user has provided Triptych's classes."""
+    if is_remote_only() or not PATH.is_file():
+        return
+    from pyspark import SparkContext
+
+    if SparkContext._active_spark_context is not None:
+        _add_to_driver(SparkContext._jvm)
+        if _is_added_to_driver:
+            ship(SparkContext._active_spark_context)
 
 
 def extend_class_path() -> None:
@@ -72,6 +86,7 @@ def _add_to_spark_jars(builder: SparkSession.Builder) -> None:
 
 def _add_to_driver(jvm: Any) -> None:
     """Extends the class loader in which spark-submit puts ``--jars``."""
+    global _is_added_to_driver
     from py4j.java_gateway import is_instance_of
     from pyspark import SparkContext
 
@@ -80,6 +95,7 @@ def _add_to_driver(jvm: Any) -> None:
         return
     while loader is not None:
         if is_instance_of(SparkContext._gateway, loader, "org.apache.spark.util.MutableURLClassLoader"):
+            _is_added_to_driver = True
             loader.addURL(jvm.java.io.File(str(PATH)).toURI().toURL())
             return
         loader = loader.getParent()

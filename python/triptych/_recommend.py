@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from pyspark.ml.recommendation import ALSModel
-from pyspark.sql import DataFrame, SparkSession
+from pyspark.sql import DataFrame
+
+from triptych._classic import classic_session
 
 
 def recommend(
@@ -19,7 +19,7 @@ def recommend(
     """
     if not isinstance(model, ALSModel):
         raise TypeError(f"model: expected an ALSModel, got {type(model).__name__}")
-    spark: Any = SparkSession.active()
+    spark = classic_session("recommend", "use the model's recommendForAllUsers or recommendForUserSubset")
     java = spark._jvm.dev.triptych.ml.recommendation.Recommender
     model._transfer_params_to_java()
     tables = (None if table is None else table._jdf for table in (seen, users))

@@ -13,9 +13,9 @@ points = spark.range(400).selectExpr("double(id % 2) AS label", "label * 2 - 1 +
 data = VectorAssembler(inputCols=["x", "y"], outputCol="features").transform(points)
 
 if action == "fit":
-    from triptych.ml import classification, regression
+    from triptych.ml import ModeParams, classification, regression
 
-    estimators = [(classification, name) for name in classification.__all__] + [(regression, name) for name in regression.__all__]
+    estimators = [(module, name) for module in (classification, regression) for name in sorted(module.__all__) if issubclass(getattr(module, name), ModeParams)]
     for (module, name), mode in zip(estimators, ["async", "gossip", "sync"] * 3):
         estimator = getattr(module, name)(mode=mode, numWorkers=2, seed=1, batchSize=20, stepSize=0.1, deployment="executors")
         if name == "MultilayerPerceptronClassifier":

@@ -1,11 +1,24 @@
 """MLlib's estimators, trained by Triptych: change ``pyspark.ml`` to ``triptych.ml``."""
 import sys
+from typing import TYPE_CHECKING
 
-from triptych.ml import classification, recommendation, regression
-from triptych.ml._incremental import IncrementalLearner
-from triptych.ml._mode import ModeParams
+from triptych.ml import _fallback, classification, recommendation, regression
+from triptych.ml._incremental import IncrementalLearner as IncrementalLearner
+from triptych.ml._mode import ModeParams as ModeParams
 
-__all__ = ["IncrementalLearner", "ModeParams", "classification", "recommendation", "regression"]
+if TYPE_CHECKING:  # A star import would hide Triptych's modules behind PySpark's.
+    from pyspark.ml import Estimator as Estimator
+    from pyspark.ml import Model as Model
+    from pyspark.ml import Pipeline as Pipeline
+    from pyspark.ml import PipelineModel as PipelineModel
+    from pyspark.ml import PredictionModel as PredictionModel
+    from pyspark.ml import Predictor as Predictor
+    from pyspark.ml import TorchDistributor as TorchDistributor
+    from pyspark.ml import Transformer as Transformer
+    from pyspark.ml import UnaryTransformer as UnaryTransformer
+
+_fallback.alias_modules()
+_fallback.inherit_names(__name__, extra=["IncrementalLearner", "ModeParams"])
 
 # PySpark looks for the Python class of a saved estimator under the name of its Java class.
 for _module in (classification, recommendation, regression):

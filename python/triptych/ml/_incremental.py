@@ -6,14 +6,13 @@ import os
 from typing import Any
 
 from pyspark.ml.wrapper import JavaParams
-from pyspark.sql import DataFrame, SparkSession
-from pyspark.sql.utils import is_remote
+from pyspark.sql import DataFrame
+
+from triptych._classic import classic_session
 
 
 def _classic_session() -> Any:
-    if is_remote():
-        raise RuntimeError("incremental training needs classic PySpark, not Spark Connect")
-    return SparkSession.active()
+    return classic_session("incremental training", "fit on all rows, or run the learner with spark-submit")
 
 
 class IncrementalLearner:

@@ -3,7 +3,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from pyspark.sql.utils import is_remote
+from triptych._classic import require_classic
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -17,8 +17,7 @@ class InitialModel:
 
     def setInitialModel(self, model: Any) -> Self:
         """Starts fits from the weights of a model of the same shape, or anew for ``None``. It is not saved."""
-        if is_remote():
-            raise RuntimeError("setInitialModel needs classic PySpark; with Spark Connect, fit without one")
+        require_classic("setInitialModel", "fit without one")
         if model is not None and not isinstance(model, self._MODEL):
             raise TypeError(f"setInitialModel: expected a {self._MODEL.__name__}, got {type(model).__name__}")
         self._java_obj.setInitialModel(None if model is None else model._java_obj)

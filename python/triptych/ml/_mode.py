@@ -8,6 +8,9 @@ from pyspark.ml.param import Param, Params, TypeConverters
 from pyspark.ml.wrapper import JavaParams
 from pyspark.sql.utils import is_remote
 
+from triptych import _jar
+from triptych._classic import classic_session
+from triptych.ml._java_names import JavaNamed, java_class
 from triptych.ml._shared import SharedFits
 
 Self = TypeVar("Self", bound="ModeParams")
@@ -22,7 +25,7 @@ def _param(name: str, converter: Any, doc: str) -> Param[Any]:
     return Param(Params._dummy(), name, doc, typeConverter=converter)
 
 
-class ModeParams(JavaParams):
+class ModeParams(JavaParams, metaclass=JavaNamed):
     """The training mode and its settings.
 
     mode : ``sync`` (the default), ``async`` (parameter server) or ``gossip``
@@ -103,9 +106,9 @@ class ModeParams(JavaParams):
 
     def __init__(self, **params: Any) -> None:
         super().__init__()  # PySpark makes MLlib's estimator; ours takes its place
-        java_class = f"{type(self).__module__}.{type(self).__name__}"
+        _jar.attach()
         try:
-            self._java_obj = self._new_java_obj(java_class, self.uid)
+            self._java_obj = self._new_java_obj(java_class(type(self)), self.uid)
         except TypeError as e:
             raise RuntimeError(_NO_JAR) from e
         self._setDefault(
@@ -123,7 +126,14 @@ class ModeParams(JavaParams):
             self._transfer_params_from_java()
         self.setParams(**params)
 
+    @classmethod
+    def read(cls) -> Any:
+        """Returns a reader for saved estimators of this class."""
+        _jar.attach()
+        return super().read()  # type: ignore[misc]
+
     def _fit(self, dataset: Any) -> Any:
+        _jar.attach()  # The estimator may be older than the session.
         try:
             return super()._fit(dataset)  # type: ignore[misc]
         except Exception as e:
@@ -133,8 +143,7 @@ class ModeParams(JavaParams):
 
     def explain(self, dataset: Any) -> str:
         """Returns the plan that ``fit`` would execute. Reads the data, but does not train."""
-        if is_remote():
-            raise RuntimeError("explain needs classic PySpark; with Spark Connect, the server logs the plan of a fit")
+        classic_session("explain", "the server logs the plan of a fit")
         self._transfer_params_to_java()
         return self._java_obj.explain(dataset._jdf)
 

@@ -1,11 +1,12 @@
 """Classifiers. Each takes the params of PySpark's class of the same name, and those of ``ModeParams``."""
+from typing import TYPE_CHECKING
+
 from pyspark.ml import classification as _mllib
 
+from triptych.ml._fallback import inherit_names
 from triptych.ml._incremental import Incremental
 from triptych.ml._initial import InitialModel
 from triptych.ml._mode import ModeParams
-
-__all__ = ["FMClassifier", "LinearSVC", "LogisticRegression", "MultilayerPerceptronClassifier"]
 
 _JAVA_PACKAGE = "dev.triptych.ml.classification"
 
@@ -36,3 +37,8 @@ class MultilayerPerceptronClassifier(ModeParams, InitialModel, _mllib.Multilayer
 
     __module__ = _JAVA_PACKAGE
     _MODEL = _mllib.MultilayerPerceptronClassificationModel
+
+
+inherit_names(__name__)
+if TYPE_CHECKING:  # Last, because mypy keeps the first definition of a name.
+    from pyspark.ml.classification import *  # type: ignore[assignment]  # noqa: F403

@@ -1,11 +1,12 @@
 """Regressors. Each takes the params of PySpark's class of the same name, and those of ``ModeParams``."""
+from typing import TYPE_CHECKING
+
 from pyspark.ml import regression as _mllib
 
+from triptych.ml._fallback import inherit_names
 from triptych.ml._incremental import Incremental
 from triptych.ml._initial import InitialModel
 from triptych.ml._mode import ModeParams
-
-__all__ = ["FMRegressor", "GeneralizedLinearRegression", "LinearRegression"]
 
 _JAVA_PACKAGE = "dev.triptych.ml.regression"
 
@@ -28,3 +29,8 @@ class GeneralizedLinearRegression(ModeParams, Incremental, _mllib.GeneralizedLin
     """A generalized linear model, as of counts; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE
+
+
+inherit_names(__name__)
+if TYPE_CHECKING:  # Last, because mypy keeps the first definition of a name.
+    from pyspark.ml.regression import *  # type: ignore[assignment]  # noqa: F403

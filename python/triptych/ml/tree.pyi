@@ -1,0 +1,1 @@
+from pyspark.ml.tree import *

@@ -1,0 +1,1 @@
+from pyspark.ml.wrapper import *
