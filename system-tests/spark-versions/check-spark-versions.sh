@@ -5,11 +5,11 @@ set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.."
 # With --own-tests it runs Spark's own tests of the estimators instead, with ours in their place; -Pdrills does that.
 # With --split it runs the Python tests on the last version only, and the spark-submit programs on the others only.
-# --split leaves the Python tests over Spark Connect to --connect.
-own='' split='' connect=''
+# --split leaves the Python tests over Spark Connect to --connect. It checks the imports of all PySpark's examples, but runs only one.
+own='' split='' connect='' examples='*'
 case ${1-} in
   --own-tests) own=1 && shift ;;
-  --split) split=1 && shift ;;
+  --split) split=1 examples=pipeline_example && shift ;;
   --connect) connect=1 && shift ;;
 esac
 oldest=4.0.0
@@ -89,6 +89,7 @@ our_tests() {
       --packages "$packages" --conf spark.jars.ivySettings=target/ivysettings.xml --conf spark.jars.ivy="$PWD/$out/ivy" \
       --conf spark.plugins=dev.triptych.async.plugin.TriptychPlugin "$program" fit "$out"
     part "saved models without our jar" spark-submit --master "local[2]" "$program" load "$out"
+    part "PySpark's examples" python3 system-tests/spark-versions/pyspark_examples.py "$examples"
     [[ -z $split ]] || return 0
   fi
   [[ $connect ]] || part "the Python package" pytest -q python/tests
