@@ -63,9 +63,10 @@ public final class FeatureStatistics implements FeatureMoments, Serializable {
       merge(ofOnes(block.numRows(), stored));
       return;
     }
-    double[] dense =
-        new double
-            [block.isDense() && block.numFeatures() >= Kernels.BLOCK ? block.numFeatures() : 0];
+    if (block.isDense() && block.numFeatures() >= Kernels.BLOCK) {
+      addDense(block);
+      return;
+    }
     for (int r = 0; r < block.numRows(); r++) {
       double weight = block.weight(r);
       if (weight == 0) {
@@ -75,27 +76,35 @@ public final class FeatureStatistics implements FeatureMoments, Serializable {
       weightSum += weight;
       squaredWeightSum += weight * weight;
       int length = block.rowLength(r);
-      if (dense.length > 0) {
-        block.rows().values.copyTo(r * length, dense, 0, length);
-        addDense(dense, weight);
-        continue;
-      }
       for (int k = 0; k < length; k++) {
         add(block.columnAt(r, k), block.valueAt(r, k), 1, weight);
       }
     }
   }
 
-  /** Adds each value of a row, with the divisions in a loop that the JIT compiler vectorizes. */
-  private void addDense(double[] row, double weight) {
-    for (int j = 0; j < row.length; j++) {
-      count(j, row[j], 1, weight);
+  /** Gives the same bits as adding value by value. */
+  private void addDense(ExampleBlock block) {
+    double[] row = new double[block.numFeatures()];
+    long before = numRows;
+    for (int r = 0; r < block.numRows(); r++) {
+      double weight = block.weight(r);
+      if (weight == 0) {
+        continue;
+      }
+      numRows++;
+      weightSum += weight;
+      squaredWeightSum += weight * weight;
+      block.rows().values.copyTo(r * row.length, row, 0, row.length);
+      if (Kernels.addMoments(row, weight, weights, means, squares, minima, maxima)) {
+        for (int j = 0; j < row.length; j++) {
+          if (row[j] == 0) {
+            addZeros(j, 1, weight);
+          }
+        }
+      }
     }
     for (int j = 0; j < row.length; j++) {
-      double delta = row[j] - means[j];
-      weights[j] += weight;
-      means[j] += delta * (weight / weights[j]);
-      squares[j] += weight * delta * (row[j] - means[j]);
+      counts[j] += numRows - before;
     }
   }
 

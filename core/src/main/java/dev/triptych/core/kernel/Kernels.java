@@ -36,6 +36,36 @@ public final class Kernels {
     return sum;
   }
 
+  /**
+   * Adds a row to the running statistics of each column by Welford's update, and returns true if it
+   * has a zero.
+   */
+  public static boolean addMoments(
+      double[] row,
+      double weight,
+      double[] weights,
+      double[] means,
+      double[] squares,
+      double[] minima,
+      double[] maxima) {
+    int j = vectorized(row.length);
+    boolean hasZero = false;
+    if (j > 0) {
+      VectorKernels.addMoments(row, j, weight, weights, means, squares);
+      hasZero = VectorKernels.addExtremes(row, j, minima, maxima);
+    }
+    for (; j < row.length; j++) {
+      double delta = row[j] - means[j];
+      weights[j] += weight;
+      means[j] += delta * (weight / weights[j]);
+      squares[j] += weight * delta * (row[j] - means[j]);
+      minima[j] = row[j] < minima[j] ? row[j] : minima[j];
+      maxima[j] = row[j] > maxima[j] ? row[j] : maxima[j];
+      hasZero |= row[j] == 0;
+    }
+    return hasZero;
+  }
+
   /** Returns the part of a length that fills whole vectors. */
   static int vectorized(int length) {
     return HAS_VECTORS ? length & -VectorKernels.LANES : 0;
