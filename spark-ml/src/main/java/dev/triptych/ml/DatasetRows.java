@@ -22,6 +22,7 @@ import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.Sharding;
 import dev.triptych.ml.DatasetStatistics.BlockSummary;
+import dev.triptych.spark.data.BlockSummarizer;
 import dev.triptych.spark.data.BlockTransform;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.PackedRows;
@@ -214,6 +215,12 @@ public final class DatasetRows implements AutoCloseable {
   /** Returns the rows as they were read for the {@link #statistics}, over all features. */
   public JavaRDD<ExampleBlock> blocks() {
     return Objects.requireNonNull(packed).blocks();
+  }
+
+  /** Summarizes the {@link #blocks}; a Spark job. */
+  public <T> T summarize(
+      BlockSummarizer<T> summarizer, TreeReduction.Merge<T> merge, long bytesEach) {
+    return Objects.requireNonNull(packed).summarize(summarizer, merge, bytesEach);
   }
 
   /** Adds rows over the {@linkplain #keepColumns kept columns}; a Spark job. */

@@ -32,7 +32,7 @@ class LeastSquaresSumsTest {
       double[] z = new double[size];
       block.addRow(0, 1, z);
       z[numFeatures] = 1;
-      double weight = 3 * random.nextDouble();
+      double weight = random.nextDouble(-1, 3);
       sums.add(row % 3 == 0 ? block.toDense() : block, 0, weight);
       for (int j = 0, at = 0; j < size; j++) {
         for (int i = 0; i <= j; i++) {

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HessianPlanTest {
   @ParameterizedTest
   @CsvSource({
-    "1000000, 100, 100, reused for BFGS steps",
+    "1000000, 100, 100, 'reused for BFGS steps, at first from 1 in 10 rows'",
     "100000, 4000, 10, reused for BFGS steps",
     "1000, 100, 100, at every step",
     "100000000, 400, 10, at every step"

@@ -126,6 +126,12 @@ public final class PackedRows implements AutoCloseable {
         > DENSE_ABOVE * (double) index.numRows() * numFeatures;
   }
 
+  /** Summarizes all rows; a Spark job with at most one task per core. */
+  public <T> T summarize(
+      BlockSummarizer<T> summarizer, TreeReduction.Merge<T> merge, long bytesEach) {
+    return grouped(parallelism()).summarize(summarizer, merge, bytesEach);
+  }
+
   /** Counts the rows that store each feature; a Spark job. */
   public FeatureHistogram histogram(int numFeatures) {
     return FeatureSums.histogram(grouped(parallelism()), numFeatures, index.numEntries());

@@ -105,6 +105,11 @@ enum BinomialDeviance implements Deviance {
   }
 
   @Override
+  public boolean isLogarithmic() {
+    return true;
+  }
+
+  @Override
   public boolean needsPositivePredictor() {
     return false;
   }

@@ -22,5 +22,8 @@ interface Deviance extends RowLoss {
   /** Returns true if the curvature equals the information. */
   boolean isCanonical();
 
+  /** Returns true if adding to the predictor scales a mean or odds, so that it has no unit. */
+  boolean isLogarithmic();
+
   boolean needsPositivePredictor();
 }

@@ -1,17 +1,12 @@
 package dev.triptych.ml.regression;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
 import dev.triptych.spark.rdd.HeapReservation;
-import dev.triptych.spark.rdd.TreeReduction;
-import java.util.List;
 import java.util.function.Function;
-import org.apache.spark.api.java.JavaRDD;
-import org.apache.spark.ml.param.shared.HasAggregationDepth;
 import org.apache.spark.ml.param.shared.HasFitIntercept;
 import org.apache.spark.ml.param.shared.HasRegParam;
 import org.slf4j.Logger;
@@ -28,7 +23,7 @@ final class DirectFit {
    *
    * @param hasOffsets whether the last feature of the rows is an offset
    */
-  static <E extends HasAggregationDepth & HasFitIntercept & HasRegParam> Estimate run(
+  static <E extends HasFitIntercept & HasRegParam> Estimate run(
       E params, DatasetRows rows, boolean hasOffsets, Function<RegressionRows, Estimate> solver) {
     DatasetStatistics statistics = rows.statisticsOfAny();
     InvalidInputException.require(
@@ -40,35 +35,32 @@ final class DirectFit {
     if (!params.getFitIntercept() && params.getRegParam() > 0) {
       Fit.warnOfConstantFeatures(params.uid(), statistics.features(), numFeatures);
     }
-    JavaRDD<ExampleBlock> blocks = rows.blocks();
     Estimate estimate =
         solver.apply(
             new RegressionRows(
                 numFeatures,
                 statistics.features(),
                 statistics.labels(),
-                (pass, length) -> sum(blocks, pass, length, params.getAggregationDepth())));
+                (pass, length) -> sum(rows, pass, length)));
     if (estimate.warning() != null) {
       LOG.warn("{}: {}", params.uid(), estimate.warning());
     }
     return estimate;
   }
 
-  private static double[] sum(
-      JavaRDD<ExampleBlock> blocks, RegressionRows.Pass pass, int length, int depth) {
+  private static double[] sum(DatasetRows rows, RegressionRows.Pass pass, int length) {
     long bytes = (long) Double.BYTES * length;
-    return TreeReduction.reduce(
-        blocks.mapPartitions(
-            each -> {
-              try (HeapReservation unused = new HeapReservation(3 * bytes)) {
-                return List.of(pass.over(each)).iterator();
-              }
-            }),
+    return rows.summarize(
+        blocks -> {
+          // A square Gram matrix takes more than the two results that are reserved anyway.
+          try (HeapReservation unused = new HeapReservation(bytes)) {
+            return pass.over(blocks);
+          }
+        },
         (sum, other) -> {
           Kernels.axpy(1, other, 0, sum, 0, sum.length);
           return sum;
         },
-        bytes,
-        depth);
+        bytes);
   }
 }

@@ -198,7 +198,7 @@ public class GeneralizedLinearRegression
     Deviance deviance =
         Families.deviance(FamilyAndLink$.MODULE$.apply(this), getLabelCol(), rows.labels());
     return ReweightedLeastSquares.fit(
-        rows, deviance, getFitIntercept(), getRegParam(), stop, hessian.isReused().value());
+        rows, deviance, getFitIntercept(), getRegParam(), stop, hessian);
   }
 
   /** Whose minimum is what MLlib finds; null where there is none. */

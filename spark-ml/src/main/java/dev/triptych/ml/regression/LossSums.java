@@ -37,11 +37,29 @@ record LossSums(
   /** Makes one pass over the rows. The point and all derivatives refer to the basis. */
   static LossSums at(
       Basis basis, RowLoss loss, double[] point, Matrix kind, boolean withInformationGradient) {
+    return at(basis, loss, point, kind, withInformationGradient, 1);
+  }
+
+  /** The same with a matrix that is estimated from one in {@code stride} rows. */
+  static LossSums at(
+      Basis basis,
+      RowLoss loss,
+      double[] point,
+      Matrix kind,
+      boolean withInformationGradient,
+      int stride) {
     int size = point.length;
     int matrixAt = GRADIENT + 2 * size;
     int length = matrixAt + (kind == Matrix.NONE ? 0 : LeastSquaresSums.startOf(size));
     Pass pass =
-        new Pass(basis.columns(), loss, basis.masked(point), kind, withInformationGradient, length);
+        new Pass(
+            basis.columns(),
+            loss,
+            basis.masked(point),
+            kind,
+            withInformationGradient,
+            stride,
+            length);
     double[] sums = basis.rows().summation().sum(pass, length);
     double[] matrix = Arrays.copyOfRange(sums, matrixAt, length);
     basis.maskMatrix(matrix);
@@ -66,6 +84,7 @@ record LossSums(
       double[] point,
       Matrix kind,
       boolean withInformationGradient,
+      int stride,
       int length)
       implements RegressionRows.Pass {
 
@@ -127,11 +146,13 @@ record LossSums(
         slopeSum += scores[k];
         informationSlopes[k] = pass.withInformationGradient ? weight * terms.informationSlope : 0;
         informationSlopeSum += informationSlopes[k];
-        if (pass.kind != Matrix.NONE) {
+        if (pass.kind != Matrix.NONE && row % pass.stride == 0) {
           products.add(
               block,
               row,
-              weight * (pass.kind == Matrix.HESSIAN ? terms.curvature : terms.information));
+              pass.stride
+                  * weight
+                  * (pass.kind == Matrix.HESSIAN ? terms.curvature : terms.information));
         }
       }
       totals[LOSS] += loss;

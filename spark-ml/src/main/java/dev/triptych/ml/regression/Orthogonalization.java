@@ -52,6 +52,31 @@ record Orthogonalization(LossSums sums, PivotedCholesky factor) {
     }
   }
 
+  /**
+   * The same with a matrix from one in {@code stride} rows, if these already show that the basis is
+   * well conditioned. The solution is then approximate.
+   */
+  static Orthogonalization sampled(
+      Basis basis, RowLoss squaredError, double intercept, int stride) {
+    if (stride > 1) {
+      LossSums sums =
+          LossSums.at(
+              basis,
+              squaredError,
+              basis.constant(intercept),
+              LossSums.Matrix.HESSIAN,
+              false,
+              stride);
+      PivotedCholesky factor =
+          new PivotedCholesky(
+              basis.size(), basis.plusRidge(sums.matrix(), sums.information()), stride * MIN_PIVOT);
+      if (sums.isFinite() && factor.rank() == basis.rank()) {
+        return new Orthogonalization(sums, factor);
+      }
+    }
+    return of(basis, squaredError, intercept);
+  }
+
   /** Sums the normal equations in the basis as it is. */
   static LossSums sum(Basis basis, RowLoss squaredError, double intercept) {
     LossSums sums =

@@ -32,6 +32,18 @@ record RegressionRows(
     return column == numFeatures ? 1 : Math.hypot(columns.mean(column), deviation(column));
   }
 
+  /** Returns the largest term of any row's score, with the features centered. */
+  double largestTerm(double[] coefficients) {
+    double mean = coefficients[numFeatures];
+    double largest = 0;
+    for (int j = 0; j < numFeatures; j++) {
+      mean += coefficients[j] * columns.mean(j);
+      double range = Math.max(columns.max(j) - columns.mean(j), columns.mean(j) - columns.min(j));
+      largest = Math.max(largest, Math.abs(coefficients[j]) * range);
+    }
+    return Math.max(largest, Math.abs(mean));
+  }
+
   /** Returns the population standard deviation, by which MLlib's direct solvers standardize. */
   double deviation(int feature) {
     return Math.sqrt(columns.variance(feature));

@@ -4,6 +4,7 @@ import static dev.triptych.ml.regression.RidgeObjective.dot;
 import static dev.triptych.ml.regression.RidgeObjective.plus;
 
 import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.plan.HessianPlan;
 import dev.triptych.ml.regression.LossSums.Matrix;
 import dev.triptych.ml.regression.RidgeObjective.Step;
 import java.util.Arrays;
@@ -14,8 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Fits a generalized linear model by Newton's method with a line search. Each iteration solves one
  * weighted least-squares problem, with the observed curvature where that is safe and the expected
- * one elsewhere. It converges when a step changes no coefficient by more than {@code tol} standard
- * errors, which does not depend on any unit.
+ * one elsewhere. Neither its steps nor its tolerance depend on any unit.
  *
  * <p>As in MLlib, the ridge penalty is multiplied by the sum of the working weights at the
  * solution.
@@ -30,32 +30,27 @@ final class ReweightedLeastSquares {
   private final Basis basis;
   private final Deviance deviance;
   private final StopRule stop;
-  private final boolean reusesMatrix;
+  private final HessianPlan plan;
 
-  private ReweightedLeastSquares(
-      Basis basis, Deviance deviance, StopRule stop, boolean reusesMatrix) {
+  private ReweightedLeastSquares(Basis basis, Deviance deviance, StopRule stop, HessianPlan plan) {
     this.basis = basis;
     this.deviance = deviance;
     this.stop = stop;
-    this.reusesMatrix = reusesMatrix;
+    this.plan = plan;
   }
 
-  /**
-   * Returns the optimum, or the best point found with a warning.
-   *
-   * @param reusesMatrix whether an iteration continues with BFGS steps, which need only gradients
-   */
+  /** Returns the optimum, or the best point found with a warning. */
   static Estimate fit(
       RegressionRows rows,
       Deviance deviance,
       boolean hasIntercept,
       double regParam,
       StopRule stop,
-      boolean reusesMatrix) {
+      HessianPlan plan) {
     double[] ridge = new double[rows.numFeatures()];
     Arrays.fill(ridge, regParam);
     Basis basis = new Basis(rows, hasIntercept, regParam > 0, ridge);
-    return new ReweightedLeastSquares(basis, deviance, stop, reusesMatrix).iterate();
+    return new ReweightedLeastSquares(basis, deviance, stop, plan).iterate();
   }
 
   private Estimate iterate() {
@@ -74,27 +69,20 @@ final class ReweightedLeastSquares {
         here = objective.withMatrix(deviance, here, Matrix.INFORMATION);
         factor = objective.factor(here);
       }
-      double decrement = factor.inverseForm(objective.gradient(here));
-      String warning = warning(here, factor, decrement, step);
+      double[] gradient = objective.gradient(here);
+      boolean hasConverged = isNegligible(here, gradient, factor.solve(gradient), stop.tolerance());
+      String warning = warning(here, factor, hasConverged, step);
       if (isLast) {
-        return estimate(here, factor, objectives, warning);
+        return estimate(here.point(), factor, objectives, warning);
       }
 
       objective = anticipated(here, factor);
       double[] newton = factor.solve(objective.gradient(here));
-      if (decrement <= negligible(here)) {
-        // The last step is too short to change the standard errors, but doubles the correct digits.
-        Matrix missing = here.kind() == Matrix.HESSIAN ? Matrix.INFORMATION : Matrix.NONE;
-        if (decrement > PRECISION * here.scale()) {
-          here = objective.search(deviance, here, newton, missing).end();
-        }
-        if (missing != Matrix.NONE) {
-          factor = objective.factor(objective.withMatrix(deviance, here, missing));
-        }
-        return estimate(here, factor, objectives.add(here.loss()), warning);
+      if (hasConverged) {
+        return finish(objective, here, factor, newton, objectives.add(here.loss()), warning);
       }
       step =
-          reusesMatrix
+          plan.isReused().value()
               ? quasiNewton(objective, here, factor::solve)
               : objective.search(deviance, here, newton, observed);
       objectives.add(step.end().loss());
@@ -103,25 +91,32 @@ final class ReweightedLeastSquares {
 
   /** At a constant model, the Gram matrix is proportional to the information. */
   private Step start() {
-    StartingPoint start = StartingPoint.of(basis, deviance);
+    StartingPoint start = StartingPoint.of(basis, deviance, plan.stride());
     LossSums here = start.sums();
-    if (reusesMatrix && stop.maxIterations() > 0) {
+    if (plan.isReused().value() && stop.maxIterations() > 0) {
       double scale = basis.rows().labels().weightSum() / here.information();
-      here =
+      Step step =
           quasiNewton(
-                  new RidgeObjective(basis, here.information()),
-                  here,
-                  gradient ->
-                      plus(new double[gradient.length], scale, start.gram().solve(gradient)))
-              .end();
+              new RidgeObjective(basis, here.information()),
+              here,
+              gradient -> plus(new double[gradient.length], scale, start.gram().solve(gradient)));
+      if (step.length() > 0) {
+        return step;
+      }
     }
     return new Step(here, 1, deviance.needsPositivePredictor());
   }
 
-  /** Returns the Newton decrement gᵀH⁻¹g at which the fit has converged. */
-  private double negligible(LossSums at) {
+  /**
+   * Returns true if a Newton step is within the tolerance relative to the linear predictor, or to
+   * the standard errors. The latter also works where the terms of the predictor cancel.
+   */
+  private boolean isNegligible(LossSums at, double[] gradient, double[] step, double tolerance) {
+    double unit = deviance.isLogarithmic() ? 1 : Math.sqrt(at.scale() / at.information());
     double dispersion = 2 * at.loss() / (double) basis.rows().labels().numRows();
-    return Math.max(stop.tolerance() * stop.tolerance() * dispersion, PRECISION * at.scale());
+    return basis.rows().largestTerm(basis.coefficients(step)) <= tolerance * unit
+        || dot(gradient, step)
+            <= Math.max(tolerance * tolerance * dispersion, PRECISION * at.scale());
   }
 
   /**
@@ -155,9 +150,9 @@ final class ReweightedLeastSquares {
       inverse = updated(inverse, moved, change);
       gradient = objective.gradient(here);
       direction = inverse.apply(gradient);
-      double decrement = dot(gradient, direction);
       // The margin covers the error of the approximate Hessian.
-      if (!(decrement < bound && decrement > negligible(here) / 4)) {
+      if (!(dot(gradient, direction) < bound)
+          || isNegligible(here, gradient, direction, stop.tolerance() / 2)) {
         break;
       }
       bound /= MIN_CONTRACTION;
@@ -182,28 +177,57 @@ final class ReweightedLeastSquares {
   }
 
   private @Nullable String warning(
-      LossSums at, PivotedCholesky factor, double decrement, Step last) {
+      LossSums at, PivotedCholesky factor, boolean hasConverged, Step last) {
     boolean underflows = PRECISION * at.information() < Double.MIN_NORMAL;
-    if (decrement <= negligible(at) && factor.rank() == basis.rank() && !underflows) {
+    if (hasConverged && factor.rank() == basis.rank() && !underflows) {
       return null;
     } else if (last.leftDomain() && deviance.needsPositivePredictor()) {
       return "the fit has not converged, because the linear predictor of some rows is near 0, where their mean becomes invalid; use the log link";
     }
     String separation =
         "if features separate the labels, as a category with only zeros does, remove them or raise regParam";
-    return last.length() == 0 || decrement <= negligible(at)
+    return last.length() == 0 || hasConverged
         ? "the rows do not determine some coefficients; " + separation
         : "the fit has not converged after maxIter = %s iterations; raise maxIter, or %s"
             .formatted(stop.maxIterations(), separation);
   }
 
-  private Estimate estimate(
+  /** Takes the last step, which is too short to change the standard errors. */
+  private Estimate finish(
+      RidgeObjective objective,
       LossSums at,
+      PivotedCholesky factor,
+      double[] newton,
+      DoubleStream.Builder objectives,
+      @Nullable String warning) {
+    boolean hasInformation = at.kind() == Matrix.INFORMATION;
+    boolean isSafe =
+        warning == null && !deviance.needsPositivePredictor() && objective.isBelowNoise(at, newton);
+    if (hasInformation && isSafe) {
+      return estimate(plus(at.point(), -1, newton), factor, objectives, null);
+    }
+    LossSums end =
+        dot(objective.gradient(at), newton) > PRECISION * at.scale()
+            ? objective
+                .search(deviance, at, newton, hasInformation ? Matrix.NONE : Matrix.INFORMATION)
+                .end()
+            : at;
+    return estimate(
+        end.point(),
+        hasInformation
+            ? factor
+            : objective.factor(objective.withMatrix(deviance, end, Matrix.INFORMATION)),
+        objectives,
+        warning);
+  }
+
+  private Estimate estimate(
+      double[] point,
       PivotedCholesky factor,
       DoubleStream.Builder objectives,
       @Nullable String warning) {
     return new Estimate(
-        basis.shortestCoefficients(at.point()),
+        basis.shortestCoefficients(point),
         basis.variances(factor),
         objectives.build().toArray(),
         warning);

@@ -49,7 +49,7 @@ record RidgeObjective(Basis basis, double strength) {
   Step search(RowLoss loss, LossSums start, double[] step, Matrix kind) {
     double value = value(start);
     double slope = dot(gradient(start), step);
-    double noise = NOISE * (Math.abs(value) + start.scale());
+    double noise = noise(start);
     boolean leftDomain = false;
     double length = 1;
     for (int trial = 0; trial < MAX_TRIALS && slope > 0; trial++) {
@@ -68,6 +68,15 @@ record RidgeObjective(Basis basis, double strength) {
       length /= 2 << (trial / 5);
     }
     return new Step(start, 0, leftDomain);
+  }
+
+  /** Returns true if rounding would hide the decrease that a Newton step promises. */
+  boolean isBelowNoise(LossSums start, double[] step) {
+    return dot(gradient(start), step) <= noise(start);
+  }
+
+  private double noise(LossSums at) {
+    return NOISE * (Math.abs(value(at)) + at.scale());
   }
 
   static double dot(double[] x, double[] y) {

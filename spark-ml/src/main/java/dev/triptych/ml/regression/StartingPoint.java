@@ -8,13 +8,13 @@ import dev.triptych.ml.regression.LossSums.Matrix;
  * Where a generalized linear fit starts: the constant model, or the regression of the linked labels
  * if that is better, as it is when they span many orders of magnitude.
  *
- * @param gram the Gram matrix of the basis, with the rows' own weights
+ * @param gram the Gram matrix of the basis, with the rows' own weights; may be sampled
  */
 record StartingPoint(LossSums sums, PivotedCholesky gram) {
   private static final int MAX_FEASIBILITY_STEPS = 50;
 
   /** Also adapts the basis to the rows. */
-  static StartingPoint of(Basis basis, Deviance deviance) {
+  static StartingPoint of(Basis basis, Deviance deviance, int stride) {
     RegressionRows rows = basis.rows();
     double mean = deviance.constant(rows.labels());
     double target = deviance.link(mean);
@@ -26,11 +26,12 @@ record StartingPoint(LossSums sums, PivotedCholesky gram) {
               : rows.columns().mean(rows.numFeatures());
     }
     Orthogonalization linked =
-        Orthogonalization.of(
+        Orthogonalization.sampled(
             basis,
             (label, predictor, terms) ->
                 terms.setSquaredError(predictor - deviance.link(deviance.near(label, mean))),
-            target - offset);
+            target - offset,
+            stride);
     double[] constant = basis.constant(target - offset);
     LossSums best =
         better(basis, at(basis, deviance, constant), at(basis, deviance, linked.solution()));

@@ -94,6 +94,11 @@ record TweedieDeviance(double variancePower, double linkPower) implements Devian
   }
 
   @Override
+  public boolean isLogarithmic() {
+    return linkPower == 0;
+  }
+
+  @Override
   public boolean needsPositivePredictor() {
     return linkPower != 0 && !allowsNegativeMeans();
   }

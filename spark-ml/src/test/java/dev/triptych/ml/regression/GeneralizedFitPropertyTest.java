@@ -90,7 +90,12 @@ class GeneralizedFitPropertyTest {
       RegressionRows rows = table.rows();
       Deviance deviance = Families.deviance(distribution(), "label", rows.labels());
       return ReweightedLeastSquares.fit(
-          rows, deviance, hasIntercept, penalty, LocalTable.DEFAULT_STOP, reusesMatrix);
+          rows,
+          deviance,
+          hasIntercept,
+          penalty,
+          LocalTable.DEFAULT_STOP,
+          reusesMatrix ? LocalTable.BFGS : LocalTable.NEWTON);
     }
 
     double[] means(LocalTable table, Estimate estimate) {
@@ -135,7 +140,7 @@ class GeneralizedFitPropertyTest {
     assertThat(inverse.operate(score).getLInfNorm()).isLessThan(1e-7);
     assertThat(estimate.variances()).hasSize(size);
     for (int j = 0; j < size; j++) {
-      assertThat(estimate.variances()[j]).isCloseTo(inverse.getEntry(j, j), withinPercentage(1e-4));
+      assertThat(estimate.variances()[j]).isCloseTo(inverse.getEntry(j, j), withinPercentage(1e-3));
     }
   }
 

@@ -4,6 +4,8 @@ import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.HessianPlan;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -13,6 +15,8 @@ import org.apache.commons.lang3.ArrayUtils;
 /** Rows for the direct solvers in this JVM, half in a dense block and half in a sparse one. */
 final class LocalTable {
   static final StopRule DEFAULT_STOP = new StopRule(25, 1e-6);
+  static final HessianPlan NEWTON = new HessianPlan(Choice.of(false, ""), 1);
+  static final HessianPlan BFGS = new HessianPlan(Choice.of(true, ""), 2);
 
   final double[][] features;
   final double[] labels;
@@ -61,7 +65,7 @@ final class LocalTable {
   }
 
   Estimate fit(Deviance deviance) {
-    return ReweightedLeastSquares.fit(rows(), deviance, true, 0, DEFAULT_STOP, false);
+    return ReweightedLeastSquares.fit(rows(), deviance, true, 0, DEFAULT_STOP, NEWTON);
   }
 
   Estimate leastSquares(boolean hasIntercept, double ridge) {

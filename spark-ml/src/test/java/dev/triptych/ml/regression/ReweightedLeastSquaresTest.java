@@ -30,7 +30,7 @@ class ReweightedLeastSquaresTest {
 
   private static Estimate withoutIntercept(LocalTable table, Deviance deviance) {
     return ReweightedLeastSquares.fit(
-        table.rows(), deviance, false, 0, LocalTable.DEFAULT_STOP, false);
+        table.rows(), deviance, false, 0, LocalTable.DEFAULT_STOP, LocalTable.NEWTON);
   }
 
   @ParameterizedTest
@@ -66,7 +66,7 @@ class ReweightedLeastSquaresTest {
     for (int maxIter : new int[] {25, 2000}) {
       Estimate estimate =
           ReweightedLeastSquares.fit(
-              table.rows(), link, true, 0, new StopRule(maxIter, 1e-6), false);
+              table.rows(), link, true, 0, new StopRule(maxIter, 1e-6), LocalTable.NEWTON);
       assertThat(estimate.warning()).contains("separate the labels");
       assertThat(table.predictors(estimate)[19]).isLessThan(link.link(1e-4));
       assertThat(table.predictors(estimate)[20]).isGreaterThan(link.link(1 - 1e-4));
@@ -116,7 +116,9 @@ class ReweightedLeastSquaresTest {
       raw.features[row] =
           new double[] {year, year * year, year * year * year, row % 2, 1 - row % 2};
     }
-    Estimate estimate = raw.fit(POISSON);
+    Estimate estimate =
+        ReweightedLeastSquares.fit(
+            raw.rows(), POISSON, true, 0, LocalTable.DEFAULT_STOP, LocalTable.BFGS);
     assertThat(estimate.warning()).isNull();
     assertThat(raw.predictors(estimate))
         .containsExactly(centered.predictors(centered.fit(POISSON)), within(1e-7));
@@ -130,7 +132,8 @@ class ReweightedLeastSquaresTest {
             row -> random.doubles(20).toArray(),
             x -> Math.floor(Math.exp(x[0] - x[1]) * random.nextExponential()));
     Estimate reused =
-        ReweightedLeastSquares.fit(table.rows(), POISSON, true, 0, LocalTable.DEFAULT_STOP, true);
+        ReweightedLeastSquares.fit(
+            table.rows(), POISSON, true, 0, LocalTable.DEFAULT_STOP, LocalTable.BFGS);
     assertThat(table.numMatrixPasses).isEqualTo(2);
     assertThat(table.numPasses).isLessThan(20);
     assertThat(reused.weights()).containsExactly(table.fit(POISSON).weights(), within(1e-10));
