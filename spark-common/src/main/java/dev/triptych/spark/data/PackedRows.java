@@ -158,11 +158,11 @@ public final class PackedRows implements AutoCloseable {
    */
   public JavaRDD<ExampleBlock> blocks() {
     List<RowChecksum> checksums = index.checksums();
-    // Otherwise Spark guarantees the same rows, though an aggregate's last bits may differ.
+    // Behind a shuffle, the last bits of an aggregate depend on the order of its rows.
     RowChecksum.Match match =
-        cached.rdd().outputDeterministicLevel().equals(DeterministicLevel.INDETERMINATE())
-            ? RowChecksum.Match.CONTENT
-            : RowChecksum.Match.COUNT;
+        cached.rdd().outputDeterministicLevel().equals(DeterministicLevel.UNORDERED())
+            ? RowChecksum.Match.COUNT
+            : RowChecksum.Match.CONTENT;
     return new GroupedRdd<InputBlock, ExampleBlock>(
             cached,
             GroupedRdd.consecutive(numPartitions(), 1),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.ml.Fitting;
+import dev.triptych.ml.regression.GeneralizedLinearRegression;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,6 +15,7 @@ import java.util.stream.IntStream;
 import org.apache.spark.MapOutputTrackerMaster;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.ml.feature.VectorAssembler;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -79,6 +81,21 @@ class ChangedRatingsIT {
   void aFitStops(String mode) throws IOException {
     Fitting<ALSModel> fitting = als().setMode(mode).open(ratings());
     var unused = fitting.solver().get(); // Reads the ratings.
+    write(row -> row, 1);
+    loseCachesAndShuffleFiles();
+
+    assertThatThrownBy(fitting::fit).hasMessageStartingWith(ERROR);
+  }
+
+  @Test
+  void aRegressionThatReadsThePartitionsInPlaceStopsToo() throws IOException {
+    Dataset<Row> rows =
+        new VectorAssembler()
+            .setInputCols(new String[] {"item"})
+            .setOutputCol("features")
+            .transform(ratings());
+    Fitting<?> fitting = new GeneralizedLinearRegression().setLabelCol("rating").open(rows);
+    var unused = fitting.solver().get();
     write(row -> row, 1);
     loseCachesAndShuffleFiles();
 
