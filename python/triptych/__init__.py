@@ -48,7 +48,7 @@ def trace(model: object) -> DataFrame:
     model : what ``fit`` has returned, in this session
     """
     spark = _classic_session("trace", "use model.summary.objectiveHistory if the model has one")
-    return DataFrame(_run(spark, model).trace(), spark)
+    return DataFrame(_run(model).trace(), spark)
 
 
 def plan(model: object) -> str:
@@ -56,12 +56,12 @@ def plan(model: object) -> str:
 
     model : what ``fit`` has returned, in this session
     """
-    spark = _classic_session("plan", "the server logs the plan of a fit")
-    return _run(spark, model).plan()
+    _classic_session("plan", "the server logs the plan of a fit")
+    return _run(model).plan()
 
 
-def _run(spark: Any, model: Any) -> Any:
-    return spark._jvm.dev.triptych.ml.RunSummary.of(model._java_obj)
+def _run(model: Any) -> Any:
+    return SparkSession.active()._jvm.dev.triptych.ml.RunSummary.of(model._java_obj)
 
 
 _MOVED = {

@@ -16,7 +16,8 @@ enum BinomialDeviance implements Deviance {
       double success = (predictor < 0 ? odds : 1) / (1 + odds);
       double failure = (predictor < 0 ? 1 : odds) / (1 + odds);
       terms.loss = loss(label, Math.min(predictor, 0) - log, Math.min(-predictor, 0) - log);
-      differentiate(label, failure, success, failure - success, terms);
+      differentiate(
+          label, /* successRate= */ failure, /* failureRate= */ success, failure - success, terms);
     }
 
     @Override
