@@ -2,6 +2,7 @@ package dev.triptych.core.kernel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.ludovic.netlib.blas.BLAS;
 import dev.ludovic.netlib.lapack.LAPACK;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -16,7 +17,7 @@ class LapackTest {
   @Test
   void machineConstantsAreComputedInAStaticInitializer() throws Exception {
     URL[] classPath =
-        Stream.of(ConjugateGradients.class, LAPACK.class, intW.class)
+        Stream.of(ConjugateGradients.class, BLAS.class, LAPACK.class, intW.class)
             .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
             .toArray(URL[]::new);
     List<String> callers = new ArrayList<>();
