@@ -15,6 +15,7 @@ final class CheckpointCuts {
   private final @Nullable Duration every;
   private final long everyRounds;
   private final long totalRounds;
+  private final long probeRounds;
   private long savedNanos;
   private long startRound = -1;
   private double startSeconds;
@@ -23,6 +24,7 @@ final class CheckpointCuts {
     this.every = checkpoints.every();
     this.everyRounds = Math.max(1, Math.round(checkpoints.everyEpochs() / epochsPerRound));
     this.totalRounds = totalRounds;
+    this.probeRounds = Math.max(1, Math.min(totalRounds / PROBES, Math.round(1 / epochsPerRound)));
     this.savedNanos = nowNanos;
   }
 
@@ -40,7 +42,7 @@ final class CheckpointCuts {
       startSeconds = clockSeconds;
     }
     if (clockSeconds == startSeconds) {
-      return round + Math.max(1, totalRounds / PROBES);
+      return round + probeRounds;
     }
     double roundsPerSecond = (round - startRound) / (clockSeconds - startSeconds);
     double left = Math.max(0, every.toNanos() - (nowNanos - savedNanos)) / 1e9;

@@ -22,7 +22,7 @@ class CheckpointCutsTest {
   @Test
   void timeIsCutByTheSpeedMeasuredSoFar() {
     Checkpoints every = new Checkpoints("dir", Duration.ofSeconds(10), 0);
-    CheckpointCuts cuts = new CheckpointCuts(every, 0.25, 1000, 0);
+    CheckpointCuts cuts = new CheckpointCuts(every, 0.05, 1000, 0);
 
     assertThat(cuts.after(0, 0, 0)).as("a few rounds to measure").isEqualTo(10);
     assertThat(cuts.isDue(10, SECOND)).isFalse();
@@ -31,5 +31,11 @@ class CheckpointCutsTest {
     assertThat(cuts.isDue(100, 10 * SECOND)).isTrue();
     cuts.saved(10 * SECOND);
     assertThat(cuts.after(100, 10, 10 * SECOND)).isEqualTo(200);
+  }
+
+  @Test
+  void aHugeBudgetDoesNotDelayTheFirstCheckpoint() {
+    Checkpoints every = new Checkpoints("dir", Duration.ofSeconds(10), 0);
+    assertThat(new CheckpointCuts(every, 0.25, 4_000_000, 0).after(0, 0, 0)).isEqualTo(4);
   }
 }
