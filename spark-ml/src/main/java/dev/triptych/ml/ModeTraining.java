@@ -156,9 +156,7 @@ record ModeTraining(ModeParams<?> params, @Nullable ShardedTrainer sharded) {
     return new Request(
         Request.FrontEnd.ESTIMATOR,
         method.withPinnedRows(params.getPinRows()),
-        params.isDefined(params.numWorkers())
-            ? new Choice<>(params.getNumWorkers(), Choice.SET)
-            : null,
+        ReplicaParams.workers(params, SparkContext.getOrCreate()),
         steps(),
         new Request.Limits(
             params.isSet(params.epochs()) ? (Double) params.getEpochs() : null,

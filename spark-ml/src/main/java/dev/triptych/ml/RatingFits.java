@@ -162,10 +162,7 @@ public final class RatingFits implements AutoCloseable {
   private RatingProblem grouped() {
     if (grouped == null) {
       RatingTable table = training();
-      Choice<Integer> asked =
-          params.isDefined(params.numWorkers())
-              ? new Choice<>(params.getNumWorkers(), Choice.SET)
-              : null;
+      Choice<Integer> asked = ReplicaParams.workers(params, spark());
 
       grouped =
           new RatingProblem(
@@ -190,8 +187,8 @@ public final class RatingFits implements AutoCloseable {
     if (validation != null) {
       ValidationColumn.requireRows(params, validation.limit(1).count());
     }
-    boolean isSet = params.isDefined(params.numWorkers());
-    if (!isSet && spark().conf().getBoolean("spark.dynamicAllocation.enabled", false)) {
+    Choice<Integer> workers = ReplicaParams.workers(params, spark());
+    if (workers == null && spark().conf().getBoolean("spark.dynamicAllocation.enabled", false)) {
       InternalRows.of(table).count(); // Attracts the executors that are counted next.
     }
     try {
@@ -200,7 +197,7 @@ public final class RatingFits implements AutoCloseable {
               table,
               validation == null ? null : ratings(als, validation),
               LoadOptions.of(
-                  isSet ? params.getNumWorkers() : spark().defaultParallelism(),
+                  workers != null ? workers.value() : spark().defaultParallelism(),
                   als.getSeed(),
                   LabelKind.REAL));
     } catch (InvalidInputException e) {

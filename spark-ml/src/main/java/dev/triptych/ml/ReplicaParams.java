@@ -1,6 +1,9 @@
 package dev.triptych.ml;
 
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.Planner;
 import dev.triptych.core.plan.ReplicaRequest;
+import dev.triptych.core.training.LocalSteps;
 import dev.triptych.ml.training.ReplicaTraining;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import java.util.List;
@@ -26,6 +29,9 @@ final class ReplicaParams {
           "gossip",
           List.of("gossipAlgorithm", "topology", "mixing"));
 
+  /** For tests only, whose data is too small for the planner to choose several cores. */
+  private static final String TEST_CORES = "spark.triptych.testing.replicaCores";
+
   private ReplicaParams() {}
 
   /** Returns null for model parallelism, and for a checkpoint of workers. */
@@ -42,9 +48,26 @@ final class ReplicaParams {
     if (conflict.isPresent()) {
       return ReplicaRequest.ruledOutBy(conflict.get());
     }
-    return ReplicaTraining.request(
-        params.isDefined(params.numReplicas()) ? (Integer) params.getNumReplicas() : null,
-        manifest(params, spark));
+    ReplicaRequest request =
+        ReplicaTraining.request(
+            params.isDefined(params.numReplicas()) ? (Integer) params.getNumReplicas() : null,
+            manifest(params, spark));
+    int cores = spark.conf().getInt(TEST_CORES, 0);
+    return request == null || cores < 1
+        ? request
+        : new ReplicaRequest(
+            request.count(), request.saved(), null, new Choice<>(cores, "set by " + TEST_CORES));
+  }
+
+  /** Returns null to leave the workers to the planner. A checkpoint of mini-batches fixes them. */
+  static @Nullable Choice<Integer> workers(ModeParams<?> params, SparkContext spark) {
+    if (params.isDefined(params.numWorkers())) {
+      return new Choice<>(params.getNumWorkers(), Choice.SET);
+    }
+    Map<String, String> saved = EarlierCheckpoints.manifest(params, spark);
+    return saved.containsKey("workers") && !saved.containsKey(LocalSteps.CORES)
+        ? new Choice<>(Integer.valueOf(saved.get("workers")), Planner.RESUMED)
+        : null;
   }
 
   /** A run may have saved only its refinement, whose held-out rows depend on the layout too. */

@@ -8,9 +8,18 @@ import org.jspecify.annotations.Nullable;
  * @param count of the replicas, or null to leave it to the planner
  * @param saved null unless the run resumes a checkpoint
  * @param conflict null, or the setting or kind of run that needs workers instead
+ * @param cores of each replica, or null to leave them to the planner; a checkpoint overrides them
  */
 public record ReplicaRequest(
-    @Nullable Choice<Integer> count, @Nullable Saved saved, @Nullable String conflict) {
+    @Nullable Choice<Integer> count,
+    @Nullable Saved saved,
+    @Nullable String conflict,
+    @Nullable Choice<Integer> cores) {
+
+  public ReplicaRequest(
+      @Nullable Choice<Integer> count, @Nullable Saved saved, @Nullable String conflict) {
+    this(count, saved, conflict, null);
+  }
 
   public ReplicaRequest(@Nullable Choice<Integer> count, @Nullable Saved saved) {
     this(count, saved, null);

@@ -44,7 +44,7 @@ public record Replicas(
     Choice<Integer> cores =
         asked.saved() != null
             ? new Choice<>(asked.saved().cores(), Planner.RESUMED)
-            : cores(count.value(), costs);
+            : Objects.requireNonNullElse(asked.cores(), cores(count.value(), costs));
     long slots = Math.min(resources.numSlots(), costs.numRows()) / count.value();
     return new Replicas(
         count,
