@@ -11,6 +11,8 @@ import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One copy of a model that trains on its own rows between two exchanges (local SGD; Stich, ICLR
@@ -21,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * number of parts, but not on how many threads run them. Not thread-safe.
  */
 public final class ModelReplica {
+  private static final Logger LOG = LoggerFactory.getLogger(ModelReplica.class);
+
   private final Objective objective;
   private final Model model;
   private final LocalSteps local;
@@ -111,6 +115,7 @@ public final class ModelReplica {
       Arrays.stream(touched).forEach(words -> Arrays.fill(words, 0));
     }
     subtractFrom(start, change);
+    LOG.debug("finished round {}", round);
   }
 
   // With this loop in train, the JIT compiler would spend seconds on inlining all of a step there.

@@ -162,6 +162,7 @@ public final class CheckpointDirectory {
       return false;
     }
     keepNewest(KEPT);
+    LOG.debug("wrote checkpoint to {} after {} examples", directory.getName(), examples);
     return true;
   }
 

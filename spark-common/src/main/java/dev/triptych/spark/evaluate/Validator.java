@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Validates a fit on the driver, across its phases: keeps the best weights, and tells the trainer
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class Validator {
+  private static final Logger LOG = LoggerFactory.getLogger(Validator.class);
   private static final long EARLIER_PHASE = -1;
 
   private final Model model;
@@ -133,6 +136,7 @@ public final class Validator {
 
   /** Returns true for the best result so far. A restarted run repeats updates. */
   private boolean record(Progress at, Validation result) {
+    LOG.debug("validation loss {} after {} updates", result.loss(), at.updates());
     checks.removeIf(check -> check.at().updates() >= at.updates());
     checks.add(new Check(at, result));
     isSaved = false;
