@@ -98,12 +98,11 @@
     <test.hideClasses>${test.quiet}</test.hideClasses>
     <!-- Short tests never become hot: the JVM's second compiler, and with it the vector API, would cost more than it saves.
          The initial sizes avoid full collections while Spark starts, and bytecode verification would add a tenth to that start.
-         Drills and child JVMs still verify. -->
+         Drills and the packaged tier still verify. -->
     <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
-    <!-- Tests that take long (clusters of processes, kill -9, large data, thousands of seeds) are tagged "drill".
-         Those that only take several seconds are tagged "slow". -->
+    <!-- CONTRIBUTING.md explains the tags. -->
     <test.groups/>
-    <test.excludedGroups>drill,slow</test.excludedGroups>
+    <test.excludedGroups>slow,cluster,extended</test.excludedGroups>
     <test.settings/>
     <!-- A JVM of short tests keeps little more than one core busy, so two run side by side. -->
     <forkCount>2</forkCount>
@@ -557,18 +556,16 @@
     <profile>
       <id>slow</id>
       <properties>
-        <test.excludedGroups>drill</test.excludedGroups>
+        <test.excludedGroups>cluster,extended</test.excludedGroups>
       </properties>
     </profile>
     <!-- Runs all tests that the default build leaves out, and only those. -->
     <profile>
       <id>drills</id>
       <properties>
-        <test.groups>drill,slow</test.groups>
+        <test.groups>slow,cluster,extended</test.groups>
         <test.excludedGroups/>
-        <test.jit>--add-modules jdk.incubator.vector</test.jit>
-        <!-- Drills start clusters and use fixed ports. -->
-        <forkCount>1</forkCount>
+        <test.jit>--add-modules jdk.incubator.vector -Dtriptych.test.allCases=true</test.jit>
         <!-- Drills take minutes, so show which one is running. -->
         <test.hideClasses>false</test.hideClasses>
       </properties>

@@ -1,4 +1,4 @@
-"""One Spark session for all tests: classic, or Spark Connect with SPARK_REMOTE=local[2]."""
+"""One Spark session for all tests: classic, or Spark Connect with SPARK_REMOTE=local[4]."""
 import os
 
 import pytest
@@ -13,8 +13,8 @@ classic_only = pytest.mark.skipif(REMOTE, reason="needs the driver's JVM, which 
 
 @pytest.fixture(scope="session")
 def spark():
-    builder = SparkSession.builder.config("spark.ui.enabled", "false")
-    session = triptych.session(builder if REMOTE else builder.master("local[2]"))
+    builder = SparkSession.builder.config("spark.ui.enabled", "false").config("spark.sql.shuffle.partitions", "4")
+    session = triptych.session(builder if REMOTE else builder.master("local[4]"))
     yield session
     session.stop()
 

@@ -235,7 +235,7 @@ class BadInputIT {
             "--epochs",
             "50",
             "--master",
-            "local[2]",
+            "local[4]",
             "--no-weights",
             "--out",
             out.toString());
@@ -265,7 +265,7 @@ class BadInputIT {
           "--data",
           data,
           "--master",
-          "local[2]",
+          "local[4]",
           "--out",
           folder.resolve("out").toString()
         },

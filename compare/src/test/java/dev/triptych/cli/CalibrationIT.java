@@ -162,7 +162,6 @@ class CalibrationIT {
   }
 
   @Test
-  @Tag("drill")
   void aFactorizationMachineIsSimulatedWithItsDefaultPlan() throws IOException {
     Path out =
         run(
@@ -175,7 +174,6 @@ class CalibrationIT {
   }
 
   @Test
-  @Tag("drill")
   @Tag("extended")
   void theDefaultCalibratesAndItsCostsRepeatTheSimulation() throws IOException {
     String command = "simulate " + DATA + " --workers 9 --topology torus --no-control";
@@ -211,7 +209,7 @@ class CalibrationIT {
   }
 
   private Path run(String command) {
-    SparkSessions.local2(); // The command reuses this session.
+    SparkSessions.local(); // The command reuses this session.
     Path out = folder.resolve("out-" + numCommands++);
     CommandLineRun run = CommandLineRun.of((command + " --out " + out).split(" "));
     assertThat(run.status()).as(run.err()).isZero();

@@ -23,13 +23,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Every command as users type it, on real (small) input. */
 @Timeout(180)
-@Tag("secondary")
 class CommandsIT {
   private static final String DATA = "synthetic:clicklog,rows=2000,features=100,nonzeros=8,seed=9";
 
   @TempDir Path folder;
 
-  @Tag("drill")
+  @Tag("slow")
   @Test
   void aTrainedModelIsLoadedAndScoredByPlainSpark() throws IOException {
     Path train = folder.resolve("train.libsvm");
@@ -63,7 +62,7 @@ class CommandsIT {
             "--features",
             "100",
             "--master",
-            "local[2]",
+            "local[4]",
             "--out",
             out.toString());
     assertThat(run.status()).as(run.err()).isZero();
@@ -71,7 +70,7 @@ class CommandsIT {
     assertThat(result.get("settings").get("workers").asText()).isEqualTo("3");
     assertThat(CommandLineRun.runs(out).get("problem").get("intercept").asBoolean()).isTrue();
 
-    SparkSession plainSpark = SparkSessions.local2();
+    SparkSession plainSpark = SparkSessions.local();
     LogisticRegressionModel model =
         LogisticRegressionModel.load(out.resolve("weights/async").toString());
     assertThat(model.intercept()).isNotZero();
@@ -91,7 +90,7 @@ class CommandsIT {
             within(1e-9));
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @Test
   void runsOfSeparateDaysAreMergedIntoOneReport() throws IOException {
     compare("first", "--modes", "sync", "--seed", "7", "--seeds", "2");
@@ -120,7 +119,7 @@ class CommandsIT {
     assertThat(refused).doesNotExist();
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @Test
   void transportsAreComparedAsRunsOfTheAsynchronousMode() throws IOException {
     Path out = compare("transports", "--modes", "async", "--transport", "socket,memory,locked");
@@ -136,7 +135,7 @@ class CommandsIT {
         .contains("Hogwild updates weights without locks");
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @Test
   void aTargetStopsEveryModeAndAMissedOneIsStatus3() throws IOException {
     Path out = compare("reached", "--target", "0.65", "--epochs", "20");
@@ -152,7 +151,7 @@ class CommandsIT {
     assertThat(missed.status()).as(missed.err()).isEqualTo(ExitStatus.STOPPED_SHORT);
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @Test
   void aDisconnectedGraphTrainsWhenAskedToAndItsNodesStayApart() throws IOException {
     Path graph = folder.resolve("islands.txt");
@@ -171,7 +170,7 @@ class CommandsIT {
         .isGreaterThan(0.1);
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @Test
   void severalGossipAlgorithmsAreComparedWithTheirGraphsAndNodes() throws IOException {
     Path out =
@@ -217,7 +216,7 @@ class CommandsIT {
     assertThat(Files.readString(out.resolve("trace.csv"))).contains("worstNodeObjective");
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @Test
   void gradientDescentGoesDownAtEveryStep() throws IOException {
     Path out = compare("gd", "--modes", "sync", "--sync-algorithm", "gd", "--epochs", "15");
@@ -307,7 +306,7 @@ class CommandsIT {
       "--out",
       folder.resolve(out).toString(),
       "--master",
-      "local[2]"
+      "local[4]"
     };
     return last(common, more);
   }

@@ -31,7 +31,7 @@ class ComparisonIT {
 
   @Test
   void itsTablesHoldWhatRunsJsonHoldsAndTheSessionLivesOn() throws IOException {
-    SparkSession spark = SparkSessions.local2();
+    SparkSession spark = SparkSessions.local();
     Comparison done =
         Comparison.run(spark, DATA + "\n  --workers 3 --epochs 3 --topology ring --seed 7");
 
@@ -66,7 +66,7 @@ class ComparisonIT {
   void theRankingHasTheTimesAndTheWinnersOfTheVerdict() {
     Comparison done =
         Comparison.run(
-            SparkSessions.local2(),
+            SparkSessions.local(),
             DATA + " --modes sync,async --workers 2 --epochs 3 --target 0.6 --slow-worker 1:2x");
 
     List<Row> rows = done.ranking().collectAsList();
@@ -90,7 +90,7 @@ class ComparisonIT {
 
   @Test
   void badOptionsAreRefusedAsTheCommandRefusesThem() {
-    SparkSession spark = SparkSessions.local2();
+    SparkSession spark = SparkSessions.local();
     assertThatThrownBy(() -> Comparison.run(spark, DATA + " --modes telepathy"))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageContaining("telepathy");

@@ -17,12 +17,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * All three modes against certified optima of real data (λ = 1e-4, 4 workers, local[2]); skipped,
+ * All three modes against certified optima of real data (λ = 1e-4, 4 workers, local[4]); skipped,
  * with the reason, where the mirror is absent. The same on generated data needs no mirror.
  */
-@Tag("drill")
 @Timeout(300)
-@Tag("secondary")
+@Tag("extended")
 class ConvergenceIT {
   private static final List<String> MODES = List.of("sync", "async", "gossip");
 
@@ -92,7 +91,7 @@ class ConvergenceIT {
                 "--workers",
                 "4",
                 "--master",
-                "local[2]",
+                "local[4]",
                 "--no-weights",
                 "--out",
                 out.toString()));

@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.triptych.testing.Sampled;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,14 +14,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A model with its own family gets everything that the built-in ones get. */
-@Tag("drill")
+@Tag("slow")
 class CustomFamilyIT {
   @TempDir Path folder;
 
   private CommandLineRun run(String command, String... more) {
     String problem =
         (command.contains("--model-replicas") ? "" : " --workers 2")
-            + " --master local[2] --no-weights --data synthetic:interactions,rows=3000,test=1000,features=40,groups=4,seed=3 --problem class:"
+            + " --master local[4] --no-weights --data synthetic:interactions,rows=3000,test=1000,features=40,groups=4,seed=3 --problem class:"
             + TwoTowers.class.getName();
     CommandLineRun run = CommandLineRun.of((command + problem).split(" "), more);
     assertThat(run.status()).as(run.err()).isZero();
@@ -35,6 +36,7 @@ class CustomFamilyIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Sampled(2)
   void itTrainsWithValidationAndResumes(String mode) throws IOException {
     String saved = folder.resolve("saved").toString();
     run(

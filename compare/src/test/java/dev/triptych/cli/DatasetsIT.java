@@ -83,7 +83,7 @@ class DatasetsIT {
     assertThat(quiet.err()).isEmpty();
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @Test
   void whatIsGeneratedIntoFilesTrainsAsTheSpecDoes() throws IOException {
     Path folder = dir.resolve("clicks");
@@ -127,7 +127,7 @@ class DatasetsIT {
     assertThat(names(dir)).containsExactly("clicks", "clicks-test.libsvm.gz", "files", "spec");
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @Test
   void generatedRatingsAreLearnedUpToTheirNoise() throws IOException {
     String spec = "ratings,users=80,items=60,rows=3600,test=1200,factors=2,seed=3,noise=" + NOISE;

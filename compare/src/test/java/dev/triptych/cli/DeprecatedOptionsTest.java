@@ -115,7 +115,7 @@ class DeprecatedOptionsTest {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void trainingCommandsOfTheFirstReadmeAreAccepted() throws IOException {
     assertThat(Files.readAllLines(RELEASE.resolve("commands.txt")))
         .filteredOn(line -> line.matches("(train|compare).*"))

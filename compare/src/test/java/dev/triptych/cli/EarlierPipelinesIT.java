@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Release e6d4b57c spelled numeric categories differently with and without ANSI mode. Its pipelines
  * predict correctly in either mode. ORIGIN.txt says how they were made.
  */
-@Tag("drill")
+@Tag("slow")
 @Timeout(240)
 class EarlierPipelinesIT {
   @TempDir Path folder;
@@ -51,7 +51,6 @@ class EarlierPipelinesIT {
 
   /** The expected ratings are the products of the stored factors. The release predicted 3. */
   @Test
-  @Tag("extended")
   void theUserAndItemZeroAreKnown() throws IOException {
     List<String> rows = predict("ratings", "ratings.parquet", false);
 
@@ -65,7 +64,6 @@ class EarlierPipelinesIT {
 
   /** Both spellings of some of these unseen values share their features with other values. */
   @Test
-  @Tag("extended")
   void aHashCollisionIsReported() throws IOException {
     Files.writeString(
         folder.resolve("small.csv"),

@@ -159,6 +159,6 @@ class EquivalenceIT {
       }
       blocks.add(ExampleBlock.dense(FEATURES, labels, values));
     }
-    return DataLoader.fromBlocks(SparkSessions.local2Context(), blocks);
+    return DataLoader.fromBlocks(SparkSessions.localContext(), blocks);
   }
 }

@@ -18,6 +18,7 @@ import dev.triptych.ml.regression.FMRegressor;
 import dev.triptych.ml.regression.GeneralizedLinearRegression;
 import dev.triptych.ml.regression.LinearRegression;
 import dev.triptych.report.RunsFile;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.util.List;
 import java.util.Set;
@@ -38,7 +39,7 @@ class EstimatorComparisonIT {
         .setInputCols(new String[] {"a", "b", "c"})
         .setOutputCol("features")
         .transform(
-            SparkSessions.local2()
+            SparkSessions.local()
                 .range(0, 2400, 1, 2)
                 .selectExpr(
                     "sin(id) AS a",
@@ -100,11 +101,10 @@ class EstimatorComparisonIT {
 
   @ParameterizedTest
   @MethodSource("estimators")
-  @Tag("drill")
   @Tag("extended")
   void aRaceRecommendsTheSolverThatItTimed(Estimator<?> estimator) {
     assertEachModePlansWhatWasTimed(
-        of(estimator).seeds(1).option("no-control", "true").run(SparkSessions.local2()));
+        of(estimator).seeds(1).option("no-control", "true").run(SparkSessions.local()));
   }
 
   static Stream<Estimator<?>> families() {
@@ -114,14 +114,14 @@ class EstimatorComparisonIT {
 
   @ParameterizedTest
   @MethodSource("families")
-  @Tag("drill")
+  @Sampled({2, 4})
   void fixedEpochsRecommendTheSolverThatTheyTimed(Estimator<?> estimator) {
-    assertEachModePlansWhatWasTimed(of(estimator).epochs(3).run(SparkSessions.local2()));
+    assertEachModePlansWhatWasTimed(of(estimator).epochs(3).run(SparkSessions.local()));
   }
 
   @ParameterizedTest
   @MethodSource("families")
-  @Tag("drill")
+  @Sampled({1, 3})
   void replicasRecommendTheSolverThatTheyTimed(Estimator<?> estimator) {
     Comparison done =
         Comparison.builder()
@@ -129,7 +129,7 @@ class EstimatorComparisonIT {
             .estimator(estimator)
             .option("model-replicas", "2")
             .epochs(3)
-            .run(SparkSessions.local2());
+            .run(SparkSessions.local());
 
     assertEachModePlansWhatWasTimed(done);
     assertThat(done.file().runs())
@@ -138,7 +138,6 @@ class EstimatorComparisonIT {
   }
 
   @Test
-  @Tag("drill")
   void mllibsEstimatorKeepsItsWeightsAndPenalty() {
     var mllib =
         new org.apache.spark.ml.classification.LogisticRegression()
@@ -146,7 +145,7 @@ class EstimatorComparisonIT {
             .setRegParam(0.1);
     double[] history = mllib.fit(rows()).summary().objectiveHistory();
 
-    Comparison done = of(mllib).modes(Mode.SYNC).epochs(20).run(SparkSessions.local2());
+    Comparison done = of(mllib).modes(Mode.SYNC).epochs(20).run(SparkSessions.local());
 
     assertThat(done.file().runs().get(0).finalObjective())
         .isCloseTo(history[history.length - 1], within(1e-5));
@@ -161,14 +160,13 @@ class EstimatorComparisonIT {
   }
 
   @Test
-  @Tag("drill")
   void modesThatCannotTrainAreListedAndTheRestIsRanked() {
     // The batch size selects a solver that sync mode lacks, and the weights are too few for the
     // servers.
     Comparison done =
         of(new ALS().setRank(2).setBatchSize(32).setDeployment("auto").setNumServers(10_000))
             .epochs(1)
-            .run(SparkSessions.local2());
+            .run(SparkSessions.local());
 
     assertThat(done.failures()).containsOnlyKeys("sync", "async");
     assertThat(done.toString())
@@ -182,11 +180,11 @@ class EstimatorComparisonIT {
   void whatCannotBeComparedIsRefusedInOneLine() {
     assertThatThrownBy(
             () ->
-                of(new org.apache.spark.ml.classification.NaiveBayes()).run(SparkSessions.local2()))
+                of(new org.apache.spark.ml.classification.NaiveBayes()).run(SparkSessions.local()))
         .hasMessageStartingWith("estimator: expected a linear model");
-    assertThatThrownBy(() -> of(new ALS()).lambda(1).run(SparkSessions.local2()))
+    assertThatThrownBy(() -> of(new ALS()).lambda(1).run(SparkSessions.local()))
         .hasMessageStartingWith("--lambda: not supported with an estimator");
-    assertThatThrownBy(() -> of(new ALS().setNonnegative(true)).run(SparkSessions.local2()))
+    assertThatThrownBy(() -> of(new ALS().setNonnegative(true)).run(SparkSessions.local()))
         .hasMessageContainingAll(
             "no mode can be compared",
             "sync: it leaves the fit to MLlib (nonnegative factors)",

@@ -76,7 +76,6 @@ class ExperimentIT {
     assertThat(experiment.run().stragglers().isNone()).isTrue();
   }
 
-  @Tag("drill")
   @ParameterizedTest
   @CsvSource({"1000, exponential, 6", "1000, hypercube, 4", "5, exponential, 4"})
   void defaultWorkersFollowTheSlotsWhereDataAndGraphAllowIt(int rows, String topology, int expected)
@@ -111,7 +110,7 @@ class ExperimentIT {
   void stoppingKeepsTheFinishedRunsAndTheirModels() {
     Experiment experiment =
         parse(DATA + " --modes=sync,gossip --aggregation=all-reduce --epochs=2");
-    ExperimentRunner runner = ConsoleProgress.unlimited(SparkSessions.local2());
+    ExperimentRunner runner = ConsoleProgress.unlimited(SparkSessions.local());
     List<String> models = new ArrayList<>();
     LoadedProblem loaded = runner.load(experiment);
 
@@ -140,10 +139,9 @@ class ExperimentIT {
             "Not ranked, because no run finished: gossip.");
   }
 
-  @Tag("drill")
   @Test
   void theBuilderRepeatsUnthrottledRunsOnADataFrame() {
-    SparkSession spark = SparkSessions.local2();
+    SparkSession spark = SparkSessions.local();
     Dataset<Row> table =
         spark
             .range(2000)

@@ -76,7 +76,7 @@ class FifthReleaseIT {
     "async, 200, 0.06763464, 0.42235721549167443, 0.005",
     "gossip, 8, 0.000815491, 0.4572868087637008, 1e-8"
   })
-  @Tag("drill")
+  @Tag("slow")
   void replicasResume(
       String mode, int epochs, double storedSeconds, double objective, double tolerance)
       throws IOException {
@@ -96,7 +96,7 @@ class FifthReleaseIT {
 
   @ParameterizedTest
   @CsvSource({"films, films.json", "purchases, pairs.csv", "ratings, pairs.csv"})
-  @Tag("drill")
+  @Tag("slow")
   void predictRepeatsTheReleasedPredictions(String model, String data) throws IOException {
     run("predict", "--model", path(model), "--data", path(data), "--out", path("out.csv"));
 
@@ -104,7 +104,7 @@ class FifthReleaseIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void recommendRepeatsTheReleasedLists() throws IOException {
     run("recommend --top 2", "--model", path("purchases"), "--out", path("out.csv"));
 
@@ -114,7 +114,7 @@ class FifthReleaseIT {
   @Test
   @Tag("slow")
   void estimatorsKeepTheirParams() {
-    SparkSessions.local2();
+    SparkSessions.local();
 
     PipelineStage[] stages = Pipeline.load(path("estimators")).getStages();
 

@@ -81,7 +81,6 @@ class FirstReleaseIT {
     assertThat(run.get("finalObjective").asDouble()).isCloseTo(objective, within(tolerance));
   }
 
-  @Tag("drill")
   @ParameterizedTest
   @CsvSource({
     "async-libsvm, 0.280270612, 0.5020462739679594, 0.05, train.libsvm",
@@ -97,7 +96,6 @@ class FirstReleaseIT {
   }
 
   @Test
-  @Tag("drill")
   void migratedRunResumesFromItsNextCheckpoint() throws IOException {
     JsonNode first =
         resume(
@@ -113,7 +111,6 @@ class FirstReleaseIT {
   }
 
   @Test
-  @Tag("drill")
   void documentedExamplesCompileAndRun() throws Exception {
     Files.move(folder.resolve("Examples.java.txt"), folder.resolve("Examples.java"));
     assertThat(
@@ -162,7 +159,7 @@ class FirstReleaseIT {
 
   @Test
   void serverSnapshotKeepsWeightsClockAndOptimizerState() {
-    SparkSessions.local2Context();
+    SparkSessions.localContext();
     try (ParameterServer server =
         ParameterServer.start(ServerSettings.of(new SparkConf(), "127.0.0.1", 0))) {
       assertThat(server.takeUp(folder.resolve("server"))).isEqualTo(1);
@@ -181,7 +178,7 @@ class FirstReleaseIT {
 
   @Test
   void estimatorKeepsItsParams() {
-    SparkSessions.local2();
+    SparkSessions.local();
 
     Params estimator = LogisticRegression.load(path("estimator"));
 
@@ -191,10 +188,9 @@ class FirstReleaseIT {
   }
 
   @Test
-  @Tag("drill")
   void unfittedPipelineKeepsItsParamsAndFits() {
     Dataset<Row> rows =
-        SparkSessions.local2()
+        SparkSessions.local()
             .read()
             .option("header", true)
             .schema("label double, a double, b double, c double")

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Files written by release 7e8c8597 still open. ORIGIN.txt says how each was made. */
-@Tag("drill")
+@Tag("slow")
 @Timeout(300)
 class FourthReleaseIT {
   private static final Path RELEASED = Path.of("src/test/resources/released/7e8c8597");
@@ -72,7 +72,7 @@ class FourthReleaseIT {
   @Test
   void aPipelineWithTextAndDatesLoadsInPlainSpark() throws IOException {
     Dataset<Row> rows =
-        SparkSessions.local2().read().option("header", true).csv(path("tickets.csv"));
+        SparkSessions.local().read().option("header", true).csv(path("tickets.csv"));
 
     List<Row> scored =
         PipelineModel.load(path("tickets/pipeline/sync")).transform(rows).collectAsList();

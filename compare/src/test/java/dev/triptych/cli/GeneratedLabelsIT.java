@@ -41,7 +41,7 @@ class GeneratedLabelsIT {
 
   private CommandLineRun train(String problem, String kind, String lambda) {
     String options =
-        "train --master local[2] --no-weights --problem %s --lambda %s --data synthetic:%s,rows=200,test=0,features=40";
+        "train --master local[4] --no-weights --problem %s --lambda %s --data synthetic:%s,rows=200,test=0,features=40";
     return CommandLineRun.of(
         options.formatted(problem, lambda, kind).split(" "),
         "--out",

@@ -26,7 +26,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What {@code train} and {@code predict} tell about a model's quality on held-out rows. */
 @Timeout(240)
-@Tag("secondary")
 @Tag("slow")
 class HeldOutOutputIT {
   @TempDir Path folder;
@@ -73,7 +72,6 @@ class HeldOutOutputIT {
     "--parallelism model, 5000000",
     "--mode gossip --no-refinement, 300"
   })
-  @Tag("drill")
   void theSavedModelIsTheBestOnTheValidationFile(String options, int numFeatures)
       throws IOException {
     String validation = clicks("validation.libsvm", 500, 1);
@@ -94,7 +92,7 @@ class HeldOutOutputIT {
         trace.findValues("validationLoss").stream().mapToDouble(JsonNode::asDouble).toArray();
     LogisticRegressionModel model =
         LogisticRegressionModel.read()
-            .session(SparkSessions.local2())
+            .session(SparkSessions.local())
             .load(path("model/weights/" + mode));
     double loss =
         Files.readAllLines(Path.of(validation)).stream()
@@ -121,7 +119,7 @@ class HeldOutOutputIT {
     "train --validation 0.1 --mode async, async",
     "compare --modes sync --aggregation all-reduce --sync-algorithm sgd --step-size 0.1, sync"
   })
-  @Tag("drill")
+  @Tag("extended")
   void aMachineWithOverFourMillionWeightsIsSaved(String command, String mode) throws IOException {
     // A tenth of an epoch must beat the constant model on the validation rows, in any update order.
     run(
@@ -133,7 +131,7 @@ class HeldOutOutputIT {
 
     assertThat(
             FMClassificationModel.read()
-                .session(SparkSessions.local2())
+                .session(SparkSessions.local())
                 .load(path("model/weights/" + mode))
                 .linear()
                 .numNonzeros())
@@ -141,7 +139,6 @@ class HeldOutOutputIT {
   }
 
   @Test
-  @Tag("drill")
   void weightsThatTheDriverCannotCollectAreRefusedBeforeTraining() throws IOException {
     CommandLineRun run =
         CommandLineRun.of(
@@ -188,7 +185,6 @@ class HeldOutOutputIT {
   }
 
   @Test
-  @Tag("drill")
   void aModelThatIsNoBetterThanAConstantCausesAWarning() throws IOException {
     String rising = write("rising.csv", "label,x\n", 100, i -> i % 10 + "," + i % 10);
     String falling = write("falling.csv", "label,x\n", 4, i -> 2 * i + "," + (6 - 2 * i));
@@ -215,7 +211,6 @@ class HeldOutOutputIT {
   }
 
   @Test
-  @Tag("drill")
   void predictedRatingsStayInTheObservedRange() throws IOException {
     // Biases that add up would give generous users 7 for the good items.
     String data =

@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,7 +27,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** From a log of events or ratings to predictions and recommendations. */
-@Tag("secondary")
 class InteractionLogIT {
   private static final String FIXTURE = "src/test/resources/interactions-1";
   private static final long FIRST_USER = 9_007_199_254_740_993L;
@@ -80,7 +80,7 @@ class InteractionLogIT {
   }
 
   @ParameterizedTest
-  @Tag("drill")
+  @Tag("slow")
   @ValueSource(strings = {"when,customer/1,ann/2,ann/3,17", "17/ann"})
   void usersComeFromATableOrAPlainList(String lines) throws IOException {
     Files.writeString(folder.resolve("users.txt"), lines.replace('/', '\n'));
@@ -93,8 +93,9 @@ class InteractionLogIT {
   }
 
   @ParameterizedTest
-  @Tag("drill")
+  @Tag("slow")
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Sampled(1)
   void purchasesGiveNewItemsOfTheUsersGroupWithTheFilesIds(String mode) throws IOException {
     List<String> log = writeLog("customer,product", row -> "");
     Files.writeString(folder.resolve("log.csv"), ",0001\n,0002\n", StandardOpenOption.APPEND);
@@ -122,7 +123,7 @@ class InteractionLogIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("extended")
   void countsCauseAWarningAndComparisonsRankByNdcg() throws IOException {
     writeLog("user,artist,plays", row -> "," + (1 + 100_000 / (1 + row * row % 9973)));
     String data = " --problem mf --data @log.csv --label-column plays";
@@ -144,7 +145,7 @@ class InteractionLogIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void repeatedEventsAddUp() throws IOException {
     List<String> log = writeLog("user,item", row -> "");
     Files.write(folder.resolve("log.csv"), log.subList(1, 2001), StandardOpenOption.APPEND);
@@ -165,7 +166,7 @@ class InteractionLogIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void newUsersGetTheItemsBiasInTestsAndPredictions() throws IOException {
     IntFunction<String> rating =
         k -> "u%d,i%d,%s".formatted(k / 20, k % 20, 1 + k % 20 * 0.2 + (k / 20 % 3 - 1) * 0.1);
@@ -203,7 +204,7 @@ class InteractionLogIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void plainSparkServesTagsAndFieldsAsPredictDoes() throws IOException {
     Files.write(
         folder.resolve("rows.json"),
@@ -222,7 +223,7 @@ class InteractionLogIT {
     succeed("train --problem linear --intercept --data @rows.json --out @model");
     succeed("predict --model @model --data @rows.json --out @scores");
 
-    SparkSession spark = SparkSessions.local2();
+    SparkSession spark = SparkSessions.local();
     Dataset<Row> scores = spark.read().parquet(folder + "/scores");
     assertThat(scores.columns()).containsExactly("a", "label", "list", "prediction");
     for (Dataset<Row> rows :

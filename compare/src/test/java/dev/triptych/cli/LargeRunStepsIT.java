@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.triptych.testing.Sampled;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,8 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-@Tag("drill")
-@Tag("secondary")
+@Tag("slow")
 class LargeRunStepsIT {
   @TempDir Path folder;
 
@@ -43,6 +43,7 @@ class LargeRunStepsIT {
     "gossip, --batch=128, damped-adagrad",
     "gossip, --step-size=auto, damped-adagrad"
   })
+  @Sampled(2)
   void aRunResumesWithTheStepsThatItBeganWith(String mode, String option, String optimizer)
       throws IOException {
     Path saved = folder.resolve("checkpoints");
@@ -61,6 +62,7 @@ class LargeRunStepsIT {
   }
 
   @Test
+  @Tag("extended")
   void aThousandAsyncWorkersReachOnePercent() throws IOException {
     CommandLineRun result =
         CommandLineRun.of(

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("drill")
+@Tag("slow")
 @Timeout(300)
 class LiveViewIT {
   private static final Pattern OBJECTIVE =
@@ -57,7 +57,7 @@ class LiveViewIT {
                       "--target",
                       "0.0001",
                       "--master",
-                      "local[2]",
+                      "local[4]",
                       "--conf",
                       "spark.ui.enabled=true",
                       "--conf",

@@ -19,16 +19,15 @@ import org.junit.jupiter.api.io.TempDir;
  * The main job on two executor processes: servers as executor plugin, gossip between executors over
  * sockets, plain and with Spark's authentication and encryption.
  */
-@Tag("drill")
 @Timeout(300)
-@Tag("secondary")
+@Tag("cluster")
+@Tag("extended")
 class LocalClusterIT {
   @TempDir Path folder;
 
   private final Map<String, String> changedProperties = new LinkedHashMap<>();
 
   @Test
-  @Tag("extended")
   void theMainJobRunsOnTwoExecutorProcesses() throws IOException {
     runMainJob(false);
   }

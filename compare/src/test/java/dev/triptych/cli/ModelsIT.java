@@ -34,11 +34,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Models beyond linear ones, from the command line, in all three modes. */
-@Tag("drill")
 @Tag("extended")
 @Timeout(900)
 class ModelsIT {
-  private static final String[] HERE = {"--workers", "2", "--master", "local[2]"};
+  private static final String[] HERE = {"--workers", "2", "--master", "local[4]"};
   private static final String[] MODES = {
     "--modes", "sync,async,gossip", "--aggregation", "all-reduce"
   };
@@ -148,7 +147,7 @@ class ModelsIT {
         "7");
     InputLoader loader =
         new InputLoader(
-            SparkSessions.local2(),
+            SparkSessions.local(),
             LoadOptions.of(2, 7, LabelKind.REAL),
             ReadOptions.DETECT,
             ColumnOptions.ofLabel(null),
@@ -202,7 +201,7 @@ class ModelsIT {
               }
               return list.iterator();
             });
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .createDataFrame(
             rows,
             new StructType()

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The loss of a user's own in the tour, word for word. */
-@Tag("drill")
+@Tag("slow")
 @Timeout(300)
 class OwnLossIT {
   private static final String MARK = "<!-- OwnLossIT compiles and trains this block. -->";
@@ -48,7 +48,7 @@ class OwnLossIT {
             "--workers",
             "2",
             "--master",
-            "local[2]",
+            "local[4]",
             "--out",
             out.toString());
     assertThat(run.status()).as(run.err()).isZero();
@@ -68,7 +68,7 @@ class OwnLossIT {
     Path out = folder.resolve("model");
     String options =
         "--modes sync,async,gossip --aggregation all-reduce --transport socket,memory --lambda 0"
-            + " --optimizer adagrad --step-size 0.3 --batch 32 --epochs 15 --workers 2 --master local[2]";
+            + " --optimizer adagrad --step-size 0.3 --batch 32 --epochs 15 --workers 2 --master local[4]";
     List<String> arguments = new ArrayList<>(List.of("compare"));
     arguments.addAll(List.of(options.split(" ")));
     arguments.addAll(

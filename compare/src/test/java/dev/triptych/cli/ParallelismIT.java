@@ -24,14 +24,14 @@ class ParallelismIT {
   @TempDir Path folder;
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void aSoftmaxModelTooLargeForAnArrayIsSavedForMllib() throws IOException {
     // The same rows twice: with indices 1 to 6, and spread over 90 million features.
     CommandLineRun narrow = train("narrow", 1, "data");
     CommandLineRun wide = train("wide", 15_000_000, "model");
 
     assertThat(wide.status()).as(wide.err()).isEqualTo(narrow.status()).isZero();
-    SparkSessions.local2(); // MLlib loads models through the active session.
+    SparkSessions.local(); // MLlib loads models through the active session.
     LogisticRegressionModel expected = LogisticRegressionModel.load(out("narrow/weights/sync"));
     LogisticRegressionModel model = LogisticRegressionModel.load(out("wide/weights/sync"));
     assertThat(model.numFeatures()).isEqualTo(90_000_000);
@@ -68,7 +68,7 @@ class ParallelismIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void theSimulatedWinnerFollowsTheShapeOfTheDataAndTheReportSaysWhy() {
     String options =
         "--no-calibrate --modes sync --no-control --workers 4 --network 100Mbit,0.1ms --data synthetic:clicklog,";
@@ -112,7 +112,7 @@ class ParallelismIT {
   }
 
   private CommandLineRun run(String command, String parallelism, String options, String name) {
-    String master = command.equals("train") ? " --master local[2]" : "";
+    String master = command.equals("train") ? " --master local[4]" : "";
     return CommandLineRun.of(
         (command + master + " --parallelism " + parallelism + " " + options).split(" "),
         "--out",

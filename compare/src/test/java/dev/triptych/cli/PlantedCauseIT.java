@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Plants one cost in a simulated cluster where computing is otherwise all that takes time. */
-@Tag("drill")
+@Tag("slow")
 @Timeout(180)
 class PlantedCauseIT {
   @TempDir Path folder;
@@ -40,7 +40,7 @@ class PlantedCauseIT {
             new Costs.Software(job, 0, 0, 0, 0, 0),
             new Costs.Network(latency, 1e15, 1));
     Path file = Files.writeString(folder.resolve("costs.yaml"), CostsFile.text(costs, "a test"));
-    SparkSessions.local2(); // The command reuses this session.
+    SparkSessions.local(); // The command reuses this session.
     String[] arguments =
         ("simulate --data=synthetic:clicklog,rows=8000,features=600,nonzeros=10,test=0 --lambda=1e-3 --no-control --costs="
                 + file

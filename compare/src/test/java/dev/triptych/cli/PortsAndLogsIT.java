@@ -26,9 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What an operator sees of a run: the ports that it opens and the errors that it logs. */
-@Tag("drill")
+@Tag("slow")
 @Timeout(400)
-@Tag("secondary")
 class PortsAndLogsIT {
   private static final String PROBLEM =
       " --data synthetic:clicklog,rows=4000,features=300,nonzeros=10,seed=11 --lambda 1e-3"
@@ -45,6 +44,7 @@ class PortsAndLogsIT {
 
   @Test
   @EnabledOnOs(OS.LINUX)
+  @Tag("cluster")
   void everyModeListensInItsRangeAndLogsNoError() throws IOException {
     Path executorLog = folder.resolve("executors.log");
     Map<String, String> conf =
@@ -86,7 +86,7 @@ class PortsAndLogsIT {
   void anExhaustedRangeIsReportedInOneLine(String mode) throws IOException {
     Map<String, String> conf =
         Map.of("spark.triptych.port", "" + EXECUTOR_PORT, "spark.port.maxRetries", "0");
-    try (SparkSession unused = SparkSessions.local2(conf)) {
+    try (SparkSession unused = SparkSessions.local(conf)) {
       CommandLineRun run = run("train " + mode);
 
       assertThat(run.status()).as(run.err()).isEqualTo(2);

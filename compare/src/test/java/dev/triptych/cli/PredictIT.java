@@ -7,6 +7,7 @@ import dev.triptych.cli.output.Location;
 import dev.triptych.cli.output.SavedPipeline;
 import dev.triptych.spark.table.InputSchema;
 import dev.triptych.testing.JavaProcess;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,7 +35,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Saved models reproduce the report on raw rows. */
 @Timeout(240)
-@Tag("secondary")
 class PredictIT {
   @TempDir Path folder;
 
@@ -54,7 +54,7 @@ class PredictIT {
                     + " 2:"
                     + random.nextDouble(0.01));
     run("train --scale minmax --epochs 5", "--data", data, "--test", data, "--out", path("model"));
-    Dataset<Row> raw = SparkSessions.local2().read().format("libsvm").load(data);
+    Dataset<Row> raw = SparkSessions.local().read().format("libsvm").load(data);
     double logLoss =
         new MulticlassClassificationEvaluator()
             .setMetricName("logLoss")
@@ -68,7 +68,7 @@ class PredictIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void anExposureMultipliesTheRateInTrainingTestingAndServing() throws IOException {
     // The counts are exactly years times 2, or times 6 for the young.
     String data =
@@ -97,17 +97,17 @@ class PredictIT {
                 .at("/finalTestMetrics/rmse")
                 .asDouble(1))
         .isLessThan(0.01);
-    Dataset<Row> rows = SparkSessions.local2().read().option("header", true).csv(data);
+    Dataset<Row> rows = SparkSessions.local().read().option("header", true).csv(data);
     for (Dataset<Row> scored :
         List.of(
-            SparkSessions.local2().read().parquet(path("scores")),
+            SparkSessions.local().read().parquet(path("scores")),
             PipelineModel.load(path("model/pipeline/sync")).transform(rows))) {
       assertThat(scored.selectExpr("max(abs(prediction - double(label)))").first().getDouble(0))
           .isLessThan(0.02);
     }
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "softmax --scale standard --class-weights c0=2, c, 3, 1",
@@ -116,6 +116,7 @@ class PredictIT {
     "poisson --scale 0.1, '', 3, 1",
     "linear, '', 3, 70"
   })
+  @Sampled({1, 5})
   void predictReportsTheTestMetricsOfTraining(
       String problem, String prefix, int numLabels, int numNumeric) throws IOException {
     String data =
@@ -152,11 +153,11 @@ class PredictIT {
             "Metrics: ",
             "\n");
     assertThat(trained).contains("; " + metrics + " on the test set");
-    assertThat(SparkSessions.local2().read().parquet(path("scores")).count()).isEqualTo(120);
+    assertThat(SparkSessions.local().read().parquet(path("scores")).count()).isEqualTo(120);
   }
 
   @Test
-  @Tag("drill")
+  @Tag("cluster")
   void plainSparkGivesTheSamePredictionsForAwkwardNamesAndCells() throws Exception {
     String header = "a.b `c`,${env:HOME},__THIS__,prediction,zip";
     String data =
@@ -224,7 +225,7 @@ class PredictIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void ratingsMayHaveTextIdsAndUnknownUsersGetTheMean() throws IOException {
     String data =
         write(

@@ -10,6 +10,7 @@ import dev.triptych.report.RunsFile;
 import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
 import dev.triptych.report.Verdict;
+import dev.triptych.testing.Sampled;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Real comparisons that run to a level. No assertion depends on a time. */
 @Timeout(180)
 @Tag("slow")
-@Tag("secondary")
 class RaceIT {
   private static final String CLICKS =
       " --data synthetic:clicklog,rows=3000,features=300,nonzeros=10,test=1000 --lambda 1e-3";
@@ -54,7 +54,7 @@ class RaceIT {
         "--intercept --problem hinge --lambda 1e-6",
         "--problem fm --validation 0.25"
       })
-  @Tag("drill")
+  @Sampled(3)
   void theLevelOfARareClassIsBetterThanAConstant(String options) throws IOException {
     // Every hundredth row is positive, and three in four of the rows with feature 1 are.
     Path data =
@@ -81,7 +81,6 @@ class RaceIT {
   }
 
   @Test
-  @Tag("drill")
   void bothQuestionsAreMeasuredWithHeldOutCurvesAndFitOnOneScreen() {
     CommandLineRun command = execute("compare --seeds 1 --workers 2" + CLICKS);
     RunsFile file = ReportFiles.read(folder.resolve("out"));
@@ -118,7 +117,6 @@ class RaceIT {
   }
 
   @Test
-  @Tag("drill")
   void aMachineIsRankedByHeldOutLossWithItsDefaultPlan() {
     RunsFile file =
         runs(

@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,10 +19,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * {@code --problem mf} runs the solvers of the estimator, unless a setting needs single ratings.
  */
-@Tag("drill")
+@Tag("slow")
 class RatingSolversIT {
   private static final String DATA =
-      " --problem mf --factors 4 --workers 2 --master local[2] --data synthetic:ratings,users=200,items=100,rows=12000,test=2000,factors=2,noise=0.3";
+      " --problem mf --factors 4 --workers 2 --master local[4] --data synthetic:ratings,users=200,items=100,rows=12000,test=2000,factors=2,noise=0.3";
 
   @TempDir Path folder;
 
@@ -33,12 +34,13 @@ class RatingSolversIT {
 
   @ParameterizedTest
   @CsvSource({"sync, alternating least squares", "gossip, gradients of the item factors"})
+  @Sampled(2)
   void trainingReachesTheNoiseAndSavesTheModel(String mode, String solver) throws IOException {
     JsonNode run = run("train --mode " + mode).get(0);
 
     assertThat(run.at("/plan/0/value").asText()).startsWith(solver);
     assertThat(run.at("/finalTestMetrics/rmse").asDouble()).isBetween(0.28, 0.42);
-    Dataset<Row> pairs = SparkSessions.local2().range(1, 50).selectExpr("id AS user", "id AS item");
+    Dataset<Row> pairs = SparkSessions.local().range(1, 50).selectExpr("id AS user", "id AS item");
     Dataset<Row> scored = ALSModel.load(folder + "/out/weights/" + mode).transform(pairs);
     assertThat(scored.where("NOT isnan(prediction)").count()).isEqualTo(49);
   }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.testing.LoggedWarnings;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +33,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * are.
  */
 @Timeout(120)
-@Tag("secondary")
 @Tag("slow")
 class RawFeaturesIT {
   private static final Path FIXTURES =
@@ -54,7 +54,7 @@ class RawFeaturesIT {
                 "--workers=2",
                 "--mode=" + mode,
                 "--snapshots=4",
-                "--master=local[2]",
+                "--master=local[4]",
                 "--out=" + out));
     if (mode.equals("async")) {
       args.add("--consistency=bsp");
@@ -74,7 +74,7 @@ class RawFeaturesIT {
 
   /** Evaluates the last saved model on the raw rows, with MLlib alone. */
   private double savedObjective(Path data, String mode, double lambda) {
-    SparkSession spark = SparkSessions.local2();
+    SparkSession spark = SparkSessions.local();
     LinearRegressionModel model =
         LinearRegressionModel.load(out.resolve("weights/" + mode).toString());
     double meanSquare =
@@ -112,7 +112,6 @@ class RawFeaturesIT {
     assertThat(objective(run)).isCloseTo(expected, withinPercentage(1e-6));
   }
 
-  @Tag("drill")
   @ParameterizedTest
   @ValueSource(strings = {"async", "gossip"})
   void aReleasedCheckpointLeadsToTheOptimalModelByDefault(String mode) throws IOException {
@@ -174,9 +173,9 @@ class RawFeaturesIT {
         .isCloseTo(savedObjective(data, "async", 0.05), withinPercentage(1e-6));
   }
 
-  @Tag("drill")
   @ParameterizedTest
   @ValueSource(ints = {Experiment.MAX_COLLECTED - 1, Experiment.MAX_COLLECTED})
+  @Sampled(2)
   void modelsSavedByTheDriverAndByAnExecutorTakeRawFeatures(int width) throws IOException {
     Path data = wideTable(width);
     JsonNode run;

@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Plants one cause in real runs, much larger than the noise of a busy machine. */
-@Tag("drill")
 @Tag("extended")
 @Timeout(180)
 class RealCauseIT {
@@ -73,7 +72,7 @@ class RealCauseIT {
   }
 
   private String reason(String options) throws IOException {
-    SparkSessions.local2(); // The command reuses this session.
+    SparkSessions.local(); // The command reuses this session.
     Path out = folder.resolve("out");
     String command = "compare --no-control --no-weights --seeds 1 --out " + out + " " + options;
     CommandLineRun run = CommandLineRun.of(command.split(" "));

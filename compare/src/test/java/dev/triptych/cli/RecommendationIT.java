@@ -46,7 +46,7 @@ class RecommendationIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void thePrintedCommandAndParamsRepeatTheTimedStepsAndConverge() {
     RunsFile compared =
         run(
@@ -104,7 +104,7 @@ class RecommendationIT {
         new StructType().add("label", "double").add("features", SQLDataTypes.VectorType());
     double[] history =
         estimator
-            .fit(SparkSessions.local2().createDataFrame(rows, schema))
+            .fit(SparkSessions.local().createDataFrame(rows, schema))
             .summary()
             .objectiveHistory();
     return history[history.length - 1];

@@ -120,7 +120,7 @@ class ReleasedFilesIT {
 
   @Test
   void serverSnapshotKeepsWeightsClockAndOptimizerState() {
-    SparkSessions.local2Context();
+    SparkSessions.localContext();
     try (ParameterServer server =
         ParameterServer.start(ServerSettings.of(new SparkConf(), "127.0.0.1", 0))) {
       assertThat(server.takeUp(folder.resolve("server"))).isEqualTo(1);
@@ -139,7 +139,7 @@ class ReleasedFilesIT {
 
   @Test
   void estimatorKeepsItsParams() {
-    SparkSessions.local2();
+    SparkSessions.local();
 
     Params estimator = LogisticRegression.load(path("estimator"));
 
@@ -151,7 +151,7 @@ class ReleasedFilesIT {
   @Test
   void unfittedPipelineKeepsItsParamsAndFits() {
     Dataset<Row> rows =
-        SparkSessions.local2()
+        SparkSessions.local()
             .read()
             .option("header", true)
             .schema("label double, a double, b double, c double")

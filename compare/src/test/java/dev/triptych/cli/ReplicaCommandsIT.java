@@ -2,15 +2,13 @@ package dev.triptych.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.triptych.core.training.LocalSteps;
-import dev.triptych.spark.worker.TaskSlots;
-import dev.triptych.testing.SparkSessions;
+import dev.triptych.testing.Sampled;
+import dev.triptych.testing.SharedCluster;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.spark.sql.SparkSession;
@@ -21,7 +19,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Model replicas in {@code train} and {@code compare}. */
-@Tag("secondary")
 class ReplicaCommandsIT {
 
   private static final String CLICKS =
@@ -54,7 +51,7 @@ class ReplicaCommandsIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void aStragglerIsOneOfTheGivenReplicas() throws IOException {
     String train = "train --mode async --epochs 4 --model-replicas 2 " + CLICKS;
     assertThat(run(train + "--slow-worker 2:5x").err()).contains("a worker below 2");
@@ -68,7 +65,7 @@ class ReplicaCommandsIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void trainPlansReplicasOnManySlotsUnlessAnOptionRefersToWorkers() {
     String explain = "train --explain --master local[8] --mode async ";
     assertThat(succeed(explain + CLICKS)).contains("Replicas:    2", "Traffic:");
@@ -83,9 +80,10 @@ class ReplicaCommandsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("drill")
+  @Tag("slow")
+  @Sampled(3)
   void trainResumesTheReplicasOfItsCheckpoint(String mode) throws IOException {
-    String train = "train --master local[2] --problem fm --epochs 3 " + CLICKS + "--mode " + mode;
+    String train = "train --master local[4] --problem fm --epochs 3 " + CLICKS + "--mode " + mode;
     Path saved = folder.resolve("saved");
     succeed(
         "%s --model-replicas 3 --checkpoint-dir %s --checkpoint-every 1epochs --out %s"
@@ -105,10 +103,10 @@ class ReplicaCommandsIT {
   /** Its only interval ends with the run, when no worker comes to the gate any more. */
   @ParameterizedTest
   @ValueSource(strings = {"--workers 2 --shards 2", "--model-replicas 2"})
-  @Tag("drill")
+  @Tag("slow")
   void aShortAsyncRunLeavesACheckpoint(String workers) throws IOException {
     String train =
-        "train --master local[2] --mode async --problem fm --epochs 1 " + CLICKS + workers;
+        "train --master local[4] --mode async --problem fm --epochs 1 " + CLICKS + workers;
     Path saved = folder.resolve("saved");
     succeed(
         "%s --checkpoint-dir %s --checkpoint-every 0.99epochs --out %s"
@@ -122,21 +120,18 @@ class ReplicaCommandsIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("cluster")
   void aComparisonOnAClusterTimesAReplicaPerExecutorAndFullPassesOnEverySlot() throws IOException {
     Path out = folder.resolve("out");
-    try (SparkSession spark =
-        SparkSessions.localCluster(Map.of("spark.master", "local-cluster[2,2,1024]"))) {
-      await().atMost(Duration.ofSeconds(90)).until(() -> TaskSlots.now(spark.sparkContext()) == 4);
-      Comparison done =
-          Comparison.run(
-              spark,
-              CLICKS.replace("--no-weights ", "")
-                  + "--lambda 0.01 --epochs 5 --modes sync,async,gossip,mllib");
-      done.save(out);
-      assertThat(done.failures()).isEmpty();
-      assertThat(done.toString()).contains("4 workers or 2 replicas on 4 cores");
-    }
+    SparkSession spark = SharedCluster.session();
+    Comparison done =
+        Comparison.run(
+            spark,
+            CLICKS.replace("--no-weights ", "")
+                + "--lambda 0.01 --epochs 5 --modes sync,async,gossip,mllib");
+    done.save(out);
+    assertThat(done.failures()).isEmpty();
+    assertThat(done.toString()).contains("4 workers or 2 replicas on 4 cores");
 
     JsonNode sync = CommandLineRun.run(out, "sync");
     assertThat(sync.at("/recipe/command").asText()).contains("--workers 4");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class RestartedDriverIT {
   private static final String[] TRAIN =
-      ("train --master local[2] --data synthetic:clicklog,rows=400,features=30,nonzeros=4"
+      ("train --master local[4] --data synthetic:clicklog,rows=400,features=30,nonzeros=4"
               + " --no-weights --sync-algorithm sgd --aggregation all-reduce --epochs 3"
               + " --checkpoint-every 1epochs")
           .split(" ", -1);
@@ -27,7 +27,6 @@ class RestartedDriverIT {
   @TempDir Path folder;
 
   @Test
-  @Tag("drill")
   void resumingFromTheCheckpointDirectoryStartsAnewOnlyIfItIsEmpty() throws IOException {
     String saved = folder.resolve("saved").toString();
     String[] command = ArrayUtils.addAll(TRAIN, "--checkpoint-dir", saved, "--resume", saved);
@@ -41,7 +40,6 @@ class RestartedDriverIT {
   }
 
   @Test
-  @Tag("drill")
   void onlyTheSameYarnApplicationResumesByItself() throws IOException {
     Path out = folder.resolve("out");
     String saved = out.resolve("saved").toString();

@@ -6,12 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.triptych.cli.output.Location;
 import dev.triptych.cli.output.SharedFolderCheck;
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.testing.SparkSessions;
+import dev.triptych.testing.SharedCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.apache.spark.SparkConf;
 import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.Tag;
@@ -63,19 +62,18 @@ class ResultFolderIT {
   }
 
   @Test
-  @Tag("drill")
   @EnabledOnOs(OS.LINUX)
+  @Tag("cluster")
   void aFolderThatExecutorsDoNotShareIsRejected() throws IOException {
-    try (SparkSession spark = SparkSessions.localCluster(Map.of())) {
-      Duration maxWait = Duration.ofMinutes(2);
-      SharedFolderCheck.run(
-          spark.sparkContext(), Location.of("--out", folder.toString(), new SparkConf()), maxWait);
-      assertThat(folder).isEmptyDirectory();
-      // Each process resolves this path in its own working directory.
-      Location unshared = Location.of("--out", "/proc/self/cwd/target", new SparkConf());
-      assertThatThrownBy(() -> SharedFolderCheck.run(spark.sparkContext(), unshared, maxWait))
-          .isInstanceOf(InvalidInputException.class)
-          .hasMessageContaining("is a different place on executor");
-    }
+    SparkSession spark = SharedCluster.session();
+    Duration maxWait = Duration.ofMinutes(2);
+    SharedFolderCheck.run(
+        spark.sparkContext(), Location.of("--out", folder.toString(), new SparkConf()), maxWait);
+    assertThat(folder).isEmptyDirectory();
+    // Each process resolves this path in its own working directory.
+    Location unshared = Location.of("--out", "/proc/self/cwd/target", new SparkConf());
+    assertThatThrownBy(() -> SharedFolderCheck.run(spark.sparkContext(), unshared, maxWait))
+        .isInstanceOf(InvalidInputException.class)
+        .hasMessageContaining("is a different place on executor");
   }
 }

@@ -27,7 +27,7 @@ class SecretsIT {
   @TempDir Path folder;
 
   @Test
-  @Tag("drill")
+  @Tag("cluster")
   void noSecretReachesAFileOrTheTerminal() throws Exception {
     Path data = Files.writeString(folder.resolve("data.libsvm"), ROWS);
     Path properties =
@@ -53,7 +53,7 @@ class SecretsIT {
         JavaProcess.of("secrets", Triptych.class.getName())
             .jvmOptions(
                 "-XX:TieredStopAtLevel=1", "-Dlog4j2.configurationFile=triptych-log4j2.properties")
-            .arguments("compare", "--master", "local[2]", "--epochs", "2", "--batch", "8")
+            .arguments("compare", "--master", "local[4]", "--epochs", "2", "--batch", "8")
             .arguments("--data", "vault://reader:leak-05@host" + data)
             .arguments("--test", "vault://reader:leak-06@host" + data)
             .arguments("--checkpoint-dir", "vault://saver:leak-11@host" + folder.resolve("saved"))
@@ -72,7 +72,7 @@ class SecretsIT {
           .doesNotContain("leak-", "\tat ");
     }
     assertThat(CommandLineRun.runs(out).get("command").asText())
-        .startsWith("bin/triptych compare --master 'local[2]'")
+        .startsWith("bin/triptych compare --master 'local[4]'")
         .contains("spark.hadoop.fs.s3a.access.key=")
         .endsWith(" --out " + out + "-again");
     try (Stream<Path> written = Files.walk(out)) {
@@ -115,7 +115,7 @@ class SecretsIT {
         CommandLineRun.of(
             "compare",
             "--master",
-            "local[2]",
+            "local[4]",
             "--data",
             "ftp://reader:leak@127.0.0.1:1/a.libsvm",
             "--out",

@@ -33,6 +33,7 @@ import dev.triptych.spark.data.Scale;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.table.InputSchema;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,7 +51,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Models that an executor saves from the servers, read back by MLlib. */
-@Tag("drill")
+@Tag("slow")
 @Timeout(120)
 class ServedModelIT {
   private static final int FEATURES = 20_000;
@@ -59,13 +60,14 @@ class ServedModelIT {
 
   @ParameterizedTest
   @CsvSource({"logistic,true", "logistic,false", "hinge,true", "linear,true"})
+  @Sampled({2, 4})
   void aModelSavedFromTheServersIsTheOneThatTheDriverWouldHaveCollected(
       String problem, boolean intercept) throws Exception {
     SyntheticSpec spec =
         SyntheticSpec.parse("synthetic:clicklog,rows=400,nonzeros=10,features=" + FEATURES);
     TrainingData data =
         DataLoader.generate(
-            SparkSessions.local2Context(),
+            SparkSessions.localContext(),
             spec.generator(),
             spec.rows(),
             0,

@@ -23,16 +23,16 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Stops and restarts {@code server --snapshot-dir}, as Kubernetes does when it moves a pod. */
-@Tag("drill")
 @Tag("extended")
 @Timeout(300)
+@Tag("cluster")
 class ServerRestartIT {
   private static final Duration LONG = Duration.ofMinutes(2);
   private static final Duration OUTAGE = Duration.ofSeconds(7);
   private static final String TRAIN =
       "train --modes async --data synthetic:clicklog,rows=800,features=40,nonzeros=5,seed=3"
           + " --workers 2 --epochs 5 --batch 10 --step-size 0.1 --consistency bsp"
-          + " --master local[2] --max-wait 100s";
+          + " --master local[4] --max-wait 100s";
 
   @TempDir Path folder;
 
@@ -104,7 +104,7 @@ class ServerRestartIT {
   }
 
   private double[] weights(String name) {
-    SparkSessions.local2();
+    SparkSessions.local();
     Path model = folder.resolve(name).resolve("weights").resolve("async");
     return LogisticRegressionModel.load(model.toString()).coefficients().toArray();
   }

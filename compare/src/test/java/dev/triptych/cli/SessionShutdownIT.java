@@ -21,7 +21,7 @@ class SessionShutdownIT {
 
   @Test
   void closingWaitsForACancelledTaskUntilATimeout() throws InterruptedException {
-    SparkSession spark = SparkSessions.local2(Map.of());
+    SparkSession spark = SparkSessions.local(Map.of());
     var job =
         new JavaSparkContext(spark.sparkContext())
             .parallelize(List.of(1), 1)

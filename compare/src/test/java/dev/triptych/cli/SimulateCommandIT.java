@@ -20,7 +20,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code simulate}, {@code advise} and {@code measure} as a user runs them. */
 @Timeout(180)
-@Tag("secondary")
 class SimulateCommandIT {
   private static final String[] DATA = {
     "--data", "synthetic:clicklog,rows=2000,features=50,nonzeros=5"
@@ -28,7 +27,7 @@ class SimulateCommandIT {
 
   @TempDir Path folder;
 
-  @Tag("drill")
+  @Tag("slow")
   @Test
   void theSameSeedGivesTheSameRunsAndTheReportSaysThatNothingWasMeasured() throws IOException {
     String[] command = {
@@ -49,7 +48,7 @@ class SimulateCommandIT {
     Path out = folder.resolve(name);
     CommandLineRun run =
         CommandLineRun.of(
-            command, "--data", DATA[1], "--out", out.toString(), "--master", "local[2]");
+            command, "--data", DATA[1], "--out", out.toString(), "--master", "local[4]");
     assertThat(run.status()).as(run.err()).isZero();
     JsonNode file = CommandLineRun.runs(out);
     file.get("runs").forEach(each -> ((ObjectNode) each).remove(List.of("versions")));
@@ -57,7 +56,7 @@ class SimulateCommandIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void aSweepDrawsWhoIsFirstWhere() throws IOException {
     Path out = folder.resolve("sweep");
     CommandLineRun run =
@@ -92,7 +91,7 @@ class SimulateCommandIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void adviceNamesAModeAndWhatWouldChangeIt() {
     CommandLineRun run = CommandLineRun.of(on("advise"), "--no-calibrate", "--workers", "8");
     assertThat(run.status()).as(run.err()).isZero();
@@ -104,7 +103,7 @@ class SimulateCommandIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("extended")
   void whatWasMeasuredCanBeSimulatedWith() throws IOException {
     Path costs = folder.resolve("costs.yaml");
     CommandLineRun measured = CommandLineRun.of("measure", "--out", costs.toString());
@@ -116,7 +115,7 @@ class SimulateCommandIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void aComparisonSimulatedWithItsOwnCostsEndsAtTheSameObjectives() throws IOException {
     String[] options = {"--workers", "2", "--modes", "sync,gossip", "--epochs", "4", "--out"};
     Path real = folder.resolve("real");

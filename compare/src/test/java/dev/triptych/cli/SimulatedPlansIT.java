@@ -44,7 +44,6 @@ class SimulatedPlansIT {
   }
 
   @Test
-  @Tag("drill")
   void simulatedReplicasSendAndLearnWhatRealOnesDo() throws IOException {
     String options =
         CLICKS
@@ -76,8 +75,8 @@ class SimulatedPlansIT {
 
   /** Synchronous tasks also send weights to the driver for validation, which must not count. */
   @Test
-  @Tag("drill")
   @Tag("extended")
+  @Tag("cluster")
   void simulatedTrafficIsThatBetweenRealExecutors() throws IOException {
     String options = CLICKS + "--problem fm --model-replicas 2 --seeds 1 --best-effort-only";
     Path real = folder.resolve("real");
@@ -104,8 +103,6 @@ class SimulatedPlansIT {
   }
 
   @Test
-  @Tag("drill")
-  @Tag("secondary")
   void adviceForFewerReplicasHasTheirNumberInItsCommands() {
     CommandLineRun run =
         CommandLineRun.of(

@@ -33,6 +33,7 @@ import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
 import dev.triptych.sync.VirtualSyncTrainer;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
 import java.util.Collections;
@@ -66,7 +67,7 @@ class SimulationIT {
   /** Rates: n/H_n where all wait for the slowest, n where nobody does. */
   @ParameterizedTest
   @ValueSource(ints = {8, 64, 1000})
-  @Tag("drill")
+  @Sampled({1, 2})
   void exponentialTimesCostSynchronousTrainingTheHarmonicNumber(int n) {
     double harmonic = 0;
     for (int k = 1; k <= n; k++) {
@@ -90,7 +91,7 @@ class SimulationIT {
   /** After a start that the bound allows, all are as slow as the slowest. */
   @ParameterizedTest
   @ValueSource(ints = {8, 64, 1000})
-  @Tag("drill")
+  @Sampled({1, 2})
   void aBoundOnStalenessDoesNotHelpAgainstASlowWorker(int n) {
     RunSettings slow = settings(n, 200, Stragglers.of(0, false, Map.of(n - 1, 10.0), 0));
     assertThat(rate(async(ONE_SECOND, slow, Consistency.ssp(10))) / n).isBetween(0.1, 0.115);
@@ -213,7 +214,7 @@ class SimulationIT {
    * @param numPartitions as many as workers for the real trainers
    */
   private static TrainingData data(int n, int numPartitions) {
-    JavaSparkContext spark = SparkSessions.local2Context();
+    JavaSparkContext spark = SparkSessions.localContext();
     double[] labels = new double[ROWS];
     double[] values = new double[ROWS * FEATURES];
     for (int row = 0; row < ROWS; row++) {

@@ -15,12 +15,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("drill")
 @Timeout(300)
+@Tag("cluster")
 class SmallDriverIT {
   private static final Duration WAIT = Duration.ofMinutes(4);
 
   @Test
+  @Tag("extended")
   void plansFourMillionFeaturesWithSparksDefaultHeap(@TempDir Path folder) throws Exception {
     Path data =
         Files.writeString(
@@ -54,7 +55,7 @@ class SmallDriverIT {
 
     public static void main(String[] args) {
       Triptych.main(new String[] {"--version"});
-      JavaSparkContext.fromSparkContext(SparkSessions.local2().sparkContext())
+      JavaSparkContext.fromSparkContext(SparkSessions.local().sparkContext())
           .parallelize(List.of(1), 1)
           .<Object>map(unused -> new LargeResult())
           .collect();

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
  * are executor plugins, nodes gossip over sockets, and Spark's authentication and encryption are
  * on.
  */
-@Tag("drill")
 @Tag("extended")
 @Timeout(900)
+@Tag("cluster")
 class StandaloneIT {
   private static final String SECRET = "a secret of this test";
 

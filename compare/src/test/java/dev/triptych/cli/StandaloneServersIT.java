@@ -34,9 +34,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Parameter servers in processes of their own. */
-@Tag("drill")
 @Timeout(300)
-@Tag("secondary")
+@Tag("cluster")
 class StandaloneServersIT {
   private static final Duration LONG = Duration.ofSeconds(60);
 
@@ -219,7 +218,7 @@ class StandaloneServersIT {
     CommandLineRun run = CommandLineRun.of(arguments(name, servers));
     assertThat(run.status()).as(run.err()).isZero();
     Path model = folder.resolve(name).resolve("weights").resolve("async");
-    SparkSessions.local2();
+    SparkSessions.local();
     return LogisticRegressionModel.load(model.toString()).coefficients().toArray();
   }
 
@@ -239,7 +238,7 @@ class StandaloneServersIT {
                 "--consistency",
                 "bsp",
                 "--master",
-                "local[2]",
+                "local[4]",
                 "--out",
                 folder.resolve(name).toString()));
     arguments.addAll(List.of(servers));

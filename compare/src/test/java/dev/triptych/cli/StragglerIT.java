@@ -60,10 +60,10 @@ class StragglerIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void theActivitiesOfEveryWorkerAddUpToTheRun() throws IOException {
     JsonNode runs =
-        run("compare --master local[2] --workers 2 --snapshots 4 --epochs 3 --pace 100ms --slow-worker moving:3x --no-control "
+        run("compare --master local[4] --workers 2 --snapshots 4 --epochs 3 --pace 100ms --slow-worker moving:3x --no-control "
                 + CLICKS)
             .get("runs");
 
@@ -88,8 +88,7 @@ class StragglerIT {
 
   /** Each worker has several blocks over its own features. */
   @Test
-  @Tag("drill")
-  @Tag("secondary")
+  @Tag("cluster")
   void blocksMoveBetweenExecutorsAndTheirTrafficIsMeasured() throws IOException {
     Path out = folder.resolve("out");
     try (SparkSession spark =
@@ -113,13 +112,12 @@ class StragglerIT {
   }
 
   @Test
-  @Tag("drill")
-  @Tag("secondary")
+  @Tag("extended")
   void aSweepMeasuresEachNumberOfWorkers() throws IOException {
     Path out = folder.resolve("out");
     CommandLineRun run =
         CommandLineRun.of(
-            ("compare --master local[2] --sweep workers=1,2 --seeds 1 --modes async,gossip --out "
+            ("compare --master local[4] --sweep workers=1,2 --seeds 1 --modes async,gossip --out "
                     + out
                     + " "
                     + CLICKS)

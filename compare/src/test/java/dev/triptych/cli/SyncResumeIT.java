@@ -11,12 +11,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("drill")
+@Tag("slow")
 class SyncResumeIT {
   private static final String[] TRAIN = {
     "train",
     "--master",
-    "local[2]",
+    "local[4]",
     "--data",
     "synthetic:clicklog,rows=2000,features=600",
     "--no-weights"

@@ -67,7 +67,7 @@ class ThirdReleaseIT {
   }
 
   /** Only async runs are nondeterministic. */
-  @Tag("drill")
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "sync-raw, 0.098780203, 0.44838544716802325, 5, 0.43501381333863076, 1e-9",
@@ -126,9 +126,9 @@ class ThirdReleaseIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void estimatorResumesOnSparseDataWithRareFeatures() {
-    Dataset<Row> rows = SparkSessions.local2().read().format("libsvm").load(path("sparse.libsvm"));
+    Dataset<Row> rows = SparkSessions.local().read().format("libsvm").load(path("sparse.libsvm"));
 
     LogisticRegressionModel model =
         new LogisticRegression()
@@ -156,7 +156,7 @@ class ThirdReleaseIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void predictRepeatsTheReleasedPredictions() throws IOException {
     CommandLineRun predict =
         CommandLineRun.of(
@@ -180,9 +180,9 @@ class ThirdReleaseIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void servingPipelineLoadsInPlainSpark() throws IOException {
-    Dataset<Row> rows = SparkSessions.local2().read().option("header", true).csv(path("raw.csv"));
+    Dataset<Row> rows = SparkSessions.local().read().option("header", true).csv(path("raw.csv"));
 
     List<Row> actual =
         PipelineModel.load(path("model/pipeline/sync"))

@@ -20,10 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("drill")
+@Tag("slow")
 class TrainingPlanIT {
   private static final String CLICKS = "synthetic:clicklog,rows=3000,features=600";
-  private static final String[] TRAIN = {"train", "--master", "local[2]", "--no-weights"};
+  private static final String[] TRAIN = {"train", "--master", "local[4]", "--no-weights"};
 
   @TempDir Path folder;
 
@@ -77,7 +77,7 @@ class TrainingPlanIT {
             .setSeed(1)
             .setLocalPasses(2)
             .setMaxIter(Integer.MAX_VALUE)
-            .explain(SparkSessions.local2().read().format("libsvm").load(data));
+            .explain(SparkSessions.local().read().format("libsvm").load(data));
     int unused = JobCounter.take();
 
     CommandLineRun run =
@@ -95,6 +95,7 @@ class TrainingPlanIT {
   }
 
   @Test
+  @Tag("extended")
   void lbfgsRunsToItsToleranceOnAMillionFeatures() throws IOException {
     String data = "--data synthetic:clicklog,rows=2000,features=1000000 --workers 2 --tolerance ";
     JsonNode precise = train("sync", data + "1e-12");

@@ -20,7 +20,6 @@ class UnfinishedIT {
   @TempDir Path folder;
 
   @Test
-  @Tag("drill")
   void aFullDiskIsToldWithThePathAndTheOtherModesAreTrained() throws IOException {
     Path out = folder.resolve("full");
     CommandLineRun run =
@@ -76,7 +75,7 @@ class UnfinishedIT {
           "1",
           "--no-weights",
           "--master",
-          "local[2]",
+          "local[4]",
           "--out",
           out.toString()
         },

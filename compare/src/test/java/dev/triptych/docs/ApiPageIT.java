@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The Java blocks of docs/reference/api.md, word for word. */
-@Tag("drill")
+@Tag("slow")
 @Timeout(180)
 class ApiPageIT {
   private static final String MARK = "ApiPageIT compiles and runs this block.";
@@ -75,7 +75,7 @@ class ApiPageIT {
       classes
           .loadClass(name)
           .getMethod("run", SparkSession.class, String.class, String.class)
-          .invoke(null, SparkSessions.local2(), saved.toString(), libsvm.toString());
+          .invoke(null, SparkSessions.local(), saved.toString(), libsvm.toString());
     }
   }
 

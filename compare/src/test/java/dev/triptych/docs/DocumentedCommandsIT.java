@@ -31,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * data. A comment {@code tested with --epochs 2} above a block shortens its commands. Ports are
  * free ones instead of those written down.
  */
-@Tag("drill")
 @Tag("extended")
 @Timeout(900)
 class DocumentedCommandsIT {

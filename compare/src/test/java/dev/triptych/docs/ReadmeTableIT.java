@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the README's train and predict commands. DocumentedCommandsIT also runs its comparison. */
 @Timeout(180)
-@Tag("drill")
+@Tag("slow")
 class ReadmeTableIT {
   @TempDir Path folder;
 

@@ -14,6 +14,7 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.ReadOptions;
 import dev.triptych.spark.table.ColumnOptions;
+import dev.triptych.testing.SharedCluster;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Catalog data when the default file system is not the driver's disk; ViewFS stands for HDFS. */
 @Timeout(300)
-@Tag("secondary")
 class CatalogOnClustersIT {
   @TempDir Path home;
   @TempDir Path downloads;
@@ -42,9 +42,9 @@ class CatalogOnClustersIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void localSparkReadsTheDownloadAndFindsOwnDataOnTheDefaultFileSystem() throws IOException {
-    try (SparkSession spark = SparkSessions.local2(viewFs("local"))) {
+    try (SparkSession spark = SparkSessions.local(viewFs("local"))) {
       assertThat(load("a9a", spark).numRows()).isEqualTo(40);
       assertThat(home).isEmptyDirectory();
 
@@ -54,7 +54,8 @@ class CatalogOnClustersIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("cluster")
+  @Tag("extended")
   void executorsReadACopyOnTheDefaultFileSystem() throws IOException {
     try (SparkSession spark = SparkSessions.localCluster(viewFs("cluster"))) {
       String copy = SharedCopies.of(file, spark.sparkContext());
@@ -68,17 +69,16 @@ class CatalogOnClustersIT {
   }
 
   @Test
-  @Tag("drill")
   @EnabledOnOs(OS.LINUX)
+  @Tag("cluster")
   void withoutSharedStorageTheExecutorsMustSeeTheDownload() throws IOException {
     Path driversOwn = Path.of("/proc/self/cwd/pom.xml");
     assertThat(driversOwn).exists();
-    try (SparkSession spark = SparkSessions.localCluster(Map.of())) {
-      assertThat(SharedCopies.of(file, spark.sparkContext())).isEqualTo(file.toString());
-      assertThatThrownBy(() -> SharedCopies.of(driversOwn, spark.sparkContext()))
-          .isInstanceOf(InvalidInputException.class)
-          .hasMessageContainingAll("the executors cannot see", "TRIPTYCH_DATASETS_DIR");
-    }
+    SparkSession spark = SharedCluster.session();
+    assertThat(SharedCopies.of(file, spark.sparkContext())).isEqualTo(file.toString());
+    assertThatThrownBy(() -> SharedCopies.of(driversOwn, spark.sparkContext()))
+        .isInstanceOf(InvalidInputException.class)
+        .hasMessageContainingAll("the executors cannot see", "TRIPTYCH_DATASETS_DIR");
   }
 
   /** Hadoop caches file systems by name, so each test needs its own. */

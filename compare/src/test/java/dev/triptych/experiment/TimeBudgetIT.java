@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("slow")
 class TimeBudgetIT {
   private final TimeBudget budget = new TimeBudget(null);
-  private final JavaSparkContext spark = SparkSessions.local2Context();
+  private final JavaSparkContext spark = SparkSessions.localContext();
 
   /** Threads inherit the user on Java 17, but not on Java 25. */
   @Test

@@ -16,6 +16,7 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.DataLoader;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** MLlib minimizes our objective, not a relative of it: at its solution our gradient vanishes. */
 @Timeout(120)
-@Tag("drill")
+@Tag("slow")
 class MllibTrainerIT {
   private static final long SEED = 3;
   private static final int FEATURES = 5;
@@ -36,6 +37,7 @@ class MllibTrainerIT {
 
   @ParameterizedTest
   @CsvSource({"logistic,false", "logistic,true", "linear,false", "linear,true"})
+  @Sampled({2, 3})
   void ourGradientVanishesWhereMllibEnds(String loss, boolean intercept) {
     ExampleBlock block = block(loss.equals("linear"));
     Objective objective =
@@ -45,7 +47,7 @@ class MllibTrainerIT {
         new MllibTrainer()
             .train(
                 objective,
-                DataLoader.fromBlocks(SparkSessions.local2Context(), List.of(block)),
+                DataLoader.fromBlocks(SparkSessions.localContext(), List.of(block)),
                 settings(),
                 ProgressListener.SILENT);
     double[] gradient = new double[objective.model().numParameters()];

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks the bounding boxes of all chart labels in a browser. Skipped without Chromium. */
 @Timeout(180)
-@Tag("drill")
+@Tag("slow")
 class ChartLabelsIT {
   private static final String OVERLAPS =
       """

@@ -21,7 +21,7 @@ import org.openqa.selenium.Keys;
 
 /** Plans and phases as a browser shows them. Skipped without Chromium. */
 @Timeout(180)
-@Tag("drill")
+@Tag("slow")
 class PlanPageIT {
   private static final String MARKUP = "</script><b>" + "x".repeat(200) + "</b> 1e-4";
 

@@ -16,6 +16,7 @@ import dev.triptych.report.RunsFile.Staleness;
 import dev.triptych.report.RunsFile.Timeline;
 import dev.triptych.report.RunsFile.TimelineWorker;
 import dev.triptych.report.RunsFile.Worker;
+import dev.triptych.testing.Sampled;
 import java.awt.image.BufferedImage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,7 +48,7 @@ import org.openqa.selenium.WebElement;
  * virtual clock. Skipped where Chromium or its driver is not installed.
  */
 @Timeout(180)
-@Tag("drill")
+@Tag("slow")
 class ReportIT {
   private static final TrainedRuns TRAINING = new TrainedRuns();
   private static final Map<String, ToDoubleFunction<Point>> AXES =
@@ -382,6 +383,7 @@ class ReportIT {
 
   @ParameterizedTest
   @CsvSource({"light, 1440", "light, 390", "dark, 390"})
+  @Sampled({1, 3})
   void axeFindsNoSeriousFault(String scheme, int width) throws IOException {
     browser().colours(scheme);
     try {

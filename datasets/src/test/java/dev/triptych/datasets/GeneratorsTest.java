@@ -8,6 +8,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.testing.Sampled;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -173,6 +174,7 @@ class GeneratorsTest {
   @ParameterizedTest
   @ValueSource(ints = {1_000, 1_000_000, 100_000_000})
   @Tag("slow")
+  @Sampled({1, 2})
   void frequenciesFollowZipfsLawFromAThousandFeaturesToAHundredMillion(int numFeatures) {
     // One field. Ranks r in [a, 10a) have the share Σ r^-1.1 / Σ_all, each a binomial count.
     int n = 100_000;

@@ -75,7 +75,7 @@ class RowTextTest {
    * The text that is counted here is more than the heap holds twice; rows are dense and long enough
    * that a few thousand of them, or an array over all features, would not fit either.
    */
-  @Tag("drill")
+  @Tag("slow")
   @Test
   void writingTakesTheSameSmallMemoryForAnyNumberOfRowsAndFeatures() throws Exception {
     Process process =

@@ -27,7 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every note of this folder does what it says; a broken one is red. */
 @Timeout(180)
-@Tag("drill")
 @Tag("extended")
 class NotesIT {
   private static final String ID = "2TESTNOTE";
@@ -47,7 +46,7 @@ class NotesIT {
     Path classes = NoteRunner.classesFolder();
     // Zeppelin's Spark interpreter sets FAIR scheduling.
     spark =
-        SparkSessions.local2(
+        SparkSessions.local(
             Map.of(
                 "spark.repl.class.outputDir", classes.toString(), "spark.scheduler.mode", "FAIR"));
     runner = new NoteRunner(spark, classes);

@@ -75,7 +75,7 @@ class BatchOrderPropertyTest {
   }
 
   @Property(tries = 12, seed = "3")
-  @Tag("drill")
+  @Tag("slow")
   @AddLifecycleHook(NeedsMirror.class)
   void censusDataWithTheDefaults(@ForAll int seed, @ForAll boolean isWide) throws IOException {
     ExampleBlock rows = RandomBatches.mirrored("a9a");
@@ -83,7 +83,7 @@ class BatchOrderPropertyTest {
   }
 
   @Property(tries = 8, seed = "4")
-  @Tag("drill")
+  @Tag("slow")
   @AddLifecycleHook(NeedsMirror.class)
   void wideLeastSquaresWithTheDefaults(@ForAll int seed) throws IOException {
     assertNearFullFit(
@@ -91,7 +91,7 @@ class BatchOrderPropertyTest {
   }
 
   @Property(tries = 12, seed = "5")
-  @Tag("drill")
+  @Tag("slow")
   @AddLifecycleHook(NeedsMirror.class)
   void poissonCountsWithAThirdOfTheRowsKept(@ForAll int seed, @ForAll boolean isWide)
       throws IOException {
@@ -102,7 +102,6 @@ class BatchOrderPropertyTest {
   }
 
   @Property(tries = 4, seed = "6")
-  @Tag("drill")
   @Tag("extended")
   @AddLifecycleHook(NeedsMirror.class)
   void aFactorizationMachineIsNearOrWarns(@ForAll int seed) throws IOException {
@@ -131,7 +130,7 @@ class BatchOrderPropertyTest {
   }
 
   @Property(tries = 4, seed = "7")
-  @Tag("drill")
+  @Tag("slow")
   void rareFeaturesWithATenthOfTheRowsKept(@ForAll @IntRange(max = 3) int seed) {
     RandomBatches data = RandomBatches.of(rareFeatures(20_000), seed);
     LocalLearner learner = learn(data, LOGISTIC, 3e-4, 1600);

@@ -44,7 +44,7 @@ final class Batches {
   }
 
   static Dataset<Row> of(List<Row> rows) {
-    return SparkSessions.local2().createDataFrame(rows, SCHEMA).coalesce(1);
+    return SparkSessions.local().createDataFrame(rows, SCHEMA).coalesce(1);
   }
 
   /** Cuts rows into consecutive batches. */
@@ -63,7 +63,7 @@ final class Batches {
 
   static StreamingQuery stream(Path folder, VoidFunction2<Dataset<Row>, Long> sink)
       throws TimeoutException {
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .readStream()
         .schema(SCHEMA)
         .option("maxFilesPerTrigger", 1)

@@ -28,10 +28,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Stored checkpoints resume to the models that their own runs ended with. */
-@Tag("drill")
+@Tag("slow")
 class CheckpointFixturesIT {
   private static final Dataset<Row> DATA =
-      SparkSessions.local2()
+      SparkSessions.local()
           .range(0, 1200, 1, 2)
           .selectExpr(
               "array(hash(id, 1) / 2e9, hash(id, 2) / 2e9, hash(id, 3) / 2e9) AS x",

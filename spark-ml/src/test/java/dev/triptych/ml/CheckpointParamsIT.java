@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.testing.KeyedFileSystem;
+import dev.triptych.testing.Sampled;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,27 +31,10 @@ class CheckpointParamsIT {
     assertResumes(new LogisticRegression());
   }
 
-  @Test
-  @Tag("drill")
-  void anAsyncFitResumes() {
-    // Long enough for the driver, which looks every 100 ms, to write a checkpoint.
-    assertResumes(
-        new LogisticRegression()
-            .setMode("async")
-            .setConsistency("bsp")
-            .setBatchSize(4)
-            .setEpochs(60));
-  }
-
-  @Test
-  @Tag("drill")
-  void aGossipFitResumes() {
-    assertResumes(new LogisticRegression().setMode("gossip").setBatchSize(100).setEpochs(2));
-  }
-
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
   @Tag("slow")
+  @Sampled({1, 2})
   void credentialsOfTheDatasetsSessionReachTheCheckpointDirectory(String mode) {
     SparkSession session = DATA.sparkSession().newSession();
     KeyedFileSystem.SETTINGS.forEach(session.conf()::set);

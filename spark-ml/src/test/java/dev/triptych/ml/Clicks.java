@@ -34,7 +34,7 @@ final class Clicks {
           Vectors.sparse(2 * numUsers, new int[] {user, numUsers + item}, new double[] {1, 1});
       rows.add(RowFactory.create(label, features, i % 4 == 0));
     }
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .createDataFrame(
             rows,
             new StructType()

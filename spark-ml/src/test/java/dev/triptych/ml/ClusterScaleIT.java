@@ -26,6 +26,7 @@ import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
 import dev.triptych.testing.ExecutorProcesses;
+import dev.triptych.testing.SharedCluster;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.time.Duration;
@@ -56,8 +57,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Tag("drill")
-@Tag("extended")
+@Tag("cluster")
 class ClusterScaleIT {
   // 2 GB as doubles, over four times an executor's heap.
   private static final int ROWS = 250_000;
@@ -67,9 +67,9 @@ class ClusterScaleIT {
       new StructType().add("label", "double").add("features", SQLDataTypes.VectorType());
 
   /** Row IDs behind a shuffle. Every task attempt sees another order, as it may on a cluster. */
-  private static JavaRDD<Long> shuffledIds(SparkSession spark) {
+  private static JavaRDD<Long> shuffledIds(SparkSession spark, int numRows) {
     return spark
-        .range(0, ROWS, 1, 4)
+        .range(0, numRows, 1, 4)
         .repartition(12, functions.col("id"))
         .toJavaRDD()
         .mapPartitions(
@@ -112,53 +112,70 @@ class ClusterScaleIT {
   }
 
   @Test
-  @Timeout(600)
-  void shuffledRowsAreCountedOnceAfterAnExecutorIsKilled() throws IOException {
-    try (SparkSession spark = SparkSessions.localCluster(SMALL_HEAP)) {
-      TaskSlots.await(spark.sparkContext(), 2, Duration.ofMinutes(1));
-      JavaRDD<ExampleBlock> input =
-          shuffledIds(spark)
-              .mapPartitions(ids -> ListUtils.partition(IteratorUtils.toList(ids), 100).iterator())
-              .map(ClusterScaleIT::block);
-      TrainingData data = DataLoader.fromRdd(input, LoadOptions.of(2, 1, LabelKind.REAL));
-      Objective objective = new Objective(new LinearModel(new SquaredLoss(), FEATURES, true), 0);
-      SyncSettings sgd =
-          new SyncSettings(
-              new RunSettings(
-                  2,
-                  Budget.of(0.08, 4),
-                  new Steps(2500, StepSize.constant(1e-5), new Sgd()),
-                  1,
-                  Stragglers.none(),
-                  Duration.ofMinutes(5)),
-              SyncSettings.Algorithm.SGD);
-      TrainingRun undisturbed =
-          new SyncTrainer().train(objective, data, sgd, ProgressListener.SILENT);
-
-      AtomicBoolean killed = killDuringTraining(spark);
-      TrainingRun disturbed =
-          new SyncTrainer().train(objective, data, sgd, ProgressListener.SILENT);
-
-      assertThat(killed).isTrue();
-      List<Integer> ids =
-          data.blocks()
-              .flatMap(
-                  block ->
-                      IntStream.range(0, block.numRows()).map(r -> (int) block.label(r)).iterator())
-              .collect();
-      assertThat(new HashSet<>(ids).size()).isEqualTo(ids.size()).isEqualTo(ROWS);
-      assertThat(disturbed.finalObjective())
-          .isCloseTo(undisturbed.finalObjective(), withinPercentage(1e-10));
-    }
+  @Timeout(300)
+  void shuffledRowsAreCountedOnceAfterAnExecutorIsKilled() {
+    assertCountedOnce(SharedCluster.session(), 2500);
   }
 
   @Test
   @Timeout(600)
+  @Tag("extended")
+  void rowsBeyondTheHeapAreCountedOnceToo() throws IOException {
+    try (SparkSession spark = SparkSessions.localCluster(SMALL_HEAP)) {
+      TaskSlots.await(spark.sparkContext(), 2, Duration.ofMinutes(1));
+      assertCountedOnce(spark, ROWS);
+    }
+  }
+
+  private static void assertCountedOnce(SparkSession spark, int numRows) {
+    JavaRDD<ExampleBlock> input =
+        shuffledIds(spark, numRows)
+            .mapPartitions(ids -> ListUtils.partition(IteratorUtils.toList(ids), 100).iterator())
+            .map(ClusterScaleIT::block);
+    TrainingData data = DataLoader.fromRdd(input, LoadOptions.of(2, 1, LabelKind.REAL));
+    Objective objective = new Objective(new LinearModel(new SquaredLoss(), FEATURES, true), 0);
+    SyncSettings sgd =
+        new SyncSettings(
+            new RunSettings(
+                2,
+                Budget.of(0.08, 4),
+                new Steps(numRows / 100, StepSize.constant(1e-5), new Sgd()),
+                1,
+                Stragglers.none(),
+                Duration.ofMinutes(5)),
+            SyncSettings.Algorithm.SGD);
+    TrainingRun undisturbed =
+        new SyncTrainer().train(objective, data, sgd, ProgressListener.SILENT);
+
+    AtomicBoolean killed = new AtomicBoolean();
+    ProgressListener kill =
+        (epochs, of) -> {
+          if (epochs > 0 && epochs < of && !killed.getAndSet(true)) {
+            ExecutorProcesses.killFirst();
+          }
+        };
+    TrainingRun disturbed = new SyncTrainer().train(objective, data, sgd, kill);
+
+    assertThat(killed).isTrue();
+    List<Integer> ids =
+        data.blocks()
+            .flatMap(
+                block ->
+                    IntStream.range(0, block.numRows()).map(r -> (int) block.label(r)).iterator())
+            .collect();
+    assertThat(new HashSet<>(ids).size()).isEqualTo(ids.size()).isEqualTo(numRows);
+    assertThat(disturbed.finalObjective())
+        .isCloseTo(undisturbed.finalObjective(), withinPercentage(1e-10));
+  }
+
+  @Test
+  @Timeout(600)
+  @Tag("extended")
   void aFitInPlaceReachesTheSameObjectiveAfterAnExecutorIsKilled() throws IOException {
     try (SparkSession spark = SparkSessions.localCluster(SMALL_HEAP)) {
       Dataset<Row> rows =
           spark.createDataFrame(
-              shuffledIds(spark)
+              shuffledIds(spark, ROWS)
                   .filter(id -> id < ROWS / 4)
                   .map(
                       id ->
@@ -194,9 +211,10 @@ class ClusterScaleIT {
   }
 
   @Test
+  @Tag("extended")
   void resultsOfManyWorkersAreMergedOnExecutors() throws IOException {
     try (SparkSession spark =
-        SparkSessions.local2(
+        SparkSessions.local(
             Map.of("spark.default.parallelism", "100", "spark.driver.maxResultSize", "4m"))) {
       double[] history =
           new LogisticRegression()
@@ -211,6 +229,7 @@ class ClusterScaleIT {
   }
 
   @Test
+  @Tag("extended")
   void aColdClusterSeesOneTaskPerInputPartition() throws IOException {
     try (SparkSession spark =
         SparkSessions.localCluster(

@@ -19,13 +19,13 @@ import org.apache.spark.sql.functions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("drill")
+@Tag("slow")
 class CrossValidationIT {
   @Test
   void asynchronousTrainingPicksTheSameGridPointAsMllib() {
     Path file = DatasetMirror.assumePresent("phishing/phishing.train.libsvm.gz");
     Dataset<Row> data =
-        SparkSessions.local2()
+        SparkSessions.local()
             .read()
             .format("libsvm")
             .option("numFeatures", "68")

@@ -37,30 +37,28 @@ import dev.triptych.sync.SyncTrainer;
 import dev.triptych.testing.Decommissions;
 import dev.triptych.testing.ExecutorProcesses;
 import dev.triptych.testing.GeneratedData;
-import dev.triptych.testing.SparkSessions;
+import dev.triptych.testing.SharedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import org.apache.spark.api.java.JavaSparkContext;
-import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * In each of five runs, one of two executors is decommissioned at a random moment. The weights
- * exceed both gossip's limit for the driver and the 1 MB up to which Spark sends a task's result
- * without storing it first.
+ * One of two executors is decommissioned, early in one run and later in another. The weights exceed
+ * both gossip's limit for the driver and the 1 MB up to which Spark sends a task's result without
+ * storing it first.
  */
-@Tag("drill")
 @Tag("extended")
 @Timeout(600)
+@Tag("cluster")
 class DecommissionIT {
   private static final long SEED = 20261226;
-  private static final int RUNS = 5;
+  private static final double[] NOTICE_EPOCHS = {1, 10};
   private static final int WORKERS = 4;
   private static final int FEATURES = 140_000;
   private static final int EPOCHS = 30;
@@ -165,28 +163,24 @@ class DecommissionIT {
             Stragglers.none(),
             MAX_WAIT);
     RunSettings paced = fast.with(Stragglers.paced(150_000_000, Map.of()));
-    Random random = new Random(SEED);
     List<TrainingRun> runs = new ArrayList<>();
-    try (SparkSession session = SparkSessions.localCluster(conf)) {
-      JavaSparkContext spark = new JavaSparkContext(session.sparkContext());
-      TrainingRun undisturbed = train(spark, mode, fast, ProgressListener.SILENT);
-      double decrease = undisturbed.trace().get(0).objective() - undisturbed.finalObjective();
-      assertThat(decrease).isGreaterThan(0.01);
-      for (int i = 1; i <= RUNS; i++) {
-        Notice notice = new Notice(spark, EPOCHS * random.nextDouble(0.02, 0.5));
-        TrainingRun run = train(spark, mode, paced, notice);
 
-        assertThat(notice.givenAt)
-            .as("run %d: epochs at the notice", i)
-            .isBetween(0.0, EPOCHS - 1.0);
-        assertThat(run.finalObjective())
-            .as("run %d: notice after %.1f epochs, %s", i, notice.givenAt, run.settings())
-            .isCloseTo(undisturbed.finalObjective(), within(tolerance * decrease));
-        await("the executor's exit")
-            .atMost(MAX_WAIT)
-            .until(() -> !ExecutorProcesses.running().containsKey(notice.executor));
-        runs.add(run);
-      }
+    JavaSparkContext spark = SharedCluster.context(conf);
+    TrainingRun undisturbed = train(spark, mode, fast, ProgressListener.SILENT);
+    double decrease = undisturbed.trace().get(0).objective() - undisturbed.finalObjective();
+    assertThat(decrease).isGreaterThan(0.01);
+    for (int i = 1; i <= NOTICE_EPOCHS.length; i++) {
+      Notice notice = new Notice(spark, NOTICE_EPOCHS[i - 1]);
+      TrainingRun run = train(spark, mode, paced, notice);
+
+      assertThat(notice.givenAt).as("run %d: epochs at the notice", i).isBetween(0.0, EPOCHS - 1.0);
+      assertThat(run.finalObjective())
+          .as("run %d: notice after %.1f epochs, %s", i, notice.givenAt, run.settings())
+          .isCloseTo(undisturbed.finalObjective(), within(tolerance * decrease));
+      await("the executor's exit")
+          .atMost(MAX_WAIT)
+          .until(() -> !ExecutorProcesses.running().containsKey(notice.executor));
+      runs.add(run);
     }
     return runs;
   }
@@ -198,7 +192,7 @@ class DecommissionIT {
         .atMost(MAX_WAIT)
         .until(
             () ->
-                TaskSlots.now(spark.sc()) == 2
+                TaskSlots.now(spark.sc()) == 4
                     && (servers == null || servers.servers().size() == 2));
     TrainingData data =
         DataLoader.fromRdd(

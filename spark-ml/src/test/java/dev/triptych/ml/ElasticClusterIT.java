@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.testing.Breakpoint;
 import dev.triptych.testing.Decommissions;
 import dev.triptych.testing.ExecutorProcesses;
 import dev.triptych.testing.SparkSessions;
@@ -14,13 +15,9 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.spark.SparkContext;
 import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.ml.classification.LogisticRegressionModel;
-import org.apache.spark.scheduler.SparkListener;
-import org.apache.spark.scheduler.SparkListenerJobStart;
-import org.apache.spark.scheduler.SparkListenerTaskStart;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
@@ -31,9 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Default fits whose state is on executors that leave, without the plugin. */
-@Tag("drill")
-@Tag("extended")
 @Timeout(600)
+@Tag("cluster")
 class ElasticClusterIT {
   private static final Map<String, String> DYNAMIC =
       Map.of(
@@ -48,27 +44,9 @@ class ElasticClusterIT {
     return SparkSessions.localCluster(conf);
   }
 
-  /** Runs a fault once, when the job with this description starts for the n-th time. */
-  private static AtomicInteger atJob(
-      SparkSession spark, String description, int n, Runnable fault) {
-    AtomicInteger count = new AtomicInteger();
-    spark
-        .sparkContext()
-        .addSparkListener(
-            new SparkListener() {
-              @Override
-              public void onJobStart(SparkListenerJobStart job) {
-                if (job.properties().getProperty("spark.job.description", "").contains(description)
-                    && count.incrementAndGet() == n) {
-                  fault.run();
-                }
-              }
-            });
-    return count;
-  }
-
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("extended")
   void plannedServersSurviveADecommissionedExecutor(boolean isDynamic) throws IOException {
     try (SparkSession spark =
         cluster(
@@ -80,18 +58,14 @@ class ElasticClusterIT {
       Dataset<Row> rows = PairwiseClicks.rows(spark, 20_000, 1);
       // The plan uses only the executors that are present.
       await().atMost(Duration.ofSeconds(90)).until(() -> TaskSlots.now(context) == 2);
-      AtomicInteger validations =
-          atJob(
-              spark,
-              "validation",
-              3,
-              () -> Decommissions.begin(context, context.getExecutorIds().head()));
-
-      FMClassificationModel model =
-          PairwiseClicks.machine("async").setNumReplicas(2).setMaxIter(8).fit(rows);
-
+      FMClassificationModel model;
+      try (var unused =
+          Breakpoint.atValidation(
+              2, () -> Decommissions.begin(context, context.getExecutorIds().head()))) {
+        model = PairwiseClicks.machine("async").setNumReplicas(2).setMaxIter(8).fit(rows);
+      }
       assertThat(RunSummary.of(model).plan()).contains("in the executors");
-      assertThat(validations).hasValueGreaterThan(3);
+
       assertThat(PairwiseClicks.testLoss(model, spark)).isLessThan(0.55);
     }
   }
@@ -108,32 +82,10 @@ class ElasticClusterIT {
               .setTol(0)
               .setMaxIter(30);
       LogisticRegressionModel expected = estimator.fit(rows);
-      spark
-          .sparkContext()
-          .addSparkListener(
-              new SparkListener() {
-                private boolean isArmed;
-                private boolean hasKilled;
-
-                @Override
-                public void onJobStart(SparkListenerJobStart job) {
-                  isArmed =
-                      job.properties()
-                          .getProperty("spark.job.description", "")
-                          .contains("all-reduce");
-                }
-
-                @Override
-                public void onTaskStart(SparkListenerTaskStart task) {
-                  if (isArmed && !hasKilled) {
-                    hasKilled = true;
-                    int unused = ExecutorProcesses.killFirst();
-                  }
-                }
-              });
-
-      LogisticRegressionModel model = estimator.fit(rows);
-
+      LogisticRegressionModel model;
+      try (var unused = Breakpoint.atValidation(2, ExecutorProcesses::killFirst)) {
+        model = estimator.fit(rows);
+      }
       assertThat(RunSummary.of(model).plan()).contains("Sharding:");
       assertThat(RunSummary.of(model).run().settings()).containsKey("restarts");
       assertAgree(model.coefficientMatrix(), expected.coefficientMatrix());

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The examples in {@code docs/examples}, word for word. */
-@Tag("drill")
+@Tag("slow")
 class ExamplesIT {
   @TempDir Path folder;
 

@@ -53,7 +53,7 @@ class FittedModelPersistenceIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void everyEstimatorInACrossValidatorModelIsSavedAsMllibs() throws IOException {
     List<PipelineStage> stages =
         List.of(

@@ -120,7 +120,7 @@ public final class Frames {
 
   /** In one partition. Checkpointed, lest every task that MLlib starts carry all the rows. */
   private static Dataset<Row> frame(List<Row> rows) {
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .createDataFrame(
             rows,
             new StructType(

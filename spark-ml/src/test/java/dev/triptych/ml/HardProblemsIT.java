@@ -103,9 +103,9 @@ class HardProblemsIT {
     Vector dense = Vectors.dense(ones);
     Vector sparse = Vectors.sparse(ones.length, new int[] {0}, new double[] {2});
     Dataset<Row> rows =
-        SparkSessions.local2()
+        SparkSessions.local()
             .createDataFrame(
-                SparkSessions.local2Context()
+                SparkSessions.localContext()
                     .parallelize(
                         List.of(RowFactory.create(1.0, dense), RowFactory.create(0.0, sparse)), 2),
                 StructType.fromDDL("label DOUBLE").add("features", SQLDataTypes.VectorType()));

@@ -65,7 +65,6 @@ class HeldOutQualityIT {
         "gossipAlgorithm=ad-psgd",
         "consistency=bsp"
       })
-  @Tag("drill")
   @Tag("extended")
   void otherAlgorithmsFindTheInteractionsToo(String setting) {
     String[] param = setting.split("=");
@@ -104,6 +103,7 @@ class HeldOutQualityIT {
     assertThat(
             new FMClassifier()
                 .setMode("gossip")
+                .setNumWorkers(2)
                 .setStepSize(stepSize)
                 .explain(Clicks.of(2000, 40, 1, PARITY)))
         .contains("Step size:   " + planned);
@@ -140,7 +140,7 @@ class HeldOutQualityIT {
                   label + random.nextGaussian(),
                   random.nextGaussian())));
     }
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .createDataFrame(
             rows,
             new StructType().add("label", "double").add("features", SQLDataTypes.VectorType()));
@@ -224,7 +224,7 @@ class HeldOutQualityIT {
             .setFamily("poisson")
             .setMode(mode)
             .setMaxIter(0)
-            .fit(SparkSessions.local2().createDataFrame(rows, schema));
+            .fit(SparkSessions.local().createDataFrame(rows, schema));
 
     assertThat(rows.stream().mapToDouble(row -> model.predict(row.<Vector>getAs(1))).sum())
         .isCloseTo(

@@ -33,7 +33,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A learner under crashes, and over a long time. */
-@Tag("drill")
 @Tag("extended")
 class IncrementalDrillIT {
   private static final int NUM_FILES = 60;
@@ -45,7 +44,7 @@ class IncrementalDrillIT {
     private Driver() {}
 
     public static void main(String[] arguments) throws Exception {
-      SparkSessions.local2();
+      SparkSessions.local();
       Path home = Path.of(arguments[0]);
       StreamingQuery query = Batches.stream(home, learner(home.resolve("model"), arguments[1]));
       System.exit(query.awaitTermination(300_000) ? 0 : 1);
@@ -63,6 +62,7 @@ class IncrementalDrillIT {
   /** Each file has its own number of rows. */
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async"})
+  @Tag("cluster")
   void aDriverThatIsKilledTenTimesLearnsEachBatchOnce(String mode) throws Exception {
     for (int file = 0; file < NUM_FILES; file++) {
       Batches.clicks(300 + file, 1 << 20, 3000, 1, file)
@@ -127,7 +127,7 @@ class IncrementalDrillIT {
       int end =
           new ObjectMapper().readTree(log.get(log.size() - 1)).required("logOffset").asInt() + 1;
       batches.add(
-          SparkSessions.local2()
+          SparkSessions.local()
               .read()
               .schema(Batches.SCHEMA)
               .parquet(Arrays.copyOfRange(files, begin, end)));
@@ -147,7 +147,7 @@ class IncrementalDrillIT {
             "10",
             "spark.sql.ui.retainedExecutions",
             "10");
-    try (SparkSession spark = SparkSessions.local2(forgetful)) {
+    try (SparkSession spark = SparkSessions.local(forgetful)) {
       IncrementalLearner<LogisticRegressionModel> learner = learner(folder, "async");
       File scratch = spark.sparkContext().env().blockManager().diskBlockManager().localDirs()[0];
       long[][] usage = new long[5][3];

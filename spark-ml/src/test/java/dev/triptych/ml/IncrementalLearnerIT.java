@@ -42,7 +42,7 @@ class IncrementalLearnerIT {
 
   @BeforeAll
   static void startSpark() {
-    SparkSessions.local2();
+    SparkSessions.local();
   }
 
   private IncrementalLearner<LogisticRegressionModel> learner() {
@@ -195,7 +195,7 @@ class IncrementalLearnerIT {
 
   @Test
   void aLoadedLearnerHasTheParamsAndASessionsCredentials() {
-    SparkSession session = SparkSessions.local2().newSession();
+    SparkSession session = SparkSessions.local().newSession();
     KeyedFileSystem.SETTINGS.forEach(session.conf()::set);
     session.conf().set(KeyedFileSystem.KEY, "secret");
     String url = KeyedFileSystem.url(folder);
@@ -241,7 +241,7 @@ class IncrementalLearnerIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void aStreamThatHasLostItsFolderFailsUntilItIsRestored() throws Exception {
     File model = folder.resolve("model").toFile();
     File backup = folder.resolve("backup").toFile();

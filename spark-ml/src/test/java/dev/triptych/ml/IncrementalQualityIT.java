@@ -11,6 +11,7 @@ import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.ml.regression.FMRegressor;
 import dev.triptych.ml.regression.GeneralizedLinearRegression;
 import dev.triptych.ml.regression.LinearRegression;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,7 +48,7 @@ class IncrementalQualityIT {
 
   @BeforeAll
   static void startSpark() {
-    SparkSessions.local2();
+    SparkSessions.local();
   }
 
   private static double rmse(Transformer model, Dataset<Row> rows) {
@@ -57,6 +58,7 @@ class IncrementalQualityIT {
   /** The quadratic is exact for least squares, however correlated the features are. */
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Sampled({1, 3})
   void ridgeRegressionEqualsMllibsFitOfAllRows(String mode) {
     Dataset<Row> all = Frames.walks(600, 8, 1);
     LinearRegressionModel expected =
@@ -113,7 +115,7 @@ class IncrementalQualityIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("drill")
+  @Sampled({1, 2})
   void aWideModelPredictsLikeAFitOfAllRows(String mode) {
     Dataset<Row> all = Batches.clicks(8000, 1 << 20, 400, 1, 1);
     Dataset<Row> test = Batches.clicks(4000, 1 << 20, 400, 1, 2);
@@ -130,7 +132,6 @@ class IncrementalQualityIT {
   }
 
   @Test
-  @Tag("drill")
   void withoutRegParamThePenaltyIsEstimated() {
     Dataset<Row> all = Batches.clicks(6000, 1 << 20, 2000, 1, 1);
     Dataset<Row> test = Batches.clicks(4000, 1 << 20, 2000, 1, 2);
@@ -177,7 +178,6 @@ class IncrementalQualityIT {
   }
 
   @Test
-  @Tag("drill")
   void aSupportVectorMachineHasTheWeightsOfAFitOfAllRows() {
     Dataset<Row> all = Frames.halves(3000, 1);
     LinearSVC estimator = new LinearSVC().setRegParam(0.01);
@@ -189,7 +189,6 @@ class IncrementalQualityIT {
   }
 
   @Test
-  @Tag("drill")
   void poissonRatesWithOffsetsMatchMllib() {
     Dataset<Row> all =
         Frames.numbers(2000, 1, 1)
@@ -243,7 +242,7 @@ class IncrementalQualityIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("drill")
+  @Sampled(3)
   void aFactorizationMachineLearnsInteractions(String mode) {
     Clicks.Taste taste = (user, item) -> 3 * Math.sin(user) * Math.cos(item);
     Dataset<Row> test = Clicks.of(3000, 40, 2, taste);
@@ -288,14 +287,14 @@ class IncrementalQualityIT {
               + 0.3 * random.nextGaussian();
       rows.add(RowFactory.create(user - 50, item * 1_000_000, rating));
     }
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .createDataFrame(rows, StructType.fromDDL("user int, item int, label double"))
         .coalesce(1);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("drill")
+  @Sampled(1)
   void alsLearnsNewUsersAndItems(String mode) {
     List<Dataset<Row>> batches = IntStream.range(0, 3).mapToObj(b -> ratings(2500, b, b)).toList();
 

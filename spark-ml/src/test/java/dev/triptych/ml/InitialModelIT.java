@@ -195,7 +195,7 @@ class InitialModelIT {
                         j % 2 + 1,
                         Vectors.sparse(100_000, new int[] {j, j + 2}, new double[] {1, 1})))
             .toList();
-    return SparkSessions.local2().createDataFrame(rows, LabeledPoint.class);
+    return SparkSessions.local().createDataFrame(rows, LabeledPoint.class);
   }
 
   /** Every user rates every item, with a mean of 3 and two more factors. */
@@ -211,7 +211,7 @@ class InitialModelIT {
                   return RowFactory.create(u, i, 3 + p[u] * q[i] + p[USERS + u] * q[ITEMS + i]);
                 })
             .toList();
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .createDataFrame(rows, StructType.fromDDL("user INT, item INT, rating DOUBLE"));
   }
 

@@ -12,6 +12,7 @@ import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.ml.regression.FMRegressor;
 import dev.triptych.ml.regression.GeneralizedLinearRegression;
 import dev.triptych.ml.regression.LinearRegression;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
@@ -87,9 +88,9 @@ class InvarianceIT {
     checkUnits(kind, 1);
   }
 
-  @Tag("drill")
   @ParameterizedTest
   @EnumSource
+  @Sampled({2, 4, 6, 8, 10})
   void unitsAndOffsetsDoNotMatterForAnyEstimator(Kind kind) {
     checkUnits(kind, 2);
   }
@@ -99,11 +100,11 @@ class InvarianceIT {
     checkOrder(Kind.SOFTMAX, 3);
   }
 
-  @Tag("drill")
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"FM_REGRESSOR", "FM_CLASSIFIER", "MLP"})
+  @Sampled({3, 5, 7})
   void orderAndPartitioningDoNotMatterForAnyConvexEstimator(Kind kind) {
     checkOrder(kind, 4);
   }
@@ -171,7 +172,7 @@ class InvarianceIT {
   @CsvSource({"async,1e6", "gossip,1e-6"})
   void alsFitsNegativeIdsAndRatingsInAnyUnit(String mode, double unit) {
     Dataset<Row> ratings =
-        SparkSessions.local2()
+        SparkSessions.local()
             .range(400)
             .selectExpr(
                 "hash(id % 20) AS user",

@@ -37,7 +37,7 @@ class KeptRowsIT {
 
   @BeforeAll
   static void startSpark() {
-    SparkSessions.local2();
+    SparkSessions.local();
   }
 
   private int numKept() {
@@ -63,7 +63,6 @@ class KeptRowsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("drill")
   void aSampleStandsForTheNegativesOfAWideModel(String mode) {
     Dataset<Row> all = Batches.clicks(8000, 1 << 20, 400, 1, 1);
     Dataset<Row> test = Batches.clicks(4000, 1 << 20, 400, 1, 2);
@@ -101,7 +100,7 @@ class KeptRowsIT {
   }
 
   private static Dataset<Row> ratings(ExampleBlock rows) {
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .createDataFrame(
             IntStream.range(0, rows.numRows())
                 .mapToObj(
@@ -122,7 +121,6 @@ class KeptRowsIT {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2, 3})
-  @Tag("drill")
   @Tag("extended")
   void alsIsNearOneBatchOfAllRatingsWhileItKeepsThem(int seed) throws IOException {
     RandomBatches data = RandomBatches.of(RandomBatches.movieLens(70), seed);
@@ -137,10 +135,9 @@ class KeptRowsIT {
   }
 
   @Test
-  @Tag("drill")
   void alsReplaysUsersAndItemsThatABatchLacks() {
     Dataset<Row> all =
-        SparkSessions.local2()
+        SparkSessions.local()
             .range(0, 240, 1, 1)
             .selectExpr(
                 "int(id % 12) - 3 AS user",

@@ -34,14 +34,14 @@ class LearnerFixturesIT {
 
   private <M extends org.apache.spark.ml.Model<M>> IncrementalLearner<M> open(
       String origin, String name) throws IOException {
-    SparkSessions.local2();
+    SparkSessions.local();
     FileUtils.copyDirectory(
         new File("src/test/resources/checkpoints/" + origin, name), folder.toFile());
     return IncrementalLearner.load(folder.toString());
   }
 
   private static Dataset<Row> ratings() {
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .range(0, 120, 1, 1)
         .selectExpr(
             "int(id % 12) - 3 AS user",
@@ -50,7 +50,7 @@ class LearnerFixturesIT {
 
   /** Ratings of rank 2 with noise, by 30 users of 20 items. */
   static Dataset<Row> ratings(int from, int to) {
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .range(from, to, 1, 1)
         .selectExpr("pmod(hash(id, 1), 30) AS user", "pmod(hash(id, 2), 20) AS item", "id")
         .selectExpr(
@@ -85,7 +85,7 @@ class LearnerFixturesIT {
 
   @ParameterizedTest
   @CsvSource({"7e8c8597, 0.4053628483672487, 0.4021", "1a05cf10, 0.40084611905975953, 0.3993"})
-  @Tag("drill")
+  @Tag("slow")
   void aReleasedNarrowModelContinues(String release, double before, double after)
       throws IOException {
     this.<LogisticRegressionModel>assertContinues(
@@ -99,7 +99,7 @@ class LearnerFixturesIT {
 
   @ParameterizedTest
   @CsvSource({"7e8c8597, 0.5940365310974739, 0.5897", "1a05cf10, 0.6880737727684856, 0.6716"})
-  @Tag("drill")
+  @Tag("slow")
   void aReleasedWideModelContinues(String release, double before, double after) throws IOException {
     Dataset<Row> test = Batches.clicks(1000, 1000, 300, 1, 4);
     this.<LogisticRegressionModel>assertContinues(
@@ -113,7 +113,7 @@ class LearnerFixturesIT {
 
   @ParameterizedTest
   @CsvSource({"7e8c8597, 0.44815933331797114, 0.4467", "1a05cf10, 0.44755045023717865, 0.4474"})
-  @Tag("drill")
+  @Tag("slow")
   void aReleasedFactorizationMachineContinues(String release, double before, double after)
       throws IOException {
     Clicks.Taste taste = (user, item) -> 4 * Math.sin(user) * Math.cos(item);
@@ -129,7 +129,7 @@ class LearnerFixturesIT {
 
   @ParameterizedTest
   @CsvSource({"7e8c8597, 0.17424570058985583, 0.1723", "1a05cf10, 0.17397912234991686, 0.1722"})
-  @Tag("drill")
+  @Tag("slow")
   void releasedRatingFactorsContinue(String release, double before, double after)
       throws IOException {
     RegressionEvaluator rmse = new RegressionEvaluator().setLabelCol("rating");

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What is wrong is told as MLlib tells it, and odd data sets give what they give there. */
+@Tag("rows")
 class MllibWordsIT {
   private static final Dataset<Row> DATA = Frames.classes(60, 2, 8).cache();
 

@@ -55,7 +55,7 @@ class ModesIT {
     }
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @Test
   void aWarmStartNeedsFewerIterations() {
     LogisticRegression estimator = new LogisticRegression().setRegParam(0.01).setTol(1e-9);

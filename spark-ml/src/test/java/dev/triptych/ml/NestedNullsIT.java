@@ -16,13 +16,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Labels, weights and offsets that are computed from Parquet columns with nested nulls. */
 @Tag("slow")
+@Tag("rows")
 class NestedNullsIT {
   private static Dataset<Row> table;
 
   @BeforeAll
   static void write(@TempDir Path folder) {
     // Columnar scans need generated code.
-    SparkSession spark = SparkSessions.local2().newSession();
+    SparkSession spark = SparkSessions.local().newSession();
     spark.conf().set("spark.sql.codegen.wholeStage", "true");
     spark.conf().set("spark.sql.codegen.factoryMode", "FALLBACK");
     spark.conf().set("spark.sql.parquet.columnarReaderBatchSize", "4");

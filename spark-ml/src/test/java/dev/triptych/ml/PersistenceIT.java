@@ -22,7 +22,7 @@ class PersistenceIT {
 
   @Test
   void aPipelineIsSavedAndLoadedBeforeItIsFitted() throws Exception {
-    SparkSessions.local2();
+    SparkSessions.local();
     String path = folder.resolve("pipeline").toString();
     pipeline().save(path);
     PipelineStage last = Pipeline.load(path).getStages()[1];
@@ -32,7 +32,8 @@ class PersistenceIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("cluster")
+  @Tag("extended")
   void aModelTrainedHereIsScoredByAJvmThatHasOnlySpark() throws Exception {
     Dataset<Row> data = Frames.classes(300, 2, 4);
     PipelineModel model = pipeline().fit(data);

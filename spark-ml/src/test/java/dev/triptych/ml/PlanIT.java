@@ -48,7 +48,7 @@ class PlanIT {
 
   /** TF-IDF of Zipf-distributed words, hashed to 2^18 features. */
   private static Dataset<Row> text(int numRows) {
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .range(0, numRows, 1, 2)
         .map(
             (MapFunction<Long, Row>)
@@ -136,7 +136,7 @@ class PlanIT {
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
   void preparationTakesAtMostThreeJobsAndLeavesNoCache(String mode) throws TimeoutException {
-    SparkContext spark = SparkSessions.local2().sparkContext();
+    SparkContext spark = SparkSessions.local().sparkContext();
     Dataset<Row> heavyRows =
         Frames.classes(300, 3, 1)
             .selectExpr("label", "features", "if(weight > 2.2, 1000, 1) AS weight");
@@ -153,7 +153,7 @@ class PlanIT {
   @Test
   void thePlanSaysWhenMllibFits() {
     Dataset<Row> ratings =
-        SparkSessions.local2().range(4).selectExpr("id AS user", "id AS item", "1.0 AS rating");
+        SparkSessions.local().range(4).selectExpr("id AS user", "id AS item", "1.0 AS rating");
 
     assertThat(new LinearRegression().explain(Frames.numbers(20, 1, 1)))
         .isEqualTo("Solver:      normal equations (standard errors, up to 4096 features)");
@@ -163,7 +163,6 @@ class PlanIT {
   }
 
   @Test
-  @Tag("drill")
   void aResumedFitFollowsThePlanOfItsCheckpoint() {
     Dataset<Row> rows = text(600);
     LogisticRegression estimator =

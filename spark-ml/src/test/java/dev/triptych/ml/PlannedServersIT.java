@@ -1,58 +1,38 @@
 package dev.triptych.ml;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.triptych.core.training.ShardLoad;
 import dev.triptych.ml.classification.FMClassifier;
-import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.testing.Breakpoint;
+import dev.triptych.testing.ExecutorCrash;
 import dev.triptych.testing.ExecutorProcesses;
-import dev.triptych.testing.SparkSessions;
+import dev.triptych.testing.SharedCluster;
+import dev.triptych.testing.TemporarySetting;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.LongSummaryStatistics;
-import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.spark.ml.classification.FMClassificationModel;
-import org.apache.spark.scheduler.SparkListener;
-import org.apache.spark.scheduler.SparkListenerJobStart;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Default async fits without the plugin, on a link so slow that the servers leave the driver. */
-@Tag("drill")
 @Timeout(600)
+@Tag("cluster")
 class PlannedServersIT {
 
-  private static SparkSession spark;
-  private static Dataset<Row> rows;
+  private final SparkSession spark = SharedCluster.session();
+  private final Dataset<Row> rows = PairwiseClicks.rows(spark, 20_000, 1);
 
+  @AutoClose final TemporarySetting links = TemporarySetting.slowLinks(spark.sparkContext());
   @TempDir Path folder;
 
-  @BeforeAll
-  static void startCluster() {
-    spark =
-        SparkSessions.localCluster(
-            Map.of("spark.triptych.linkGbps", "0.001", "spark.deploy.maxExecutorRetries", "-1"));
-    rows = PairwiseClicks.rows(spark, 20_000, 1);
-  }
-
-  @AfterAll
-  static void stopCluster() {
-    spark.stop();
-  }
-
   private static FMClassifier machine() {
-    await().atMost(Duration.ofSeconds(90)).until(() -> TaskSlots.now(spark.sparkContext()) == 2);
     return PairwiseClicks.machine("async").setNumReplicas(2).setMaxIter(6);
   }
 
@@ -80,36 +60,29 @@ class PlannedServersIT {
                 .orElseThrow());
   }
 
-  @ParameterizedTest
-  @CsvSource({"1, false, servers-lost", "2, false, restarts", "2, true, resumed"})
-  @Tag("extended")
-  void aFitSurvivesKilledExecutorsEvenWithBothCopiesOfAShard(
-      int numKilled, boolean saves, String evidence) {
-    FMClassifier machine = machine();
-    if (saves) {
-      machine.setCheckpointDir(folder.toString()).setCheckpointSeconds(1e-3);
-    }
-    AtomicInteger numValidations = new AtomicInteger();
-    SparkListener killer =
-        new SparkListener() {
-          @Override
-          public void onJobStart(SparkListenerJobStart job) {
-            if ("validation".equals(job.properties().getProperty("spark.job.description"))
-                && numValidations.incrementAndGet() == 3) {
-              ExecutorProcesses.running().values().stream()
-                  .limit(numKilled)
-                  .forEach(ProcessHandle::destroyForcibly);
-            }
-          }
-        };
-    spark.sparkContext().addSparkListener(killer);
-    try {
-      FMClassificationModel model = machine.fit(rows);
+  @Test
+  void aFitContinuesFromTheBackupsOfAKilledExecutor() throws Exception {
+    assertSurvives(machine(), ExecutorCrash.atUpdate(spark.sparkContext(), 3), "servers-lost");
+  }
 
+  @Test
+  @Tag("extended")
+  void aFitRestartsIfBothCopiesOfAShardAreLost() throws Exception {
+    assertSurvives(machine(), Breakpoint.atValidation(2, ExecutorProcesses::killAll), "restarts");
+  }
+
+  @Test
+  void aFitResumesItsCheckpointIfBothCopiesOfAShardAreLost() throws Exception {
+    FMClassifier machine = machine().setCheckpointDir(folder.toString()).setCheckpointSeconds(1e-3);
+    assertSurvives(machine, Breakpoint.atCheckpoint(2, ExecutorProcesses::killAll), "resumed");
+  }
+
+  private void assertSurvives(FMClassifier machine, AutoCloseable fault, String evidence)
+      throws Exception {
+    try (fault) {
+      FMClassificationModel model = machine.fit(rows);
       assertThat(RunSummary.of(model).run().settings()).containsKey(evidence);
       assertThat(PairwiseClicks.testLoss(model, spark)).isLessThan(0.55);
-    } finally {
-      spark.sparkContext().removeSparkListener(killer);
     }
   }
 }

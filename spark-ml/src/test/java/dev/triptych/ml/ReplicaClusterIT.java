@@ -1,148 +1,108 @@
 package dev.triptych.ml;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.within;
-import static org.awaitility.Awaitility.await;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.classification.FMClassifier;
-import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.testing.Breakpoint;
 import dev.triptych.testing.Decommissions;
-import dev.triptych.testing.ExecutorProcesses;
-import dev.triptych.testing.SparkSessions;
-import java.io.IOException;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
+import dev.triptych.testing.ExecutorCrash;
+import dev.triptych.testing.SharedCluster;
+import dev.triptych.testing.TemporarySetting;
+import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
-import org.apache.spark.scheduler.SparkListener;
-import org.apache.spark.scheduler.SparkListenerStageSubmitted;
-import org.apache.spark.scheduler.SparkListenerTaskStart;
+import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.assertj.core.data.Percentage;
+import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two replicas, in executors of two cores each. */
-@Tag("drill")
-@Timeout(900)
+@Timeout(300)
+@TestMethodOrder(MethodOrderer.MethodName.class) // Keeps the tests of each cluster together.
+@Tag("cluster")
 class ReplicaClusterIT {
-  /** Enough to keep two cores of each replica busy. */
-  private static final int MANY_ROWS = 1_300_000;
+  private static final int NUM_ROWS = 20_000;
 
-  private static final List<String> MODES = List.of("sync", "async", "gossip");
-
-  private static SparkSession cluster(Map<String, String> more) {
-    Map<String, String> conf = new HashMap<>(more);
-    conf.put("spark.master", "local-cluster[2,2,1024]");
-    return SparkSessions.localCluster(conf);
+  private static FMClassifier machine(String mode) {
+    return PairwiseClicks.machine(mode).setNumReplicas(2);
   }
 
-  private static Dataset<Row> rows(SparkSession spark, int count) {
-    await().atMost(Duration.ofSeconds(90)).until(() -> TaskSlots.now(spark.sparkContext()) == 4);
-    return PairwiseClicks.rows(spark, 20_000, 1)
-        .crossJoin(spark.range(0, count / 20_000, 1, 1).toDF());
+  @ParameterizedTest
+  @ValueSource(strings = {"sync", "async", "gossip"})
+  void anEpochSendsThePlannedFewCopiesOfTheModel(String mode) {
+    Dataset<Row> rows = PairwiseClicks.rows(SharedCluster.session(), NUM_ROWS, 1);
+    RunSummary summary = RunSummary.of(machine(mode).setEpochs(2).fit(rows));
+    double planned =
+        1e6
+            * Double.parseDouble(
+                summary.plan().replaceFirst("(?s).*about ([\\d.]+) MB per epoch.*", "$1"));
+    double sent = (double) summary.run().bytesSent() / 2;
+    assertThat(sent)
+        .as(summary.plan())
+        .isBetween(planned / 1.5, planned * 1.5)
+        .isLessThan(16.0 * Double.BYTES * summary.run().weights().length);
   }
 
-  private static FMClassifier machine(String mode, double epochs) {
-    return PairwiseClicks.machine(mode).setNumReplicas(2).setEpochs(epochs);
+  @ParameterizedTest
+  @ValueSource(strings = {"sync", "async", "gossip"})
+  void aFitSurvivesAKilledExecutor(String mode) throws Exception {
+    SparkSession spark = SharedCluster.session();
+    // An epoch has eight updates per replica, but a slow async replica makes fewer.
+    int update = mode.equals("async") ? 3 : 10;
+    assertSurvives(spark, mode, () -> ExecutorCrash.atUpdate(spark.sparkContext(), update));
   }
 
-  @Test
-  void anEpochSendsThePlannedFewCopiesOfTheModel() throws IOException {
-    try (SparkSession spark = cluster(Map.of())) {
-      for (String mode : MODES) {
-        RunSummary summary = RunSummary.of(machine(mode, 2).fit(rows(spark, 20_000)));
-        double planned =
-            1e6
-                * Double.parseDouble(
-                    summary.plan().replaceFirst("(?s).*about ([\\d.]+) MB per epoch.*", "$1"));
-        double sent = (double) summary.run().bytesSent() / 2;
-
-        assertThat(sent)
-            .as(summary.plan())
-            .isBetween(planned / 1.5, planned * 1.5)
-            .isLessThan(16.0 * Double.BYTES * summary.run().weights().length);
-      }
-    }
-  }
-
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"sync", "async", "gossip"})
   @Tag("extended")
-  void everyModeSurvivesAKilledExecutor() throws IOException {
-    survive(
-        Map.of(),
-        (spark, executor) ->
-            ExecutorProcesses.running().get(Integer.valueOf(executor)).destroyForcibly());
+  void decommissioningAnExecutorDoesNoHarm(String mode) throws Exception {
+    SparkSession spark = SharedCluster.session(Decommissions.CONF);
+    SparkContext context = spark.sparkContext();
+    assertSurvives(
+        spark,
+        mode,
+        () ->
+            Breakpoint.atValidation(
+                1, () -> Decommissions.begin(context, context.getExecutorIds().head())));
   }
 
-  @Test
-  @Tag("extended")
-  void everyModeSurvivesADecommissionedExecutor() throws IOException {
-    survive(Decommissions.CONF, Decommissions::begin);
-  }
-
-  private static void survive(Map<String, String> conf, BiConsumer<SparkContext, String> fault)
-      throws IOException {
-    try (SparkSession spark = cluster(conf)) {
-      for (String mode : MODES) {
-        double expected =
-            RunSummary.of(machine(mode, 20).fit(rows(spark, MANY_ROWS))).run().finalObjective();
-        Disturbance disturbance = new Disturbance(spark.sparkContext(), fault);
-        spark.sparkContext().addSparkListener(disturbance);
-
-        TrainingRun run = RunSummary.of(machine(mode, 20).fit(rows(spark, MANY_ROWS))).run();
-
-        spark.sparkContext().removeSparkListener(disturbance);
-        assertThat(disturbance.executor).as(mode).isCompleted();
-        assertThat(run.finalObjective())
-            .as("%s: %s", mode, run.settings())
-            .isCloseTo(expected, within(0.01 * expected));
-        Integer lost = Integer.valueOf(disturbance.executor.join());
-        await()
-            .atMost(Duration.ofSeconds(90))
-            .until(() -> !ExecutorProcesses.running().containsKey(lost));
+  private static void assertSurvives(SparkSession spark, String mode, Supplier<AutoCloseable> fault)
+      throws Exception {
+    Dataset<Row> rows = PairwiseClicks.rows(spark, NUM_ROWS, 1);
+    FMClassifier machine = machine(mode).setMaxIter(3);
+    try (var unusedCores = TemporarySetting.replicaCores(spark.sparkContext(), 2)) {
+      FMClassificationModel expected = machine.fit(rows);
+      FMClassificationModel model;
+      try (var unused = fault.get()) {
+        model = machine.fit(rows);
       }
+      TrainingRun run = RunSummary.of(model).run();
+      Percentage tolerance = withinPercentage(mode.equals("sync") ? 1e-4 : 2);
+      assertThat(run.settings()).containsEntry(LocalSteps.CORES, "2");
+      assertThat(run.trace().get(run.trace().size() - 1).epochs()).isGreaterThanOrEqualTo(3);
+      assertThat(lowestObjective(model))
+          .as("%s", run.settings())
+          .isCloseTo(lowestObjective(expected), tolerance);
+      assertThat(PairwiseClicks.testLoss(model, spark))
+          .isCloseTo(PairwiseClicks.testLoss(expected, spark), tolerance);
     }
   }
 
-  /** Strikes an executor a second after it has lent its second core to a replica. */
-  private static final class Disturbance extends SparkListener {
-    final CompletableFuture<String> executor;
-    private final CompletableFuture<String> lender = new CompletableFuture<>();
-    private int stage = -1;
-
-    Disturbance(SparkContext spark, BiConsumer<SparkContext, String> fault) {
-      executor =
-          lender.thenApplyAsync(
-              id -> {
-                fault.accept(spark, id);
-                return id;
-              },
-              CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS));
-    }
-
-    @Override
-    public void onStageSubmitted(SparkListenerStageSubmitted event) {
-      if (event
-          .properties()
-          .getProperty("spark.job.description", "")
-          .contains("cores of the replicas")) {
-        stage = event.stageInfo().stageId();
-      }
-    }
-
-    @Override
-    public void onTaskStart(SparkListenerTaskStart event) {
-      if (event.stageId() == stage) {
-        lender.complete(event.taskInfo().executorId());
-      }
-    }
+  /** The model itself has the best validated weights, which could be from before the fault. */
+  private static double lowestObjective(FMClassificationModel model) {
+    return RunSummary.of(model).run().trace().stream()
+        .mapToDouble(TracePoint::objective)
+        .min()
+        .orElseThrow();
   }
 }

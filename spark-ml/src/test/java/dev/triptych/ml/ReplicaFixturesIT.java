@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * that their runs ended with. Those runs started from initial models that these fits do not get, so
  * a fit that ignored the stored state would end elsewhere.
  */
-@Tag("drill")
+@Tag("slow")
 @Timeout(300)
 class ReplicaFixturesIT {
   private static final Path RELEASED = Path.of("src/test/resources/checkpoints/1a05cf10");
@@ -102,7 +102,7 @@ class ReplicaFixturesIT {
       case "ratings", "implicit" -> LearnerFixturesIT.ratings(0, 400);
       // Large enough for replicas of two cores.
       case "mlp" ->
-          SparkSessions.local2()
+          SparkSessions.local()
               .range(0, 100_000, 1, 1)
               .selectExpr("id", "transform(sequence(1, 40), j -> hash(id, j) / 2e9) AS x")
               .selectExpr("x", "double(x[0] * x[1] + x[2] + hash(id) / 4e9 > 0) AS label")

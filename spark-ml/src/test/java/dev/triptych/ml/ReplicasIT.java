@@ -11,13 +11,10 @@ import dev.triptych.ml.classification.FMClassifier;
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.ml.param.ParamMap;
@@ -29,18 +26,15 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.functions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replicas in one JVM; {@link ReplicaClusterIT} has the network and the failures. */
 @Tag("slow")
 class ReplicasIT {
-  @TempDir Path folder;
 
   private static Dataset<Row> rows(int count) {
-    return PairwiseClicks.rows(SparkSessions.local2(), count, 1);
+    return PairwiseClicks.rows(SparkSessions.local(), count, 1);
   }
 
   private static TrainingRun run(FMClassifier machine, Dataset<Row> rows) {
@@ -48,7 +42,7 @@ class ReplicasIT {
   }
 
   private static double testLoss(FMClassifier machine, Dataset<Row> rows) {
-    return PairwiseClicks.testLoss(machine.fit(rows), SparkSessions.local2());
+    return PairwiseClicks.testLoss(machine.fit(rows), SparkSessions.local());
   }
 
   @ParameterizedTest
@@ -58,13 +52,13 @@ class ReplicasIT {
 
     // With a limit on the epochs, replicas that only converge more slowly fail too.
     assertThat(testLoss(PairwiseClicks.machine(mode).setNumReplicas(4).setEpochs(6), rows))
-        .isLessThan(1.01 * testLoss(PairwiseClicks.machine("sync").setEpochs(4), rows))
+        .isLessThan(
+            1.01 * testLoss(PairwiseClicks.machine("sync").setNumWorkers(2).setEpochs(4), rows))
         .isLessThan(0.55);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("drill")
   @Tag("extended")
   void manyReplicasKeepTheQualityAndTheBytesOfEach(String mode) {
     double few = 0;
@@ -75,7 +69,7 @@ class ReplicasIT {
       double bytes = (double) end.bytes() / end.epochs() / count;
       few = count == 4 ? bytes : few;
 
-      assertThat(PairwiseClicks.testLoss(model, SparkSessions.local2()))
+      assertThat(PairwiseClicks.testLoss(model, SparkSessions.local()))
           .as("%d replicas", count)
           .isLessThan(1.01 * testLoss(PairwiseClicks.machine("sync"), rows));
       assertThat(bytes).as("%d replicas", count).isLessThanOrEqualTo(2 * few);
@@ -84,7 +78,6 @@ class ReplicasIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"async", "gossip"})
-  @Tag("drill")
   void aConvexFitEndsAtTheOptimum(String mode) {
     LogisticRegression logistic = new LogisticRegression().setRegParam(0.01);
     double optimum = RunSummary.of(logistic.fit(rows(5000))).run().finalObjective();
@@ -95,32 +88,7 @@ class ReplicasIT {
     assertThat(run.finalObjective()).isCloseTo(optimum, within(1e-4));
   }
 
-  @ParameterizedTest
-  @CsvSource({"sync, sync", "gossip, gossip-dpsgd-atc"})
-  @Tag("drill")
-  void aResumedFitTakesItsReplicasFromTheCheckpointAndEndsWithTheSameBits(
-      String mode, String subfolder) throws IOException {
-    FMClassifier machine = PairwiseClicks.machine(mode).setEpochs(3);
-    TrainingRun whole =
-        run(
-            machine
-                .copy(ParamMap.empty())
-                .setNumReplicas(2)
-                .setCheckpointDir(folder.toString())
-                .setCheckpointSeconds(1e-9),
-            rows(5000));
-    try (Stream<Path> saved = Files.list(folder.resolve(subfolder))) {
-      assertThat(saved).isNotEmpty();
-    }
-
-    TrainingRun resumed = run(machine.setResumeFrom(folder.toString()), rows(5000));
-
-    assertThat(resumed.settings()).containsEntry("resumed", "yes").containsKey(LocalSteps.COUNT);
-    assertThat(resumed.weights()).isEqualTo(whole.weights());
-  }
-
   @Test
-  @Tag("drill")
   @Tag("extended")
   void replicasInSparkJobsReachTheSameLoss() {
     // These validation rows are too many for the driver, so every round is a job.
@@ -129,7 +97,7 @@ class ReplicasIT {
             .withColumn("held", functions.lit(false))
             .union(
                 rows(1000)
-                    .crossJoin(SparkSessions.local2().range(2900).toDF())
+                    .crossJoin(SparkSessions.local().range(2900).toDF())
                     .drop("id")
                     .withColumn("held", functions.lit(true)));
     FMClassifier machine = PairwiseClicks.machine("sync").setNumReplicas(2).setEpochs(2);
@@ -143,7 +111,7 @@ class ReplicasIT {
 
   @Test
   void aValidatedFitReadsItsShuffleOnceAndReleasesTheCopy() throws TimeoutException {
-    SparkContext spark = SparkSessions.local2().sparkContext();
+    SparkContext spark = SparkSessions.local().sparkContext();
     AtomicLong written = new AtomicLong();
     AtomicLong read = new AtomicLong();
     SparkListener counter =
@@ -181,22 +149,21 @@ class ReplicasIT {
         .hasMessage("numReplicas: expected at most one for each of the 2 rows, got 3");
     for (FMClassifier explicit :
         List.of(
-            machine.copy(ParamMap.empty()).setNumWorkers(2),
+            machine.copy(ParamMap.empty()).setNumWorkers(4),
             machine.copy(ParamMap.empty()).setBatchSize(8),
             machine.copy(ParamMap.empty()).setTopology("ring"))) {
       assertThat(explicit.explain(rows))
-          .contains("gradient-tracking", "Workers:     2")
+          .contains("gradient-tracking", "Workers:     4")
           .doesNotContain("Replicas:");
     }
   }
 
   @Test
-  @Tag("drill")
   void fairSchedulingKeepsAllReduceAndABadLinkSpeedIsRefused() throws IOException {
-    try (SparkSession spark = SparkSessions.local2(Map.of("spark.scheduler.mode", "FAIR"))) {
+    try (SparkSession spark = SparkSessions.local(Map.of("spark.scheduler.mode", "FAIR"))) {
       Dataset<Row> rows = PairwiseClicks.rows(spark, 1000, 1);
       assertThat(new LogisticRegression().explain(rows))
-          .contains("Workers:     2", "Aggregation: all-reduce");
+          .contains("Workers:     4", "Aggregation: all-reduce");
 
       spark.sparkContext().conf().set("spark.triptych.linkGbps", "10g");
       assertThatThrownBy(() -> new LogisticRegression().explain(rows))

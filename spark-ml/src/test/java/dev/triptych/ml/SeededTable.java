@@ -68,9 +68,9 @@ final class SeededTable {
       rows.add(RowFactory.create(labels[r], weights[r], vector(r)));
     }
     Collections.shuffle(rows, new Random(seed));
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .createDataFrame(
-            SparkSessions.local2Context().parallelize(rows, numPartitions),
+            SparkSessions.localContext().parallelize(rows, numPartitions),
             StructType.fromDDL("label DOUBLE, weight DOUBLE")
                 .add("features", SQLDataTypes.VectorType()))
         .localCheckpoint();

@@ -35,7 +35,7 @@ class SessionIsolationIT {
   @ValueSource(strings = {"sync", "async", "gossip"})
   void noJobOfAFitReceivesTheFilesOfAnotherSession(String mode) throws IOException {
     Path file = Files.writeString(folder.resolve("helpers.py"), "FACTOR = 2");
-    try (SparkSession spark = SparkSessions.local2(Map.of())) {
+    try (SparkSession spark = SparkSessions.local(Map.of())) {
       SparkContext context = spark.sparkContext();
 
       inSession(

@@ -42,7 +42,7 @@ class ShardedFitIT {
 
   /** The scheduler has read its limit already, so only the planner sees this one. */
   private static <T> T withSmallDriver(Supplier<T> action) {
-    SparkConf conf = SparkSessions.local2().sparkContext().conf();
+    SparkConf conf = SparkSessions.local().sparkContext().conf();
     conf.set(LIMIT, "100k");
     try {
       return action.get();
@@ -96,7 +96,7 @@ class ShardedFitIT {
   void theIterationsAreThoseOfTheDriver(
       int numClasses, int numRare, boolean standardizes, double l1, int numWorkers) {
 
-    Dataset<Row> rows = rows(SparkSessions.local2(), numClasses, numRare);
+    Dataset<Row> rows = rows(SparkSessions.local(), numClasses, numRare);
     LogisticRegression estimator =
         logistic()
             .setStandardization(standardizes)
@@ -117,9 +117,8 @@ class ShardedFitIT {
   }
 
   @Test
-  @Tag("drill")
   void withoutAnInterceptTheOptimumIsTheSame() {
-    Dataset<Row> rows = rows(SparkSessions.local2(), 2, 5);
+    Dataset<Row> rows = rows(SparkSessions.local(), 2, 5);
     LogisticRegression estimator =
         logistic().setFitIntercept(false).setTol(1e-14).setMaxIter(300).setNumWorkers(1);
 
@@ -130,7 +129,7 @@ class ShardedFitIT {
 
   @Test
   void theWorkersValidateAndKeepTheBestWeights() {
-    Dataset<Row> all = rows(SparkSessions.local2(), 2, 5);
+    Dataset<Row> all = rows(SparkSessions.local(), 2, 5);
     LogisticRegression estimator =
         logistic()
             .setRegParam(0)
@@ -153,9 +152,8 @@ class ShardedFitIT {
   }
 
   @Test
-  @Tag("drill")
   void anInitialModelIsTheStart() {
-    Dataset<Row> rows = rows(SparkSessions.local2(), 2, 5);
+    Dataset<Row> rows = rows(SparkSessions.local(), 2, 5);
     LogisticRegressionModel first = logistic().setMaxIter(3).fit(rows);
 
     LogisticRegressionModel model =
@@ -167,9 +165,8 @@ class ShardedFitIT {
   }
 
   @Test
-  @Tag("drill")
   void theOtherLinearEstimatorsAgreeToo() {
-    Dataset<Row> rows = rows(SparkSessions.local2(), 2, 5);
+    Dataset<Row> rows = rows(SparkSessions.local(), 2, 5);
     LinearSVC svc = new LinearSVC().setRegParam(0.1).setMaxIter(5);
     LinearRegression linear = new LinearRegression().setRegParam(0.1).setMaxIter(5);
     GeneralizedLinearRegression rates = new GeneralizedLinearRegression().setSyncAlgorithm("lbfgs");
@@ -192,7 +189,7 @@ class ShardedFitIT {
 
   @Test
   void otherFitsAreRefusedWithTheSettingThatTheyNeed() {
-    Dataset<Row> rows = rows(SparkSessions.local2(), 2, 100);
+    Dataset<Row> rows = rows(SparkSessions.local(), 2, 100);
     for (LogisticRegression estimator :
         List.of(logistic().setMode("async"), logistic().setAggregation("tree"))) {
       assertThatThrownBy(() -> withSmallDriver(() -> estimator.fit(rows)))

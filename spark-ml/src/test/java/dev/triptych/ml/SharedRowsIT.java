@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import scala.jdk.javaapi.CollectionConverters;
 
 @Tag("slow")
+@Tag("rows")
 class SharedRowsIT {
   @Test
   void paramMapsReadTheRowsOncePerSetOfColumnsAndGiveTheModelsOfSeparateFits() {

@@ -24,11 +24,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Stops a streaming query during a fit that would never end. */
-@Tag("drill")
+@Tag("slow")
 class StoppedQueryIT {
   private static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
-  private final SparkContext spark = SparkSessions.local2().sparkContext();
+  private final SparkContext spark = SparkSessions.local().sparkContext();
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})

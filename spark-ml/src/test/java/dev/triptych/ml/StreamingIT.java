@@ -41,7 +41,7 @@ class StreamingIT {
 
   /** Enough values for several blocks per worker, with all negative rows first. */
   private static Dataset<Row> sortedByLabel() {
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .range(0, ROWS, 1, 4)
         .map(
             (MapFunction<Long, Row>)
@@ -69,7 +69,6 @@ class StreamingIT {
   }
 
   @Test
-  @Tag("drill")
   @Tag("extended")
   void sortedInputConvergesAndOnlyMiniBatchesShuffleIt() throws Exception {
     Dataset<Row> rows = sortedByLabel();
@@ -97,7 +96,6 @@ class StreamingIT {
   }
 
   @Test
-  @Tag("drill")
   @Tag("extended")
   void shuffledRowsAreCachedOnceAndCompactly() {
     Dataset<Row> table = sortedByLabel();
@@ -136,7 +134,7 @@ class StreamingIT {
             .setInputCols(new String[] {"x"})
             .setOutputCol("features")
             .transform(
-                SparkSessions.local2()
+                SparkSessions.local()
                     .range(0, 40, 1, 2)
                     .selectExpr(
                         "double(id >= 20) AS label",
@@ -150,7 +148,7 @@ class StreamingIT {
   @Test
   void theMemoryCheckFollowsThePlannedAggregation() {
     Dataset<Row> rows =
-        SparkSessions.local2()
+        SparkSessions.local()
             .createDataFrame(
                 IntStream.range(0, 1000)
                     .mapToObj(
@@ -172,7 +170,7 @@ class StreamingIT {
   @Test
   void aModelThatCannotFitIsRefusedBeforeTraining() {
     Dataset<Row> rows =
-        SparkSessions.local2()
+        SparkSessions.local()
             .createDataFrame(
                 List.of(
                     new LabeledPoint(0, Vectors.zeros(100_000)),

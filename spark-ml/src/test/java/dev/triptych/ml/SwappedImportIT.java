@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** MLlib's documented example of logistic regression, as it is and with one import changed. */
-@Tag("drill")
+@Tag("extended")
 class SwappedImportIT {
   private static final String EXAMPLE =
 """
@@ -133,6 +133,6 @@ import org.apache.spark.sql.SparkSession;
     return (LogisticRegressionModel[])
         SourceCode.java(name, source, folder)
             .getMethod("run", SparkSession.class, String.class)
-            .invoke(null, SparkSessions.local2(), data);
+            .invoke(null, SparkSessions.local(), data);
   }
 }

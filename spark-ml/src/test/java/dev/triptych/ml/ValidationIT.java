@@ -10,6 +10,7 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.ml.regression.LinearRegression;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -120,7 +121,7 @@ class ValidationIT {
 
   @Test
   void aFractionHoldsOutRowsOfEveryClassAndLeavesNoCache() {
-    int numCaches = SparkSessions.local2().sparkContext().getPersistentRDDs().size();
+    int numCaches = SparkSessions.local().sparkContext().getPersistentRDDs().size();
     Dataset<Row> sorted = DATA.sortWithinPartitions("label");
     LogisticRegressionModel model =
         new LogisticRegression().setValidationFraction(0.25).fit(sorted);
@@ -132,7 +133,7 @@ class ValidationIT {
         .as("each row is on exactly one side")
         .isCloseTo(Clicks.logLoss(model, DATA), within(1e-9));
     assertThat(last.validation().metric()).isBetween(0.6, 0.9);
-    assertThat(SparkSessions.local2().sparkContext().getPersistentRDDs().size())
+    assertThat(SparkSessions.local().sparkContext().getPersistentRDDs().size())
         .isLessThanOrEqualTo(numCaches);
   }
 
@@ -180,7 +181,7 @@ class ValidationIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"all-reduce", "tree", "gossip", "async"})
-  @Tag("drill")
+  @Sampled({1, 2, 4})
   void aResumedFitReturnsTheBestWeightsOfBeforeItsCheckpoint(String way) {
     LogisticRegression estimator = estimator(way).setRefinement(false);
     if (way.equals("async")) { // Its driver looks every 100 ms, and would miss short epochs.
@@ -200,11 +201,10 @@ class ValidationIT {
   }
 
   @Test
-  @Tag("drill")
   @Tag("extended")
   void manyValidationRowsStayInSpark() {
     Dataset<Row> rows =
-        SparkSessions.local2()
+        SparkSessions.local()
             .range(0, 200_000, 1, 4)
             .selectExpr(
                 "transform(sequence(1, 100), j -> double(hash(id, j)) / 2e9) AS x",

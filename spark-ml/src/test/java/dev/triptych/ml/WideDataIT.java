@@ -80,7 +80,6 @@ class WideDataIT {
   }
 
   @Test
-  @Tag("drill")
   void theOtherLinearEstimatorsPlaceTheirCoefficientsAtTheirFeatures() {
     Dataset<Row> narrow = Frames.classes(80, 2, 8);
     LinearSVC svc = new LinearSVC().setRegParam(0.1).setSyncParallelism("model").setMaxIter(5);
@@ -132,6 +131,6 @@ class WideDataIT {
               row.getAs("weight"),
               Vectors.sparse(spread * x.size(), indices, x.values())));
     }
-    return SparkSessions.local2().createDataFrame(rows, narrow.schema());
+    return SparkSessions.local().createDataFrame(rows, narrow.schema());
   }
 }

@@ -54,7 +54,7 @@ class AlgorithmsIT {
   private static final ReferenceOptimum BEST =
       ReferenceOptimum.minimize(new LogisticLoss(), 1e-2, true, BLOCKS);
   private static final TrainingData DATA =
-      DataLoader.fromBlocks(SparkSessions.local2Context(), BLOCKS);
+      DataLoader.fromBlocks(SparkSessions.localContext(), BLOCKS);
 
   @AfterAll
   static void release() {
@@ -116,7 +116,7 @@ class AlgorithmsIT {
             ExampleBlock.dense(2, new double[] {1, -1}, new double[] {2, 0, 0, 0.1}),
             ExampleBlock.dense(2, new double[] {1, -1}, new double[] {2, 0, 0, 0.1}));
     Objective objective = new Objective(new LinearModel(new SquaredLoss(), 2, false), 0);
-    TrainingData data = DataLoader.fromBlocks(SparkSessions.local2Context(), blocks);
+    TrainingData data = DataLoader.fromBlocks(SparkSessions.localContext(), blocks);
     long[] steps = new long[2];
     for (int i = 0; i < 2; i++) {
       RunSettings run =

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CertifiedOptimumIT {
   private static final int WORKERS = 4;
   private static final TrainingData DATA =
-      DataLoader.fromBlocks(SparkSessions.local2Context(), Mushrooms.blocks(WORKERS));
+      DataLoader.fromBlocks(SparkSessions.localContext(), Mushrooms.blocks(WORKERS));
 
   @Test
   void lbfgsReachesIt() {

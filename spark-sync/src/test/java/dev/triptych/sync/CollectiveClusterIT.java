@@ -39,8 +39,8 @@ import org.junit.jupiter.api.io.TempDir;
 import scala.Tuple2;
 
 /** Steps without the driver, between executor processes. */
-@Tag("drill")
 @Timeout(180)
+@Tag("cluster")
 class CollectiveClusterIT {
   private static final int FEATURES = 50_000;
   private static final int ROWS = 20;

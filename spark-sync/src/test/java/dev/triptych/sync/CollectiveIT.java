@@ -21,6 +21,7 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,6 +56,7 @@ class CollectiveIT {
     "ALL_REDUCE,adam,0",
   })
   @Tag("slow")
+  @Sampled({3, 4})
   void weightsAndTraceAreThoseOfTreeBitForBit(Aggregation aggregation, String name, int batch) {
     Optimizer optimizer = Optimizers.byName(name).orElseThrow();
     SyncSettings tree = settings(optimizer, batch, 0.1, null, Duration.ofSeconds(30));

@@ -63,7 +63,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** L-BFGS against optima that others certified, and beside MLlib's solver. */
 @Timeout(120)
-@Tag("secondary")
 class LbfgsIT {
   private static final long SEED = 20261124;
   private static final int WORKERS = 4;
@@ -90,7 +89,7 @@ class LbfgsIT {
     LOADED.clear();
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "a9a,logistic,3.071158748195694e-05,true,.3233491732607509",
@@ -116,7 +115,7 @@ class LbfgsIT {
     assertThat(run.finalObjective()).isBetween(optimum * (1 - 1e-11), enough);
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "a9a,logistic,true,.32441304411196165",
@@ -149,7 +148,7 @@ class LbfgsIT {
     assertThat(history[passes - 2]).as("%d passes", passes).isGreaterThan(enough);
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "1e-4,true,.08734574298837997",
@@ -187,7 +186,7 @@ class LbfgsIT {
   }
 
   private static Dataset<Row> rows(String name, TrainingData data) {
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .read()
         .format("libsvm")
         .option("numFeatures", data.numFeatures())
@@ -228,7 +227,7 @@ class LbfgsIT {
     return history;
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "a9a,logistic,false,.8499477919046742",
@@ -263,8 +262,8 @@ class LbfgsIT {
       }
     }
     TrainingData data =
-        DataLoader.fromBlocks(SparkSessions.local2Context(), train)
-            .withTest(SparkSessions.local2Context().parallelize(test, 1));
+        DataLoader.fromBlocks(SparkSessions.localContext(), train)
+            .withTest(SparkSessions.localContext().parallelize(test, 1));
     TrainingRun run = inTheTasks(new Objective(model, 1e-4), data, null);
     Double metric = run.trace().get(run.trace().size() - 1).testMetric();
     assertThat(metric)
@@ -295,7 +294,7 @@ class LbfgsIT {
     return rows.build();
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "a9a,logistic,1e-3,1,true",
@@ -326,7 +325,7 @@ class LbfgsIT {
     List<ExampleBlock> blocks = GeneratedData.logistic(WORKERS, 300, 12, SEED);
     TrainingData data =
         DataLoader.fromBlocks(
-            SparkSessions.local2Context(),
+            SparkSessions.localContext(),
             loss.labelKind() == LabelKind.COUNT
                 ? blocks.stream().map(LbfgsIT::countingLabels).toList()
                 : blocks);
@@ -369,7 +368,7 @@ class LbfgsIT {
   void reachesNewtonsOptimumOnGeneratedDataWithoutAMirror() {
     List<ExampleBlock> blocks = GeneratedData.logistic(WORKERS, 300, 12, SEED);
     ReferenceOptimum best = ReferenceOptimum.minimize(new LogisticLoss(), 1e-3, true, blocks);
-    TrainingData data = DataLoader.fromBlocks(SparkSessions.local2Context(), blocks);
+    TrainingData data = DataLoader.fromBlocks(SparkSessions.localContext(), blocks);
     TrainingRun run = train(data, new LogisticLoss(), 1e-3, true, 200, 0, null);
 
     assertThat(run.finalObjective()).isCloseTo(best.objective(), within(1e-12));
@@ -384,7 +383,7 @@ class LbfgsIT {
   @Test
   void aTargetAndTheNumberOfPassesEndARun() {
     List<ExampleBlock> blocks = GeneratedData.logistic(WORKERS, 300, 12, SEED);
-    TrainingData data = DataLoader.fromBlocks(SparkSessions.local2Context(), blocks);
+    TrainingData data = DataLoader.fromBlocks(SparkSessions.localContext(), blocks);
     TrainingRun few = train(data, new LogisticLoss(), 1e-3, true, 4, 0, null);
     assertThat(few.stopReason()).isEqualTo(StopReason.COMPLETED);
     assertThat(few.batches()).isBetween(4L * WORKERS, 6L * WORKERS);
@@ -403,9 +402,8 @@ class LbfgsIT {
     List<ExampleBlock> blocks = GeneratedData.logistic(WORKERS + 1, 300, 12, SEED);
     ExampleBlock test = blocks.get(WORKERS);
     TrainingData data =
-        DataLoader.fromBlocks(
-                SparkSessions.local2Context(), List.copyOf(blocks.subList(0, WORKERS)))
-            .withTest(SparkSessions.local2Context().parallelize(List.of(test), 1));
+        DataLoader.fromBlocks(SparkSessions.localContext(), List.copyOf(blocks.subList(0, WORKERS)))
+            .withTest(SparkSessions.localContext().parallelize(List.of(test), 1));
     Model model = model("logistic", data.numFeatures(), true);
 
     TrainingRun run =
@@ -491,8 +489,6 @@ class LbfgsIT {
         name,
         key ->
             DataLoader.load(
-                SparkSessions.local2(),
-                DataSource.of(file),
-                LoadOptions.of(WORKERS, SEED, labels)));
+                SparkSessions.local(), DataSource.of(file), LoadOptions.of(WORKERS, SEED, labels)));
   }
 }

@@ -166,7 +166,7 @@ class ModelParallelIT {
   void trafficFollowsTheDocumentedFormulaForAnyNumberOfFeatures(int numFeatures) {
     TrainingData data = load(rows(LabelKind.CLASS, ROWS, numFeatures, 8), WORKERS);
     Model model = new Softmax(CLASSES, numFeatures, true);
-    long bytesPerValue = 16 * (2 - 1); // Two task slots.
+    long bytesPerValue = 16 * (WORKERS - 1); // One task per worker.
 
     TrainingRun sgd = trainWithoutWeights(model, 0, data, Algorithm.SGD);
     TrainingRun lbfgs = trainWithoutWeights(model, 0, data, Algorithm.LBFGS);
@@ -222,7 +222,7 @@ class ModelParallelIT {
             run(WORKERS, "sgd", 6).with(Stragglers.paced(150_000_000, Map.of())), Algorithm.SGD);
     TrainingData data = data(objective.model());
     AtomicBoolean killed = new AtomicBoolean();
-    SparkContext spark = SparkSessions.local2Context().sc();
+    SparkContext spark = SparkSessions.localContext().sc();
     AtomicLong lastTask = new AtomicLong();
     SparkListener listener =
         new SparkListener() {
@@ -260,7 +260,7 @@ class ModelParallelIT {
     ProgressListener cancels =
         (epochs, of) -> {
           if (epochs > 0) {
-            SparkSessions.local2Context().cancelAllJobs();
+            SparkSessions.localContext().cancelAllJobs();
           }
         };
 
@@ -359,7 +359,7 @@ class ModelParallelIT {
 
   private static TrainingData load(ExampleBlock rows, int workers) {
     return DataLoader.fromRdd(
-        SparkSessions.local2Context().parallelize(List.of(rows), 1),
+        SparkSessions.localContext().parallelize(List.of(rows), 1),
         LoadOptions.of(workers, SEED, LabelKind.REAL));
   }
 

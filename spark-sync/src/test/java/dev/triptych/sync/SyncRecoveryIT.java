@@ -116,7 +116,7 @@ class SyncRecoveryIT {
 
   @Test
   void aCancelledRunDoesNotRestart() {
-    JavaSparkContext spark = SparkSessions.local2Context();
+    JavaSparkContext spark = SparkSessions.localContext();
     RunSettings endless = run(WORKERS, 1e9);
     // The driver is still busy in the listener when it learns that the tasks were killed.
     ProgressListener cancels =
@@ -124,7 +124,7 @@ class SyncRecoveryIT {
           if (epochs > 0) {
             spark.cancelAllJobs();
             Awaitility.await()
-                .until(() -> TaskSlots.awaitFree(spark.sc(), 2, endless.maxWait()) == 2);
+                .until(() -> TaskSlots.awaitFree(spark.sc(), 4, endless.maxWait()) == 4);
           }
         };
     SyncSettings settings =
@@ -272,7 +272,7 @@ class SyncRecoveryIT {
     long[] rows = blocks.stream().mapToLong(ExampleBlock::numRows).toArray();
     TrainingData data =
         TrainingData.of(
-            SparkSessions.local2Context().parallelize(blocks, blocks.size()),
+            SparkSessions.localContext().parallelize(blocks, blocks.size()),
             FEATURES,
             rows,
             (long) WORKERS * ROWS * FEATURES,
@@ -299,7 +299,7 @@ class SyncRecoveryIT {
     public double derivative(double score, double label) {
       if (killsAt.test(DERIVATIVES.incrementAndGet())) {
         TaskContext task = TaskContext.get();
-        SparkSessions.local2Context().sc().killTaskAttempt(task.taskAttemptId(), true, "test");
+        SparkSessions.localContext().sc().killTaskAttempt(task.taskAttemptId(), true, "test");
         while (!task.isInterrupted()) {
           Thread.onSpinWait();
         }

@@ -144,7 +144,7 @@ class SyncTrainerIT {
         .allSatisfy(point -> assertThat(point.objective()).isGreaterThan(target));
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @Test
   void aStuckTaskEndsTheRunWithinItsBoundInsteadOfHanging() {
     List<ExampleBlock> blocks = logisticBlocks(2, 20);
@@ -166,7 +166,7 @@ class SyncTrainerIT {
 
   @Test
   void cancellingTheCallersJobGroupStopsTheTraining() throws Exception {
-    JavaSparkContext spark = SparkSessions.local2Context();
+    JavaSparkContext spark = SparkSessions.localContext();
     Objective objective = new Objective(new LinearModel(new StuckLoss(), FEATURES, false), 0);
     RunSettings run = settings(2, 5, 0, 0.1, new Sgd(), null);
     FutureTask<TrainingRun> paragraph =
@@ -295,7 +295,7 @@ class SyncTrainerIT {
 
   private static TrainingData data(List<ExampleBlock> blocks) {
     JavaRDD<ExampleBlock> rdd =
-        SparkSessions.local2Context()
+        SparkSessions.localContext()
             .parallelize(blocks, blocks.size())
             .persist(StorageLevel.MEMORY_ONLY());
     long[] rows = blocks.stream().mapToLong(ExampleBlock::numRows).toArray();

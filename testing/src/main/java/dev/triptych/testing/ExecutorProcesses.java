@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -39,6 +40,13 @@ public final class ExecutorProcesses {
       throw new AssertionError("executor " + first.getKey() + " does not end", e);
     }
     return first.getKey();
+  }
+
+  /** Kills all executors at once, and waits until they have exited. */
+  public static void killAll() {
+    Collection<ProcessHandle> executors = running().values();
+    executors.forEach(ProcessHandle::destroyForcibly);
+    executors.forEach(executor -> executor.onExit().orTimeout(20, TimeUnit.SECONDS).join());
   }
 
   /** All of it; the JDK cuts long ones. */

@@ -17,40 +17,67 @@ import org.jspecify.annotations.Nullable;
 import scala.Tuple2;
 
 /**
- * Spark for tests. {@link #local2()} is shared by all tests of a JVM and lives as long as the JVM;
- * {@link #localCluster} starts executors of its own and belongs to the caller. Spark allows one
- * context per JVM, so starting a cluster stops the shared session (the next {@link #local2()}
- * starts it anew). Test classes that run in one JVM run one after the other.
+ * Spark for tests. Methods without arguments return a shared session, which the caller must not
+ * stop; the others start one that the caller closes. Spark allows one context per JVM, so asking
+ * for another kind of session stops the shared one. The test classes of a JVM run sequentially.
  */
 public final class SparkSessions {
+  private static final String FOUR_SLOTS = "local[4,4]";
+  private static final String TWO_SLOTS = "local[2,4]";
+  private static final String INHERITED =
+      "-Duser\\.(language|country|timezone)=.*|-XX:.*(Tiered|CodeCache|Metaspace|Diagnostic|Verification).*";
+
   private static @Nullable SparkContext shared;
+  private static Map<String, String> sharedConf = Map.of();
 
   private SparkSessions() {}
 
-  /** The shared session on {@code local[2,4]}: two slots, three retries of a failed task. */
-  public static synchronized SparkSession local2() {
-    return SparkSession.builder().config(local2Context().getConf()).getOrCreate();
+  /** The shared local session: four slots, and three retries of a failed task. */
+  public static synchronized SparkSession local() {
+    return sessionOf(localContext());
   }
 
-  /**
-   * The context of {@link #local2()}. Never stop it. Without a session around it Spark starts in
-   * half the time.
-   */
-  public static synchronized JavaSparkContext local2Context() {
+  /** Like {@link #local()}, with extra settings. */
+  public static SparkSession local(Map<String, String> extraConf) {
+    return start(FOUR_SLOTS, extraConf);
+  }
+
+  /** The context of {@link #local()}, which starts in half the time of a session. */
+  public static JavaSparkContext localContext() {
+    return share(FOUR_SLOTS, Map.of());
+  }
+
+  /** A shared session for tests that need exactly two slots, where the planner uses no replicas. */
+  public static synchronized SparkSession local2() {
+    return sessionOf(local2Context());
+  }
+
+  /** Like {@link #local2()}, with extra settings. */
+  public static SparkSession local2(Map<String, String> extraConf) {
+    return start(TWO_SLOTS, extraConf);
+  }
+
+  /** The context of {@link #local2()}. */
+  public static JavaSparkContext local2Context() {
+    return share(TWO_SLOTS, Map.of());
+  }
+
+  static synchronized JavaSparkContext share(String master, Map<String, String> extraConf) {
     SparkContext context = shared;
-    if (context == null || context.isStopped()) {
-      context = new SparkContext(conf("local[2,4]", Map.of()));
+    if (context == null
+        || context.isStopped()
+        || !context.master().equals(master)
+        || !sharedConf.equals(extraConf)) {
+      stopShared();
+      context = new SparkContext(conf(master, extraConf));
       shared = context;
+      sharedConf = extraConf;
     }
     return new JavaSparkContext(context);
   }
 
-  /**
-   * A session of its own on {@code local[2,4]} with extra settings; stops the shared one first. The
-   * caller closes it.
-   */
-  public static SparkSession local2(Map<String, String> extraConf) {
-    return start("local[2,4]", extraConf);
+  static SparkSession sessionOf(JavaSparkContext context) {
+    return SparkSession.builder().config(context.getConf()).getOrCreate();
   }
 
   /**
@@ -72,13 +99,13 @@ public final class SparkSessions {
 
   /**
    * Java options that executors and drivers need on Java 17, the vector API for BLAS included, and
-   * the test's locale and time zone.
+   * the test's locale, time zone and options for a quick start.
    */
   public static String javaOptions() {
     return "--add-modules=jdk.incubator.vector "
         + JavaModuleOptions.defaultModuleOptions()
         + ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-            .filter(option -> option.matches("-Duser\\.(language|country|timezone)=.*"))
+            .filter(option -> option.matches(INHERITED))
             .map(option -> " " + option)
             .collect(Collectors.joining());
   }
@@ -136,8 +163,10 @@ public final class SparkSessions {
             .set("spark.sql.shuffle.partitions", "2")
             .set("spark.sql.warehouse.dir", Path.of("target", "spark-warehouse").toUri().toString())
             .set("spark.executor.extraClassPath", System.getProperty("java.class.path"))
-            .set("spark.executor.extraJavaOptions", javaOptions());
-    if (master.startsWith("local[")) {
+            .set("spark.executor.extraJavaOptions", javaOptions() + " -XX:+UseSerialGC");
+    if (Boolean.getBoolean("triptych.test.codegen")) {
+      conf.set("spark.sql.adaptive.enabled", "true"); // Even with the production profile.
+    } else if (master.startsWith("local[")) {
       // Tables of a few rows: code made for them, and plans made anew, cost more than they save.
       conf.set("spark.sql.codegen.wholeStage", "false")
           .set("spark.sql.codegen.factoryMode", "NO_CODEGEN")

@@ -12,28 +12,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
-@Tag("drill")
+@Tag("slow")
 class SparkSessionsIT {
   @Test
   void theSharedSessionIsOneAndComesBackAfterASessionOfOnesOwn() throws IOException {
-    SparkSession shared = SparkSessions.local2();
-    assertThat(SparkSessions.local2()).isSameAs(shared);
+    SparkSession shared = SparkSessions.local();
+    assertThat(SparkSessions.local()).isSameAs(shared);
     assertThat(sum()).isEqualTo(6);
 
-    try (SparkSession own = SparkSessions.local2(Map.of("spark.test.marker", "mine"))) {
+    try (SparkSession own = SparkSessions.local(Map.of("spark.test.marker", "mine"))) {
       assertThat(shared.sparkContext().isStopped()).isTrue();
       assertThat(own.sparkContext().getConf().get("spark.test.marker")).isEqualTo("mine");
     }
 
     assertThat(sum()).isEqualTo(6);
-    assertThat(SparkSessions.local2().sparkContext().getConf().contains("spark.test.marker"))
+    assertThat(SparkSessions.local().sparkContext().getConf().contains("spark.test.marker"))
         .isFalse();
   }
 
   @Test
   void aFailedTaskIsRetried() {
     List<Integer> attempts =
-        SparkSessions.local2Context()
+        SparkSessions.localContext()
             .parallelize(List.of(1), 1)
             .map(
                 x -> {
@@ -49,6 +49,6 @@ class SparkSessionsIT {
   }
 
   private static int sum() {
-    return SparkSessions.local2Context().parallelize(List.of(1, 2, 3), 2).reduce(Integer::sum);
+    return SparkSessions.localContext().parallelize(List.of(1, 2, 3), 2).reduce(Integer::sum);
   }
 }

@@ -16,7 +16,7 @@ class LoadProgressIT {
 
   @Test
   void aSlowStageIsReportedWhileItRuns() {
-    JavaSparkContext spark = SparkSessions.local2Context();
+    JavaSparkContext spark = SparkSessions.localContext();
     List<String> lines = new CopyOnWriteArrayList<>();
     try (LoadProgress unused =
         new LoadProgress(

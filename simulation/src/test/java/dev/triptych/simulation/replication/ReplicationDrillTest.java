@@ -3,8 +3,7 @@ package dev.triptych.simulation.replication;
 import org.junit.jupiter.api.Tag;
 
 /** {@link ReplicationPropertyTest} with all its seeds. */
-@Tag("drill")
-@Tag("secondary")
+@Tag("extended")
 class ReplicationDrillTest extends ReplicationPropertyTest {
   @Override
   int seeds(int all) {

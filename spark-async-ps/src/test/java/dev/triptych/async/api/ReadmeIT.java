@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The loop in the tour, word for word. */
-@Tag("drill")
+@Tag("slow")
 @Timeout(300)
 class ReadmeIT {
   private static final String MARK = "<!-- ReadmeIT compiles and runs this block. -->";
@@ -48,7 +48,7 @@ class ReadmeIT {
         """
             .formatted(lines()));
     try (SparkSession session =
-        SparkSessions.local2(Map.of("spark.master", "local[4,4]", "spark.ui.enabled", "false"))) {
+        SparkSessions.local(Map.of("spark.master", "local[4,4]", "spark.ui.enabled", "false"))) {
       JavaSparkContext spark = new JavaSparkContext(session.sparkContext());
       List<double[]> points = new ArrayList<>();
       for (int k = 0; k < 80; k++) {

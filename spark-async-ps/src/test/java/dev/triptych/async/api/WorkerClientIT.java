@@ -172,6 +172,6 @@ class WorkerClientIT {
   }
 
   private static JavaSparkContext spark() {
-    return SparkSessions.local2Context();
+    return SparkSessions.localContext();
   }
 }

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Tag("drill")
 @Timeout(300)
+@Tag("cluster")
 class BusyExecutorIT {
   private static final Duration WAIT = Duration.ofSeconds(90);
 

@@ -7,7 +7,6 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("drill")
 @Tag("extended")
 class LargeStoreIT {
   @Test

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two workers under bsp, so that the server keeps one's gradient until the other has pushed. */
@@ -36,7 +37,7 @@ class LocalCallsIT {
 
   @BeforeEach
   void open() throws InterruptedException {
-    SparkSessions.local2();
+    SparkSessions.local();
     server = ParameterServer.start("server", 1);
     endpoint = Endpoint.open("workers");
     run = new RunLocation(1, 2, List.of(server.address()));
@@ -98,6 +99,7 @@ class LocalCallsIT {
   }
 
   @Test
+  @Tag("slow")
   void aCallThatIsNotAnsweredTimesOut() {
     assertThatThrownBy(
             () -> DriverClient.join(worker(0, Duration.ofMillis(20)).pull(0, null, new double[2])))

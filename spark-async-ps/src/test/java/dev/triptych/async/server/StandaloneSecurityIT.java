@@ -61,7 +61,6 @@ class StandaloneSecurityIT {
   @TempDir Path folder;
 
   @Test
-  @Tag("drill")
   void brokenFramesAndMessagesCostTheirConnectionOrCallAndNeverTheWeights() throws Exception {
     double[] undisturbed;
     try (ParameterServer server = start(plain())) {
@@ -116,7 +115,6 @@ class StandaloneSecurityIT {
   }
 
   @Test
-  @Tag("drill")
   void theSecretMayComeFromAFile() throws Exception {
     Path file = Files.writeString(folder.resolve("secret"), "from a file");
     SparkConf fromFile =
@@ -142,7 +140,6 @@ class StandaloneSecurityIT {
   }
 
   @Test
-  @Tag("drill")
   void withTlsAClientThatSpeaksPlainTextIsRefused() throws Exception {
     SparkConf tls = withTls(secured("a secret"), folder);
     try (ParameterServer server = start(tls)) {

@@ -63,7 +63,7 @@ class AsyncTrainerIT {
   @Test
   @Tag("slow")
   void workersLeaveADecommissioningExecutorAndEveryGradientCountsOnce() {
-    JavaSparkContext spark = SparkSessions.local2Context();
+    JavaSparkContext spark = SparkSessions.localContext();
     List<ExampleBlock> blocks = Problems.logistic(2, 40);
     RunSettings run =
         Problems.settings(
@@ -201,7 +201,7 @@ class AsyncTrainerIT {
 
   /** Counts, not seconds, so that a busy machine changes nothing; rates: PairingPropertyTest. */
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void nobodyWaitsForASlowWorkerUnderAspAndEverybodyUnderBsp() {
     List<ExampleBlock> blocks = Problems.logistic(8, 200);
     Stragglers slow = Stragglers.of(5_000_000, false, Map.of(3, 10.0), 1);
@@ -269,7 +269,7 @@ class AsyncTrainerIT {
                     new AsyncTrainer()
                         .train(
                             machine,
-                            Problems.data(SparkSessions.local2Context(), Problems.logistic(2, 20)),
+                            Problems.data(SparkSessions.localContext(), Problems.logistic(2, 20)),
                             AsyncSettings.of(run, 3, deployment, Consistency.bsp()),
                             ProgressListener.SILENT))
             .toList();
@@ -287,7 +287,7 @@ class AsyncTrainerIT {
     AsyncTrainer.Outcome outcome =
         AsyncTrainer.run(
             objective,
-            Problems.data(SparkSessions.local2Context(), blocks),
+            Problems.data(SparkSessions.localContext(), blocks),
             AsyncSettings.of(run, servers, Deployment.DRIVER, consistency),
             ProgressListener.SILENT);
     assertThat(outcome.shards())

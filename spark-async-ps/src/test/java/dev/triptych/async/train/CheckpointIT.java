@@ -68,7 +68,7 @@ class CheckpointIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("cluster")
   void aRunWhoseDriverWasKilledGoesOnAndEndsWithTheSameWeights(@TempDir Path folder)
       throws Exception {
     try (JavaProcess driver =
@@ -130,7 +130,7 @@ class CheckpointIT {
       Objective objective, List<ExampleBlock> blocks, RunSettings run, Durability durability) {
     return AsyncTrainer.run(
             objective,
-            Problems.data(SparkSessions.local2Context(), blocks),
+            Problems.data(SparkSessions.localContext(), blocks),
             settings(run, durability),
             ProgressListener.SILENT)
         .run();

@@ -15,6 +15,7 @@ import dev.triptych.core.optimizer.Adam;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -39,9 +40,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Executors come while training runs, because another job needs them, and go when they are idle,
  * though they have shards: the shards move there and back.
  */
-@Tag("drill")
-@Tag("extended")
 @Timeout(300)
+@Tag("cluster")
 class DynamicAllocationIT {
   private static final int WORKERS = 2;
   private static final int EPOCHS = 200;
@@ -50,6 +50,7 @@ class DynamicAllocationIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Sampled(1)
   void shardsMoveToAnExecutorThatComesAndAwayFromItWhenItIsRemoved(boolean decommission)
       throws IOException {
     try (SparkSession session =
@@ -91,6 +92,7 @@ class DynamicAllocationIT {
   }
 
   @Test
+  @Tag("extended")
   void aRunWithABackupGetsItsSecondExecutorThoughNoJobNeedsIt() throws Exception {
     try (SparkSession session =
         SparkSessions.localCluster(

@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Server processes join a run and leave it, while four workers train. */
-@Tag("drill")
 @Tag("extended")
 @Timeout(400)
+@Tag("cluster")
 class ElasticServersIT {
   private static final int WORKERS = 4;
   private static final Duration LONG = Duration.ofSeconds(60);
@@ -71,7 +71,7 @@ class ElasticServersIT {
       AsyncTrainer.Outcome outcome =
           AsyncTrainer.run(
               new Objective(new LinearModel(loss, Problems.FEATURES, true), 1e-2),
-              Problems.data(SparkSessions.local2Context(), blocks),
+              Problems.data(SparkSessions.localContext(), blocks),
               AsyncSettings.of(
                       run,
                       new ShardPlacement(

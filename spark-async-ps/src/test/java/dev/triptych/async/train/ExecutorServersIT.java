@@ -19,7 +19,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.transport.Address;
-import dev.triptych.testing.SparkSessions;
+import dev.triptych.testing.SharedCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -27,29 +27,18 @@ import java.util.List;
 import java.util.Map;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.SparkSession;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Servers in two executor processes, workers beside them; things fail on the way. */
-@Tag("drill")
 @Timeout(180)
+@Tag("cluster")
 class ExecutorServersIT {
   private static final int WORKERS = 4;
-  private static SparkSession session;
-
-  @BeforeAll
-  static void startCluster() {
-    session = SparkSessions.localCluster(Map.of("spark.plugins", TriptychPlugin.class.getName()));
-  }
-
-  @AfterAll
-  static void stopCluster() {
-    session.stop();
-  }
+  private final SparkSession session =
+      SharedCluster.session(Map.of("spark.plugins", TriptychPlugin.class.getName()));
 
   @Test
   void trainingReachesTheNeighbourhoodOfTheOptimum() {
@@ -146,12 +135,12 @@ class ExecutorServersIT {
         .containsExactly(Problems.serial(objective, blocks, run, pushEvery, clocks), within(1e-12));
   }
 
-  private static AsyncTrainer.Outcome train(
+  private AsyncTrainer.Outcome train(
       Objective objective, List<ExampleBlock> blocks, RunSettings run, Consistency consistency) {
     return train(objective, blocks, run, consistency, Traffic.plain());
   }
 
-  private static AsyncTrainer.Outcome train(
+  private AsyncTrainer.Outcome train(
       Objective objective,
       List<ExampleBlock> blocks,
       RunSettings run,

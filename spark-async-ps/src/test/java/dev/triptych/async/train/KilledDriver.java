@@ -22,7 +22,7 @@ final class KilledDriver {
   static void train(File directory, Runnable end) {
     AsyncTrainer.run(
         CheckpointIT.LOGISTIC,
-        Problems.data(SparkSessions.local2Context(), CheckpointIT.blocks()),
+        Problems.data(SparkSessions.localContext(), CheckpointIT.blocks()),
         CheckpointIT.settings(
             CheckpointIT.run(true),
             new Durability(1, new Checkpoints(directory.toString(), null, 1), null)),

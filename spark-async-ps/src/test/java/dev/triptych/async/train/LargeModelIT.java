@@ -18,7 +18,7 @@ import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.Scale;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.testing.SparkSessions;
+import dev.triptych.testing.SharedCluster;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
@@ -29,9 +29,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Loading and training with the servers on executors: what the driver sees of the features. */
-@Tag("drill")
 @Tag("extended")
 @Timeout(240)
+@Tag("cluster")
 class LargeModelIT {
   private static final int WORKERS = 2;
   private static final int ROWS_PER_WORKER = 1000;
@@ -41,13 +41,12 @@ class LargeModelIT {
 
   @Test
   void tenTimesTheFeaturesBringNotMoreToTheDriver() throws Exception {
-    try (SparkSession session =
-        SparkSessions.localCluster(Map.of("spark.plugins", TriptychPlugin.class.getName()))) {
-      long[] small = train(session, 100_000);
-      long[] large = train(session, 1_000_000);
-      assertThat(large[0]).as("task results").isLessThan(small[0] + SLACK);
-      assertThat(large[1]).as("broadcasts").isLessThan(small[1] + SLACK);
-    }
+    SparkSession session =
+        SharedCluster.session(Map.of("spark.plugins", TriptychPlugin.class.getName()));
+    long[] small = train(session, 100_000);
+    long[] large = train(session, 1_000_000);
+    assertThat(large[0]).as("task results").isLessThan(small[0] + SLACK);
+    assertThat(large[1]).as("broadcasts").isLessThan(small[1] + SLACK);
   }
 
   private static long[] train(SparkSession session, int numFeatures) throws TimeoutException {

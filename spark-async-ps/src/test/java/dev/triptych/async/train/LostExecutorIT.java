@@ -18,7 +18,7 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.testing.ExecutorProcesses;
-import dev.triptych.testing.SparkSessions;
+import dev.triptych.testing.SharedCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -31,34 +31,23 @@ import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerJobEnd;
 import org.apache.spark.sql.SparkSession;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code kill -9} of one of two executors, in the middle of training. */
-@Tag("drill")
 @Timeout(300)
+@Tag("cluster")
 class LostExecutorIT {
   private static final int WORKERS = 4;
   private static final int EPOCHS = 20;
   private static final Objective LOGISTIC =
       new Objective(new LinearModel(new LogisticLoss(), Problems.FEATURES, true), 1e-2);
-  private static SparkSession session;
+  private final SparkSession session =
+      SharedCluster.session(Map.of("spark.plugins", TriptychPlugin.class.getName()));
 
   @TempDir Path folder;
-
-  @BeforeAll
-  static void startCluster() {
-    session = SparkSessions.localCluster(Map.of("spark.plugins", TriptychPlugin.class.getName()));
-  }
-
-  @AfterAll
-  static void stopCluster() {
-    session.stop();
-  }
 
   @Test
   void itsShardsGoOnFromTheirBackupsAndItsWorkersOnANewExecutor() throws InterruptedException {
@@ -116,7 +105,7 @@ class LostExecutorIT {
         .anyMatch(frame -> frame.getClassName().equals(DriverClient.class.getName()));
   }
 
-  private static void awaitTwoServers() throws InterruptedException {
+  private void awaitTwoServers() throws InterruptedException {
     ServerDirectory.current().await(session.sparkContext(), 2, 2, Duration.ofMinutes(2));
   }
 

@@ -35,9 +35,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The kill -9 drill: server processes of their own, one of which is killed in the middle. */
-@Tag("drill")
 @Timeout(400)
-@Tag("secondary")
+@Tag("cluster")
 class LostServerIT {
   private static final int WORKERS = 4;
   private static final Objective LOGISTIC =
@@ -96,11 +95,13 @@ class LostServerIT {
   }
 
   @Test
+  @Tag("extended")
   void theTargetOfAnUndisturbedRunIsReachedOnGeneratedData() throws InterruptedException {
     reachTheTargetAllTheSame(Problems.data(spark(), Problems.logistic(WORKERS, 1000)), 10);
   }
 
   @Test
+  @Tag("extended")
   void theTargetOfAnUndisturbedRunIsReachedOnCovtype() throws InterruptedException {
     String file = DatasetMirror.assumePresent("covtype20k/covtype20k.train.libsvm.gz").toString();
     SparkSession session = SparkSession.builder().sparkContext(spark().sc()).getOrCreate();
@@ -156,7 +157,7 @@ class LostServerIT {
   }
 
   private static JavaSparkContext spark() {
-    return SparkSessions.local2Context();
+    return SparkSessions.localContext();
   }
 
   @Test

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What Spark's own sinks, here JMX, tell about a run while it runs. */
-@Tag("drill")
+@Tag("slow")
 @Timeout(300)
 class MetricsIT {
   private static final Map<String, String> JMX =
@@ -33,7 +33,7 @@ class MetricsIT {
 
   @Test
   void aRunWithItsServerInTheDriverIsSeenThroughSparksJmxSink() throws Exception {
-    try (SparkSession session = SparkSessions.local2(JMX)) {
+    try (SparkSession session = SparkSessions.local(JMX)) {
       Seen seen = train(session, Deployment.DRIVER, "*.triptych.");
       assertThat(seen.pushes).isPositive();
       assertThat(seen.staleness).isPositive();
@@ -46,7 +46,7 @@ class MetricsIT {
   void thePluginsServersAreSeenThroughSparksJmxSink() throws Exception {
     Map<String, String> conf = new HashMap<>(JMX);
     conf.put("spark.plugins", TriptychPlugin.class.getName());
-    try (SparkSession session = SparkSessions.local2(conf)) {
+    try (SparkSession session = SparkSessions.local(conf)) {
       Seen seen =
           train(session, Deployment.EXECUTORS, "*plugin." + TriptychPlugin.class.getName() + ".");
       assertThat(seen.pushes).isPositive();

@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Tag("drill")
 @Tag("extended")
 @Timeout(300)
 class QueuedRunIT {

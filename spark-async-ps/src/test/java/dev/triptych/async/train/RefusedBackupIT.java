@@ -40,7 +40,7 @@ class RefusedBackupIT {
                   AsyncTrainer.run(
                       new Objective(
                           new LinearModel(new LogisticLoss(), Problems.FEATURES, true), 1e-2),
-                      Problems.data(SparkSessions.local2Context(), Problems.logistic(2, 50)),
+                      Problems.data(SparkSessions.localContext(), Problems.logistic(2, 50)),
                       settings,
                       ProgressListener.SILENT))
           .isInstanceOf(InvalidInputException.class)

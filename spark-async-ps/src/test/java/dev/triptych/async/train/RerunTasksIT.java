@@ -51,9 +51,8 @@ import scala.Tuple2;
  * two hosts to Spark: it never starts a speculative copy on a host where the task has run
  * (TaskSetManager, {@code hasAttemptOnHost}).
  */
-@Tag("drill")
 @Timeout(300)
-@Tag("secondary")
+@Tag("cluster")
 class RerunTasksIT {
   private static final List<ExampleBlock> BLOCKS = Problems.logistic(2, 300);
   private static StandaloneCluster cluster;
@@ -216,7 +215,7 @@ class RerunTasksIT {
 
   private static double[] undisturbed() {
     return train(
-            Problems.data(SparkSessions.local2Context(), BLOCKS), bsp(), ProgressListener.SILENT)
+            Problems.data(SparkSessions.localContext(), BLOCKS), bsp(), ProgressListener.SILENT)
         .run()
         .weights();
   }

@@ -56,13 +56,12 @@ class ServedEvaluationIT {
   }
 
   @Test
-  @Tag("drill")
   void soDoesPullingManyWeightsInParts() throws Exception {
     compare(new FactorizationMachine(new LogisticLoss(), FEATURES, 900, 0.1), 1500, true);
   }
 
   private static void compare(Model model, int rowsPerWorker, boolean isSparse) throws Exception {
-    JavaSparkContext spark = SparkSessions.local2Context();
+    JavaSparkContext spark = SparkSessions.localContext();
     List<ExampleBlock> blocks = Problems.sparseLogistic(3, rowsPerWorker, FEATURES, 10);
     TrainingData data =
         Problems.data(spark, blocks)

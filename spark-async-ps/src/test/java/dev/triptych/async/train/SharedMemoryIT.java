@@ -90,7 +90,7 @@ class SharedMemoryIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void hogwildOnSingleSparseRowsReachesTheOptimum() {
     // The same rows for all: a worker that gets no processor leaves nothing untrained.
     List<ExampleBlock> blocks =
@@ -147,7 +147,7 @@ class SharedMemoryIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void nobodyWaitsForASlowWorker() {
     Stragglers slow = Stragglers.of(20_000_000, false, Map.of(3, 20.0), 1);
     RunSettings run = Problems.settings(8, 2, 10, 0.05, new Sgd(), null, slow);
@@ -162,7 +162,7 @@ class SharedMemoryIT {
 
   /** Both begin together and lose no processor for long; a run of 80 mini-batches takes 1 ms. */
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void aTinyRunIsSharedByItsWorkers() {
     for (Transport transport : SHARED) {
       long[] fewest = new long[5];
@@ -194,7 +194,7 @@ class SharedMemoryIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void aRunThatStandsStillFails() {
     List<ExampleBlock> blocks = new ArrayList<>(Problems.logistic(3, 20));
     double[] stuck = new double[20];
@@ -253,7 +253,7 @@ class SharedMemoryIT {
     return new AsyncTrainer()
         .train(
             objective,
-            Problems.data(SparkSessions.local2Context(), blocks),
+            Problems.data(SparkSessions.localContext(), blocks),
             settings,
             ProgressListener.SILENT);
   }

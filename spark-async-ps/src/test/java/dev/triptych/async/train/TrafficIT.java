@@ -162,7 +162,7 @@ class TrafficIT {
       Objective objective, List<ExampleBlock> blocks, AsyncSettings settings) {
     return AsyncTrainer.run(
             objective,
-            Problems.data(SparkSessions.local2Context(), blocks),
+            Problems.data(SparkSessions.localContext(), blocks),
             settings,
             ProgressListener.SILENT)
         .run();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class CachingIT {
   @Test
   void aCopyWhoseFirstJobFailsDoesNotStayCached() {
-    JavaSparkContext spark = SparkSessions.local2Context();
+    JavaSparkContext spark = SparkSessions.localContext();
     JavaRDD<ExampleBlock> unreadable =
         spark
             .parallelize(List.of(1), 1)

@@ -93,7 +93,7 @@ class ClassWeightsIT {
   }
 
   private static TrainingData load(List<ExampleBlock> blocks) {
-    return DataLoader.fromBlocks(SparkSessions.local2Context(), blocks);
+    return DataLoader.fromBlocks(SparkSessions.localContext(), blocks);
   }
 
   private static double value(Objective objective, List<ExampleBlock> blocks) {

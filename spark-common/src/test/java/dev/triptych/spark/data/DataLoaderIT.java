@@ -40,6 +40,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(180)
+@Tag("rows")
 class DataLoaderIT {
   private static SparkSession spark;
 
@@ -47,7 +48,7 @@ class DataLoaderIT {
 
   @BeforeAll
   static void startSpark() {
-    spark = SparkSessions.local2();
+    spark = SparkSessions.local();
   }
 
   @Test

@@ -49,7 +49,7 @@ class FeatureCountsIT {
     long numRows = blocks.stream().mapToLong(ExampleBlock::numRows).sum();
     FeatureFrequency whole = new FeatureFrequency(numRows, counts);
 
-    TrainingData data = DataLoader.fromBlocks(SparkSessions.local2Context(), blocks);
+    TrainingData data = DataLoader.fromBlocks(SparkSessions.localContext(), blocks);
     List<CompactBlock> compact = data.compact().collect();
 
     assertThat(compact).hasSize(blocks.size());
@@ -67,7 +67,7 @@ class FeatureCountsIT {
     double[] weights = new SplittableRandom(SEED).doubles(FEATURES, -1, 1).toArray();
 
     List<CompactBlock> compact =
-        DataLoader.fromBlocks(SparkSessions.local2Context(), blocks).compact().collect();
+        DataLoader.fromBlocks(SparkSessions.localContext(), blocks).compact().collect();
 
     for (int worker = 0; worker < blocks.size(); worker++) {
       ExampleBlock block = blocks.get(worker);

@@ -6,6 +6,7 @@ import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.plan.DataSummary.Statistics;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.util.Arrays;
 import java.util.SplittableRandom;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("drill")
+@Tag("slow")
 class FeatureSumsIT {
   private static final int FEATURES = 1_500_001;
   private static final int ROWS = 4;
@@ -39,9 +40,10 @@ class FeatureSumsIT {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 5})
+  @Sampled(3)
   void mergingByRangeGivesTheSameBitsAsMergingWholeStatistics(int numWorkers) {
     JavaSparkContext spark =
-        JavaSparkContext.fromSparkContext(SparkSessions.local2().sparkContext());
+        JavaSparkContext.fromSparkContext(SparkSessions.local().sparkContext());
     WorkerBlocks data =
         WorkerBlocks.of(
             spark

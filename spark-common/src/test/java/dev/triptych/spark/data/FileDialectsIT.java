@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The same three rows, saved in many ways. */
 @Timeout(120)
 @Tag("slow")
+@Tag("rows")
 class FileDialectsIT {
   private static final String CLEAN = "label,a,b\n0,0.5,1200\n1,-1.5,3\n1,2.25,4\n";
   private static final List<String> ROWS = List.of("-1 [0.5, 1200]", "1 [-1.5, 3]", "1 [2.25, 4]");
@@ -89,7 +90,7 @@ class FileDialectsIT {
   @Test
   void readsArraysAndLeavesOutTheIndexAndPartitionDatesOfParquet() {
     Path folder = files.folder().resolve("by-day");
-    SparkSessions.local2()
+    SparkSessions.local()
         .sql(
             "SELECT *, DATE'2024-01-01' day FROM VALUES (false, array(0.5F, 1200F), 0), (true, array(-1.5F, 3F), 1), (true, array(2.25F, 4F), 2) t(label, embedding, __index_level_0__)")
         .write()

@@ -12,13 +12,14 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 @Tag("slow")
+@Tag("rows")
 class HeldOutRatingsIT {
   /** Their job is the first to read the blocks, and so decides which executor caches each. */
   @Test
   void aWorkersBlocksAreReadByOneTask() {
     try (RatingTable table =
             RatingTable.read(
-                SparkSessions.local2()
+                SparkSessions.local()
                     .range(1_100_000)
                     .selectExpr("id % 1000 AS user", "id div 1000 AS item", "1 AS rating"));
         RatingMatrix matrix = new RatingMatrix(table, 2, 1)) {

@@ -51,7 +51,7 @@ class InMemoryShuffleIT {
   void itMakesTheBlocksOfAShuffleThroughFiles(boolean dense) {
     JavaRDD<InputBlock> input =
         Input.of(
-                SparkSessions.local2Context()
+                SparkSessions.localContext()
                     .parallelize(IntStream.range(0, 12).boxed().toList(), 5)
                     .map(InMemoryShuffleIT::block))
             .blocks();

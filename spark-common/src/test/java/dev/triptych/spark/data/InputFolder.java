@@ -38,7 +38,7 @@ record InputFolder(Path folder) {
   static InputLoader loader(
       LabelKind kind, ReadOptions reading, ColumnOptions columns, Holdout holdout) {
     return new InputLoader(
-        SparkSessions.local2(),
+        SparkSessions.local(),
         LoadOptions.of(1, 7, kind),
         reading,
         columns,
@@ -82,7 +82,7 @@ record InputFolder(Path folder) {
   static Ratings ratings(Path file, int numWorkers) {
     return Objects.requireNonNull(
         InputLoader.withDefaults(
-                SparkSessions.local2(),
+                SparkSessions.local(),
                 LoadOptions.of(numWorkers, 7, LabelKind.REAL),
                 loader -> loader.loadRatings(DataSource.of(file.toString()), 0))
             .ratings());

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tags, nested fields, rare integer codes and the columns of a log. */
 @Tag("slow")
+@Tag("rows")
 class ListsAndFieldsIT {
   @TempDir Path folder;
 

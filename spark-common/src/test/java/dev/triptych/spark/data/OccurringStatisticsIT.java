@@ -43,7 +43,7 @@ class OccurringStatisticsIT {
     List<ExampleBlock> blocks =
         IntStream.range(0, 4).mapToObj(OccurringStatisticsIT::block).toList();
     JavaSparkContext spark =
-        JavaSparkContext.fromSparkContext(SparkSessions.local2().sparkContext());
+        JavaSparkContext.fromSparkContext(SparkSessions.local().sparkContext());
     FeatureStatistics expected = new FeatureStatistics(FEATURES);
     blocks.forEach(expected::add);
     assertThat(

@@ -8,10 +8,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.apache.spark.MapOutputTrackerMaster;
 import org.apache.spark.SparkEnv;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import scala.jdk.javaapi.CollectionConverters;
 
+@Tag("rows")
 class RatingsLoaderIT {
   @Test
   void blocksThatWereLostWithTheirExecutorAreMadeAgain(@TempDir Path folder) throws Exception {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Real files, where a mirror of them is configured. */
-@Tag("drill")
+@Tag("slow")
 @Timeout(120)
 class RealDataIT {
 
@@ -23,7 +23,7 @@ class RealDataIT {
   @BeforeAll
   static void startSpark() {
 
-    spark = SparkSessions.local2();
+    spark = SparkSessions.local();
   }
 
   @Test

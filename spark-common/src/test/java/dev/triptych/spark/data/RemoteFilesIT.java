@@ -7,6 +7,7 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.spark.read.DataFiles;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -142,11 +143,11 @@ class RemoteFilesIT {
     assertThat(BYTES_ON_DRIVER).hasValue(0);
   }
 
-  @Tag("drill")
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {"rows.gz | 1 1:1", "rows.csv.gz | 1,1", "rows.json.gz | {\"label\":1,\"x\":1}"})
+  @Sampled(2)
   void anOverlongLineInACompressedFileIsRejected(String name, String line) throws IOException {
     int numLines = 2 * MIB / 1000;
     Path file =
@@ -158,7 +159,6 @@ class RemoteFilesIT {
   }
 
   @Test
-  @Tag("drill")
   @Tag("extended")
   void anOverlongLineInABzip2FileIsRejected() throws IOException {
     anOverlongLineInACompressedFileIsRejected("rows.bz2", "1 1:1");
@@ -168,7 +168,7 @@ class RemoteFilesIT {
   @ValueSource(strings = {"rows.csv.gz", "rows.csv.bz2"})
   void compressedFilesAreReadCompletelyInAnySplits(String name) throws IOException {
     Path file = write(name, "1,5\n0,7\n".repeat(50), 10, "");
-    SparkSession spark = SparkSessions.local2().newSession();
+    SparkSession spark = SparkSessions.local().newSession();
     spark.conf().set("spark.sql.files.maxPartitionBytes", 150);
 
     assertThat(
@@ -184,7 +184,7 @@ class RemoteFilesIT {
     for (int f = 0; f < 30; f++) {
       write(f + ".csv", "label,x\n" + "1,2\n".repeat(5000), 1, "");
     }
-    SparkSession unused = SparkSessions.local2();
+    SparkSession unused = SparkSessions.local();
     PrivilegedAction<List<String>> read = () -> open().table(List.of(), new InputNotes()).names();
 
     List<String> names =
@@ -196,7 +196,7 @@ class RemoteFilesIT {
   }
 
   private DataFiles open() {
-    SparkSession spark = SparkSessions.local2().newSession();
+    SparkSession spark = SparkSessions.local().newSession();
     spark.conf().set("fs.metered.impl", Metered.class.getName());
     return DataFiles.open(spark, List.of("metered:" + folder), ReadOptions.DETECT);
   }

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
+@Tag("rows")
 class RereadInputIT {
   @TempDir Path folder;
 
@@ -52,7 +53,7 @@ class RereadInputIT {
   @ParameterizedTest
   @ValueSource(strings = {"1 1:5\n2 1:7\n3 1:4\n", "label,x\n1,5.5\n2,7\n3,4\n"})
   void transientReadErrorsAreRetried(String text) throws IOException {
-    SparkSession spark = SparkSessions.local2();
+    SparkSession spark = SparkSessions.local();
     spark
         .sparkContext()
         .hadoopConfiguration()
@@ -71,7 +72,7 @@ class RereadInputIT {
     Path file = Files.writeString(folder.resolve("rows"), "1 1:5\n2 1:7\n3 1:4\n");
     TrainingData data =
         DataLoader.load(
-            SparkSessions.local2(),
+            SparkSessions.local(),
             DataSource.of(file.toString()),
             LoadOptions.of(2, 1, LabelKind.REAL));
     Files.writeString(file, changed);

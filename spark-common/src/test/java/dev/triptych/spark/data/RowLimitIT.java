@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
 @Tag("slow")
+@Tag("rows")
 class RowLimitIT {
   private static final int ROWS = 20_000;
   private static final Duration AMPLE = Duration.ofMinutes(10);
@@ -49,7 +50,7 @@ class RowLimitIT {
   private List<Double> load(Path file, double maxValues, Duration maxScan) {
     InputLoader loader =
         new InputLoader(
-            SparkSessions.local2(),
+            SparkSessions.local(),
             LoadOptions.of(1, 7, LabelKind.REAL),
             ReadOptions.DETECT,
             ColumnOptions.ofLabel(null),

@@ -28,7 +28,7 @@ class SerializersIT {
   @Tag("slow")
   void blocksOfEveryLayoutSurviveStorageShuffleAndLoading() throws Exception {
     String kryo = "org.apache.spark.serializer.KryoSerializer";
-    try (SparkSession spark = SparkSessions.local2(Map.of("spark.serializer", kryo))) {
+    try (SparkSession spark = SparkSessions.local(Map.of("spark.serializer", kryo))) {
       assertThat(spark.sparkContext().env().serializer().getClass().getName()).isEqualTo(kryo);
       JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
       List<ExampleBlock> blocks =

@@ -48,7 +48,7 @@ class StreamedDataIT {
   @ValueSource(strings = {"iid", "by-label"})
   @Tag("slow")
   void workersWithSeveralBlocksKeepTheReleasedRowOrder(String distribution) {
-    JavaSparkContext spark = SparkSessions.local2Context();
+    JavaSparkContext spark = SparkSessions.localContext();
     JavaRDD<ExampleBlock> input =
         spark
             .parallelize(IntStream.rangeClosed(0, ROWS / 20_000).boxed().toList(), 3)

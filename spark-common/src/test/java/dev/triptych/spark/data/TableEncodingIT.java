@@ -42,6 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
 @Tag("slow")
+@Tag("rows")
 class TableEncodingIT {
   private static final AtomicInteger NUM_READS = new AtomicInteger();
 
@@ -150,7 +151,7 @@ class TableEncodingIT {
   /** Like a database table, the view can differ on every read, whatever Spark's plan is. */
   @Test
   void theHoldoutOfAChangingTableHasNoTrainingRows() {
-    SparkSession spark = SparkSessions.local2();
+    SparkSession spark = SparkSessions.local();
     spark
         .range(0, 1, 1, 1)
         .flatMap(
@@ -174,7 +175,7 @@ class TableEncodingIT {
   @Test
   void theHoldoutOfATableIsSparksRandomSplit() {
     Dataset<Row> table =
-        SparkSessions.local2()
+        SparkSessions.local()
             .range(0, 90, 1, 3)
             .selectExpr("id % 2 * 2 - 1 AS label", "id + 0.5 AS x");
     table.createOrReplaceTempView("stable");
@@ -190,7 +191,7 @@ class TableEncodingIT {
 
   @Test
   void aHoldoutFailsIfItsFileIsRewritten() throws IOException {
-    SparkSession spark = SparkSessions.local2();
+    SparkSession spark = SparkSessions.local();
     Path csv = files.write("f.csv", "label,x", 50, i -> "1," + (10 + i));
     Path libsvm = files.write("f.libsvm", "", 50, i -> "1 1:" + (10 + i));
     Holdout holdout = new Holdout(0.2, 3);
@@ -229,11 +230,11 @@ class TableEncodingIT {
   }
 
   private static List<String> inSmallSplits(Supplier<List<String>> load) {
-    SparkSessions.local2().conf().set("spark.sql.files.maxPartitionBytes", 100);
+    SparkSessions.local().conf().set("spark.sql.files.maxPartitionBytes", 100);
     try {
       return load.get();
     } finally {
-      SparkSessions.local2().conf().unset("spark.sql.files.maxPartitionBytes");
+      SparkSessions.local().conf().unset("spark.sql.files.maxPartitionBytes");
     }
   }
 }

@@ -27,13 +27,14 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Timeout(120)
 @Tag("slow")
+@Tag("rows")
 class TableFoldersIT {
   @TempDir static Path parquet;
   @TempDir Path folder;
 
   @BeforeAll
   static void writeParquet() {
-    SparkSessions.local2()
+    SparkSessions.local()
         .sql("SELECT id % 2 AS label, id + 0.5D AS x FROM range(0, 2, 1, 1)")
         .write()
         .mode("overwrite")

@@ -26,7 +26,7 @@ class BestConstantIT {
 
   private static double lossSum(Model model, double... labels) {
     JavaRDD<ExampleBlock> rows =
-        SparkSessions.local2Context()
+        SparkSessions.localContext()
             .parallelize(
                 List.of(ExampleBlock.dense(1, labels, new double[3]).withWeights(WEIGHTS)), 1);
     return Objects.requireNonNull(BestConstant.of(model, rows)).lossSum(rows);

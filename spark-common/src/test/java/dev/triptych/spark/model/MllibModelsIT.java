@@ -76,7 +76,7 @@ class MllibModelsIT {
 
   @Test
   void ratingsArePredictedByAlsToSinglePrecision() throws Exception {
-    SparkSession spark = SparkSessions.local2();
+    SparkSession spark = SparkSessions.local();
     int[] users = {3, 17, 40};
     int[] items = {1, 2, 900, 7000};
     for (boolean biases : new boolean[] {true, false}) {
@@ -100,7 +100,7 @@ class MllibModelsIT {
   }
 
   private String save(org.apache.spark.ml.Model<?> model, String name) throws Exception {
-    SparkSessions.local2();
+    SparkSessions.local();
     String path = folder.resolve(name).toUri().toString();
     ((MLWritable) model).write().save(path);
     return path;

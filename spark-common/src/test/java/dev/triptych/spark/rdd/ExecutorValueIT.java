@@ -20,7 +20,7 @@ class ExecutorValueIT {
 
   @Test
   void aPriorStaysOutOfTheClosureAndTasksShareOneCopy() {
-    JavaSparkContext spark = SparkSessions.local2Context();
+    JavaSparkContext spark = SparkSessions.localContext();
     double[] ones = new double[LENGTH];
     Arrays.fill(ones, 1);
     Prior prior = new Prior(new double[LENGTH], new double[LENGTH], ones, null);

@@ -14,7 +14,7 @@ class TreeReductionIT {
   @CsvSource({"2, (((ab)c)((de)f))", "3, (((ab)(cd))(ef))"})
   void largeValuesAreMergedInOrderOnExecutorsAtTheGivenDepth(int depth, String expected) {
     JavaRDD<String> letters =
-        SparkSessions.local2Context().parallelize(List.of("a", "b", "c", "d", "e", "f"), 6);
+        SparkSessions.localContext().parallelize(List.of("a", "b", "c", "d", "e", "f"), 6);
     assertThat(
             TreeReduction.reduce(
                 letters,

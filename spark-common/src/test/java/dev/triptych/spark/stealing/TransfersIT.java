@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Tag("drill")
 @Timeout(300)
+@Tag("cluster")
 class TransfersIT {
   private static final Duration WAIT = Duration.ofSeconds(90);
 

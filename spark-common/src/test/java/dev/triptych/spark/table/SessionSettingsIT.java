@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Encoding and serving give the same results under any settings of the session and the JVM. */
-@Tag("drill")
+@Tag("slow")
 @Timeout(120)
 class SessionSettingsIT {
   private static final String UNKNOWN = "BİLİNMİYOR";
@@ -87,7 +87,7 @@ class SessionSettingsIT {
   @BeforeAll
   static void startWithKryo() {
     SparkSession.setActiveSession(
-        SparkSessions.local2(
+        SparkSessions.local(
             Map.of("spark.serializer", "org.apache.spark.serializer.KryoSerializer")));
   }
 

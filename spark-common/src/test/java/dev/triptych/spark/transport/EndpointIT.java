@@ -140,8 +140,8 @@ class EndpointIT {
         .hasMessageStartingWith("lost the connection to " + server.address());
   }
 
-  @Tag("drill")
   @Test
+  @Tag("cluster")
   void aPeerProcessThatIsKilledFailsTheOutstandingCallsByName() {
     try (JavaProcess process = JavaProcess.of("silent", SilentServer.class.getName()).start()) {
       Matcher line = process.awaitOutput(Pattern.compile("listening on (\\d+)"), LONG);

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tasks in two executor processes find each other through the driver and then talk directly. */
-@Tag("drill")
 @Timeout(180)
+@Tag("cluster")
 class LocalClusterIT {
   private static final Duration LONG = Duration.ofSeconds(60);
   private static final Map<String, String> SECURE =

@@ -18,7 +18,7 @@ import scala.Option;
 class RefusedBlocksIT {
   @Test
   void rowsThatADecommissioningExecutorCannotCacheAreStillRead() {
-    JavaSparkContext spark = SparkSessions.local2Context();
+    JavaSparkContext spark = SparkSessions.localContext();
     JavaRDD<Integer> cached = spark.parallelize(List.of(1, 2, 3), 2).cache();
     BlockManager blocks = SparkEnv.get().blockManager();
     blocks.decommissioner_$eq(

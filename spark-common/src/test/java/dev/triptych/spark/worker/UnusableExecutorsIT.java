@@ -27,9 +27,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Executors that are registered but take none of our tasks. Each executor has one slot. */
-@Tag("drill")
 @Tag("extended")
 @Timeout(180)
+@Tag("cluster")
 class UnusableExecutorsIT {
   private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 

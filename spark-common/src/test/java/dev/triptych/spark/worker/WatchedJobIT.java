@@ -87,7 +87,7 @@ class WatchedJobIT {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void aLongTaskThatKeepsReadingIsNoTimeout() throws Exception {
     try (SparkSession session =
         SparkSessions.local2(Map.of("spark.executor.heartbeatInterval", "500ms"))) {

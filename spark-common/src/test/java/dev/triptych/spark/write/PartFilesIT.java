@@ -30,7 +30,7 @@ class PartFilesIT {
 
   @TempDir Path dir;
 
-  private final JavaSparkContext spark = SparkSessions.local2Context();
+  private final JavaSparkContext spark = SparkSessions.localContext();
 
   private static final class Numbers implements PartFiles.RowWriter {
     private static final long serialVersionUID = 1L;

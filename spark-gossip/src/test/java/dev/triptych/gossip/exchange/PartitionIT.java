@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Two tasks on different sides of a broken network, both of which reach the driver. */
-@Tag("drill")
+@Tag("slow")
 @Timeout(60)
 class PartitionIT {
   private static final long SECOND = 1_000_000_000;
@@ -36,7 +36,7 @@ class PartitionIT {
 
   @Test
   void theRunStopsAndSaysWhoCannotReachWhom() throws Exception {
-    SparkSessions.local2Context();
+    SparkSessions.localContext();
     Topology pair = Topologies.byName("complete", 2);
     MixingSequence mixing = MixingSequence.constant(MixingRules.defaultFor(pair).weights(pair));
     EpochSettings settings =

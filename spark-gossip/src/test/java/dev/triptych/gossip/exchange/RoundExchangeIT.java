@@ -115,6 +115,7 @@ class RoundExchangeIT {
   }
 
   @Test
+  @Tag("slow")
   void aFastSenderWaitsForASlowOneItDoesNotHear() throws Exception {
     Topology path = Topology.of("there and not back", new int[][] {{1}, {}});
     for (int length : new int[] {1, 50_000}) {

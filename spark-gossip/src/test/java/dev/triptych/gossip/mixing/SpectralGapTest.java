@@ -12,7 +12,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Holds the computed gaps to the closed forms of the literature. */
-@Tag("secondary")
 class SpectralGapTest {
 
   private static double gap(String name, int nodes) {
@@ -118,7 +117,7 @@ class SpectralGapTest {
   }
 
   @Test
-  @Tag("drill")
+  @Tag("extended")
   void gapOfAHundredThousandNodesEqualsTheClosedFormEvenWhereItIsTiny() {
     int n = 100_000;
     double ring = 4.0 / 3 * Math.pow(Math.sin(Math.PI / n), 2);

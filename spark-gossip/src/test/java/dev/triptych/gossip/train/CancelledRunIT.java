@@ -27,17 +27,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The driver stops waiting for a run whose tasks have not been killed yet. */
-@Tag("drill")
+@Tag("slow")
 @Timeout(120)
 class CancelledRunIT {
   private static final int MAX_JOBS = 5;
 
   @Test
   void cancellingAsAnyJobStartsLeavesItsBroadcastsUsable() throws Exception {
-    SparkContext spark = SparkSessions.local2Context().sc();
+    SparkContext spark = SparkSessions.localContext().sc();
     TrainingData data =
-        DataLoader.fromBlocks(
-            SparkSessions.local2Context(), GeneratedData.logistic(4, 60, 5, SEED));
+        DataLoader.fromBlocks(SparkSessions.localContext(), GeneratedData.logistic(4, 60, 5, SEED));
     GossipSettings settings = on(settings(4, 1_000_000, 5, 0.2, new Sgd(), -1.0), "ring", "dpsgd");
     try (ProblemLog log = new ProblemLog()) {
       for (int numJobs = 1; numJobs <= MAX_JOBS; numJobs++) {

@@ -37,7 +37,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(180)
-@Tag("secondary")
 class DecommissionedExecutorIT {
   private static final Duration MAX_WAIT = Duration.ofSeconds(60);
   private static final int NODES = 4;
@@ -45,11 +44,11 @@ class DecommissionedExecutorIT {
   private static final int WIDE = 140_000;
 
   @Test
-  @Tag("drill")
+  @Tag("cluster")
   void anExecutorThatRefusesBlocksLosesNothing(@TempDir Path folder) throws Exception {
     GossipSettings settings = GossipProblems.on(rounds(4), "ring", "gradient-tracking");
     TrainingRun undisturbed =
-        train(SparkSessions.local2Context(), GossipProblems.logistic(WIDE), WIDE, settings);
+        train(SparkSessions.localContext(), GossipProblems.logistic(WIDE), WIDE, settings);
     Map<String, String> conf = new HashMap<>(Decommissions.CONF);
     conf.put("spark.serializer", "org.apache.spark.serializer.KryoSerializer");
     conf.put("spark.io.encryption.enabled", "true");
@@ -71,9 +70,9 @@ class DecommissionedExecutorIT {
 
   /** Every job finds its executor decommissioning, so the run moves again and again. */
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void segmentsThatEndEarlyChangeNothing() throws Exception {
-    try (SparkSession session = SparkSessions.local2(Decommissions.CONF)) {
+    try (SparkSession session = SparkSessions.local(Decommissions.CONF)) {
       JavaSparkContext spark = new JavaSparkContext(session.sparkContext());
       Objective objective = GossipProblems.logistic(NARROW);
       GossipSettings inRounds = GossipProblems.on(rounds(3), "ring", "gradient-tracking");
@@ -103,7 +102,7 @@ class DecommissionedExecutorIT {
   @Tag("slow")
   void aTaskLostAfterItsLastRoundIsRecorded() {
     JavaRDD<ExampleBlock> blocks =
-        SparkSessions.local2Context()
+        SparkSessions.localContext()
             .parallelize(GeneratedData.logistic(2, 4, NARROW, GossipProblems.SEED), 2)
             .map(DecommissionedExecutorIT::failSecondTaskAtItsEnd);
     RunSettings run = GossipProblems.settings(2, 3, 0, 0.1, new Sgd(), null);

@@ -46,7 +46,6 @@ class GossipCheckpointIT {
   }
 
   @Test
-  @Tag("drill")
   void runsOfAllAlgorithmsGoOnFromTheirCheckpoints(@TempDir Path folder) {
     assertGoesOn(folder, roundAlgorithms());
   }
@@ -124,7 +123,7 @@ class GossipCheckpointIT {
   private static TrainingRun train(Objective objective, GossipSettings settings) {
     TrainingData data =
         DataLoader.fromBlocks(
-            SparkSessions.local2Context(), GeneratedData.logistic(4, 60, FEATURES, SEED));
+            SparkSessions.localContext(), GeneratedData.logistic(4, 60, FEATURES, SEED));
     try {
       return new GossipTrainer().train(objective, data, settings, ProgressListener.SILENT);
     } finally {

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Default gossip with four nodes and 2^20 features, in a JVM with a small heap. */
-@Tag("drill")
+@Tag("cluster")
+@Tag("extended")
 class GossipHeapIT {
   @Test
   void trainsSavesAndResumesIn800Megabytes(@TempDir Path folder) throws InterruptedException {
@@ -28,7 +29,7 @@ class GossipHeapIT {
 
   public static void main(String[] args) {
     WideProblem problem = new WideProblem(4, 1 << 20, 12);
-    try (JavaSparkContext spark = SparkSessions.local2Context()) {
+    try (JavaSparkContext spark = SparkSessions.localContext()) {
       int whole = Arrays.hashCode(problem.train(spark, problem.inOneSegment()).weights());
       problem.train(spark, problem.savingHalfway(args[0]));
       assertThat(Arrays.hashCode(problem.train(spark, problem.resuming(args[0])).weights()))

@@ -23,44 +23,23 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.testing.GeneratedData;
-import dev.triptych.testing.SparkSessions;
+import dev.triptych.testing.SharedCluster;
 import java.util.List;
-import java.util.Map;
-import java.util.UUID;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.SparkSession;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
  * Gossip between two executor processes over sockets, with Spark's authentication, encryption and
- * Kryo switched on. One slot each, so that the nodes' two tasks run in different processes.
+ * Kryo switched on.
  */
-@Tag("drill")
 @Timeout(180)
-@Tag("secondary")
+@Tag("cluster")
 class GossipLocalClusterIT {
   private static final int FEATURES = 6;
-  private static SparkSession session;
-
-  @BeforeAll
-  static void startCluster() {
-    session =
-        SparkSessions.localCluster(
-            Map.of(
-                "spark.authenticate", "true",
-                "spark.authenticate.secret", UUID.randomUUID().toString(),
-                "spark.network.crypto.enabled", "true",
-                "spark.serializer", "org.apache.spark.serializer.KryoSerializer"));
-  }
-
-  @AfterAll
-  static void stopCluster() {
-    session.stop();
-  }
+  private final SparkSession session = SharedCluster.session(SharedCluster.SECURE);
 
   @Test
   void everyNodeSendsItsDegreeTimesTheModelInEveryRound() {
@@ -75,7 +54,7 @@ class GossipLocalClusterIT {
     TrainingRun trained =
         train(squaredInOneDimension(), oneTargetEach(8), on(run, "exponential", "dpsgd"));
 
-    assertThat(trained.settings()).containsEntry("tasks", "2");
+    assertThat(trained.settings()).containsEntry("tasks", "4");
     assertThat(trained.weights()[0]).isCloseTo(3.5, within(1e-6));
     assertThat(trained.consensusDistance()).isCloseTo(Math.sqrt(.05626911), within(1e-6));
     assertThat(trained.bytesSent()).isEqualTo(300 * 8 * 3 * 8);
@@ -132,7 +111,7 @@ class GossipLocalClusterIT {
     assertThat(trained.updates()).isEqualTo(10);
   }
 
-  private static TrainingRun train(
+  private TrainingRun train(
       Objective objective, List<ExampleBlock> blocks, GossipSettings settings) {
     JavaSparkContext spark = JavaSparkContext.fromSparkContext(session.sparkContext());
     TrainingData data = DataLoader.fromBlocks(spark, blocks);

@@ -80,6 +80,7 @@ class GossipTrainerIT {
   }
 
   @Test
+  @Tag("slow")
   void everyNodeSendsItsDegreeTimesTheModelInEveryRound() {
     List<ExampleBlock> blocks = GeneratedData.logistic(8, 20, 9, SEED);
     GossipProblems.payloadIsDegreeTimesModel(
@@ -98,15 +99,15 @@ class GossipTrainerIT {
             resultBytes.addAndGet(task.taskMetrics().resultSize());
           }
         };
-    SparkContext spark = SparkSessions.local2Context().sc();
+    SparkContext spark = SparkSessions.localContext().sc();
     spark.addSparkListener(listener);
     try {
       RunSettings run = settings(16, 1, 0, 0.1, new Sgd(), null);
       TrainingRun trained = train(logistic(numFeatures), blocks, on(run, "ring", "dpsgd"));
       spark.listenerBus().waitUntilEmpty();
 
-      // Two tasks, a sum of two vectors for each point.
-      long vectors = 2L * 2 * trained.trace().size();
+      // Four tasks, a sum of two vectors for each point.
+      long vectors = 4L * 2 * trained.trace().size();
       assertThat(resultBytes.get()).isLessThan((vectors + 1) * numFeatures * Double.BYTES);
     } finally {
       spark.removeSparkListener(listener);
@@ -188,7 +189,7 @@ class GossipTrainerIT {
     assertThat(end.objective()).isLessThan(0.6);
     assertThat(trained.trainSeconds()).isGreaterThanOrEqualTo(end.seconds());
     assertThat(trained.workers()).hasSize(workers).allMatch(worker -> worker.batches() == 30);
-    assertThat(trained.settings()).containsEntry("topology", "ring").containsEntry("tasks", "2");
+    assertThat(trained.settings()).containsEntry("topology", "ring").containsEntry("tasks", "4");
   }
 
   @Test
@@ -287,7 +288,7 @@ class GossipTrainerIT {
 
   private static TrainingRun train(
       Objective objective, List<ExampleBlock> blocks, GossipSettings settings) {
-    TrainingData data = DataLoader.fromBlocks(SparkSessions.local2Context(), blocks);
+    TrainingData data = DataLoader.fromBlocks(SparkSessions.localContext(), blocks);
     try {
       return new GossipTrainer().train(objective, data, settings, ProgressListener.SILENT);
     } finally {

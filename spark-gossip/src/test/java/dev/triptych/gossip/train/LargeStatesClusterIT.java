@@ -4,55 +4,36 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.testing.ExecutorProcesses;
+import dev.triptych.testing.SharedCluster;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
-import java.util.Map;
 import org.apache.spark.api.java.JavaSparkContext;
-import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Stored states and sums across executor processes, with Kryo and disk encryption. */
-@Tag("drill")
 @Timeout(240)
-@Tag("secondary")
+@Tag("cluster")
 class LargeStatesClusterIT {
   @Test
   void runResumesExactlyAndSurvivesAnExecutorLostBetweenSegments(@TempDir Path folder) {
-    WideProblem problem = new WideProblem(4, 300_000, 4);
-    TrainingRun local = problem.train(SparkSessions.local2Context(), problem.inOneSegment());
-    SparkSession session =
-        SparkSessions.localCluster(
-            Map.of(
-                "spark.serializer",
-                "org.apache.spark.serializer.KryoSerializer",
-                "spark.io.encryption.enabled",
-                "true",
-                "spark.cores.max",
-                "2",
-                "spark.scheduler.minRegisteredResourcesRatio",
-                "1"));
-    try {
-      JavaSparkContext spark = new JavaSparkContext(session.sparkContext());
-      GossipSettings saving = problem.savingHalfway(folder.toString());
-      assertThat(problem.train(spark, saving).weights()).isEqualTo(local.weights());
-      assertThat(problem.train(spark, problem.resuming(folder.toString())).weights())
-          .isEqualTo(local.weights());
+    WideProblem problem = new WideProblem(4, 140_000, 4);
+    TrainingRun local = problem.train(SparkSessions.localContext(), problem.inOneSegment());
+    JavaSparkContext spark = SharedCluster.context(SharedCluster.SECURE);
+    GossipSettings saving = problem.savingHalfway(folder.toString());
+    assertThat(problem.train(spark, saving).weights()).isEqualTo(local.weights());
+    assertThat(problem.train(spark, problem.resuming(folder.toString())).weights())
+        .isEqualTo(local.weights());
 
-      spark.hadoopConfiguration().set("fs.observed.impl", ObservedFileSystem.class.getName());
-      String hidden = "observed://" + folder.resolve("driver-only");
-      problem.train(spark, problem.savingHalfway(hidden));
-      assertThat(problem.train(spark, problem.resuming(hidden)).weights())
-          .isEqualTo(local.weights());
+    spark.hadoopConfiguration().set("fs.observed.impl", ObservedFileSystem.class.getName());
+    String hidden = "observed://" + folder.resolve("driver-only");
+    problem.train(spark, problem.savingHalfway(hidden));
+    assertThat(problem.train(spark, problem.resuming(hidden)).weights()).isEqualTo(local.weights());
 
-      TrainingRun disturbed = problem.train(spark, saving, ExecutorProcesses::killFirst);
-      assertThat(disturbed.settings().get("membership"))
-          .contains("lost their state after update 2");
-      assertThat(disturbed.finalObjective() / local.finalObjective()).isBetween(0.95, 1.05);
-    } finally {
-      session.stop();
-    }
+    TrainingRun disturbed = problem.train(spark, saving, ExecutorProcesses::killFirst);
+    assertThat(disturbed.settings().get("membership")).contains("lost their state after update 2");
+    assertThat(disturbed.finalObjective() / local.finalObjective()).isBetween(0.95, 1.05);
   }
 }

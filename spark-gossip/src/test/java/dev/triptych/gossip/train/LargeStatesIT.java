@@ -33,7 +33,7 @@ import scala.jdk.javaapi.CollectionConverters;
 class LargeStatesIT {
   private static final WideProblem PROBLEM = WideProblem.FOUR_NODES;
 
-  private final JavaSparkContext spark = SparkSessions.local2Context();
+  private final JavaSparkContext spark = SparkSessions.localContext();
   private final int firstRdd = spark.sc().newRddId();
 
   @Test

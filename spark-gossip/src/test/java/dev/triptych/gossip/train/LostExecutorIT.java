@@ -20,21 +20,19 @@ import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.testing.ExecutorProcesses;
 import dev.triptych.testing.GeneratedData;
-import dev.triptych.testing.SparkSessions;
+import dev.triptych.testing.SharedCluster;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.spark.api.java.JavaSparkContext;
-import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code kill -9} of one of two executors, in the middle of training. */
-@Tag("drill")
 @Timeout(200)
+@Tag("cluster")
 class LostExecutorIT {
   private static final int FEATURES = 5;
 
@@ -52,27 +50,21 @@ class LostExecutorIT {
             loss.killed();
           }
         };
-    SparkSession session =
-        SparkSessions.localCluster(Map.of("spark.master", "local-cluster[2,2,1024]"));
-    try {
-      JavaSparkContext spark = new JavaSparkContext(session.sparkContext());
-      TrainingRun disturbed = train(spark, slow, blocks, run, kill);
-      TrainingRun calm = train(spark, logistic(FEATURES), blocks, run, ProgressListener.SILENT);
+    JavaSparkContext spark = SharedCluster.context(SharedCluster.SECURE);
+    TrainingRun disturbed = train(spark, slow, blocks, run, kill);
+    TrainingRun calm = train(spark, logistic(FEATURES), blocks, run, ProgressListener.SILENT);
 
-      assertThat(killed.get()).as("an executor was killed").isNotNegative();
-      assertThat(disturbed.stopReason()).isEqualTo(StopReason.COMPLETED);
-      assertThat(disturbed.trace().get(0).epochs()).as("the trace begins at the start").isZero();
-      assertThat(disturbed.settings().get("membership"))
-          .startsWith("epoch 2 from round ")
-          .contains(" without nodes [", " back with the weights of node ")
-          .doesNotContain("restarted its task");
-      double start = calm.trace().get(0).objective();
-      assertThat(disturbed.finalObjective())
-          .as("seed %d: as good as if nothing had happened", SEED)
-          .isLessThan(calm.finalObjective() + (start - calm.finalObjective()) / 50);
-    } finally {
-      session.stop();
-    }
+    assertThat(killed.get()).as("an executor was killed").isNotNegative();
+    assertThat(disturbed.stopReason()).isEqualTo(StopReason.COMPLETED);
+    assertThat(disturbed.trace().get(0).epochs()).as("the trace begins at the start").isZero();
+    assertThat(disturbed.settings().get("membership"))
+        .startsWith("epoch 2 from round ")
+        .contains(" without nodes [", " back with the weights of node ")
+        .doesNotContain("restarted its task");
+    double start = calm.trace().get(0).objective();
+    assertThat(disturbed.finalObjective())
+        .as("seed %d: as good as if nothing had happened", SEED)
+        .isLessThan(calm.finalObjective() + (start - calm.finalObjective()) / 50);
   }
 
   private static TrainingRun train(

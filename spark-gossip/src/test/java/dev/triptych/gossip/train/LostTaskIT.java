@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** One of two tasks of a run dies and is started anew by Spark, in one process. */
-@Tag("drill")
+@Tag("slow")
 @Timeout(120)
 class LostTaskIT {
   private static final int FEATURES = 5;

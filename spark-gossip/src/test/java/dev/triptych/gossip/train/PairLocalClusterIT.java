@@ -20,16 +20,13 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.testing.ExecutorProcesses;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.ReferenceOptimum;
-import dev.triptych.testing.SparkSessions;
+import dev.triptych.testing.SharedCluster;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.SparkSession;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -39,38 +36,21 @@ import org.junit.jupiter.api.io.TempDir;
  * AD-PSGD between two executor processes over sockets, with Spark's authentication, encryption and
  * Kryo switched on; and when one of the two is killed.
  */
-@Tag("drill")
 @Timeout(180)
-@Tag("secondary")
+@Tag("cluster")
 class PairLocalClusterIT {
   private static final int FEATURES = 6;
   private static final List<ExampleBlock> BLOCKS = GeneratedData.logistic(8, 100, FEATURES, SEED);
   private static final ReferenceOptimum OPTIMUM =
       ReferenceOptimum.minimize(new LogisticLoss(), 1e-3, true, BLOCKS);
-  private static SparkSession session;
-
-  @BeforeAll
-  static void startCluster() {
-    session =
-        SparkSessions.localCluster(
-            Map.of(
-                "spark.authenticate", "true",
-                "spark.authenticate.secret", UUID.randomUUID().toString(),
-                "spark.network.crypto.enabled", "true",
-                "spark.serializer", "org.apache.spark.serializer.KryoSerializer"));
-  }
-
-  @AfterAll
-  static void stopCluster() {
-    session.stop();
-  }
+  private final SparkSession session = SharedCluster.session(SharedCluster.SECURE);
 
   @Test
   void nodesOfTwoProcessesReachTheOptimumTogether() {
     RunSettings run = settings(8, 60, 20, 0.2, new Sgd(), null);
     TrainingRun trained = train(logistic(FEATURES), paced(run, 20), ProgressListener.SILENT);
 
-    assertThat(trained.settings()).containsEntry("tasks", "2");
+    assertThat(trained.settings()).containsEntry("tasks", "4");
     assertThat(trained.settings()).doesNotContainKey("missed-nodes");
     assertThat(trained.updates()).isEqualTo(60 * 40);
     assertThat(trained.finalObjective() - OPTIMUM.objective()).isBetween(-1e-9, 1e-3);
@@ -109,8 +89,7 @@ class PairLocalClusterIT {
     return run.with(Stragglers.of(millis * 1_000_000, false, Map.of(), SEED));
   }
 
-  private static TrainingRun train(
-      Objective objective, RunSettings run, ProgressListener progress) {
+  private TrainingRun train(Objective objective, RunSettings run, ProgressListener progress) {
     JavaSparkContext spark = JavaSparkContext.fromSparkContext(session.sparkContext());
     TrainingData data = DataLoader.fromBlocks(spark, BLOCKS);
     try {

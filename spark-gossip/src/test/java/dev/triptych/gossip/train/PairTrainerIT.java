@@ -186,7 +186,7 @@ class PairTrainerIT {
 
   private static TrainingRun train(
       Objective objective, List<ExampleBlock> blocks, GossipSettings settings) {
-    TrainingData data = DataLoader.fromBlocks(SparkSessions.local2Context(), blocks);
+    TrainingData data = DataLoader.fromBlocks(SparkSessions.localContext(), blocks);
     try {
       return new GossipTrainer().train(objective, data, settings, ProgressListener.SILENT);
     } finally {

@@ -36,9 +36,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Every algorithm on a9a (λ = 1e-4, 8 nodes, whole gradients, constant step) against its certified
  * optimum; skipped, with the reason, where the mirror is absent.
  */
-@Tag("drill")
+@Tag("slow")
 @Timeout(120)
-@Tag("secondary")
 class RealDataIT {
   private static final int NODES = 8;
   private static final double OPTIMUM = 0.324506924713757;
@@ -109,7 +108,7 @@ class RealDataIT {
         distribution,
         how ->
             DataLoader.load(
-                SparkSessions.local2(),
+                SparkSessions.local(),
                 DataSource.of(file.toString()),
                 LoadOptions.of(NODES, 1, LabelKind.BINARY).withDistribution(how)));
   }

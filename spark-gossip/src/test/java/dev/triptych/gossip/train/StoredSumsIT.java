@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 class StoredSumsIT {
   @Test
   void treeOfTwoLevelsAddsEverySurvivingBlockOnce() {
-    JavaSparkContext spark = SparkSessions.local2Context();
+    JavaSparkContext spark = SparkSessions.localContext();
     BlockStore store = BlockStore.create(spark.sc());
     try {
       for (int node = 1; node <= 70; node++) {

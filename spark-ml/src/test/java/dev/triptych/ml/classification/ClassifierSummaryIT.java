@@ -22,8 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** As in MLlib, a classifier's metrics read the files that the table had during the fit. */
 @Tag("slow")
+@Tag("rows")
 class ClassifierSummaryIT {
-  private static final SparkSession SPARK = SparkSessions.local2();
+  private static final SparkSession SPARK = SparkSessions.local();
   private static final Dataset<Row> DATA = Frames.halves(200, 5).withColumnRenamed("label", "y");
 
   private final LogisticRegression logistic =

@@ -24,12 +24,11 @@ class LinearSvcIT {
   private static final Dataset<Row> DATA = Frames.halves(30_000, 3);
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void agreesWithMllib() {
     agree(true, true, true);
   }
 
-  @Tag("drill")
   @Tag("extended")
   @ParameterizedTest
   @MethodSource("combinations")

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.ml.Agreement;
 import dev.triptych.ml.Frames;
+import dev.triptych.testing.Sampled;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -40,7 +41,7 @@ class LogisticRegressionIT {
     assertThat(SerializationUtils.clone(model).coefficients()).isEqualTo(model.coefficients());
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "true, true, 0",
@@ -56,6 +57,7 @@ class LogisticRegressionIT {
     "false, false, 0.5",
     "false, false, 1"
   })
+  @Sampled({1, 5, 6, 8, 9, 10})
   void everyCombinationAgreesOnTwoClasses(
       boolean standardization, boolean intercept, double elasticNet) {
     agreeOnTwoClasses(standardization, intercept, elasticNet);
@@ -89,9 +91,10 @@ class LogisticRegressionIT {
   }
 
   /** Every combination of standardisation, weights and elastic net; some without intercept. */
-  @Tag("drill")
+  @Tag("slow")
   @ParameterizedTest
   @MethodSource("combinations")
+  @Sampled({2, 3, 4, 7, 11, 12, 15})
   void everyCombinationAgreesOnThreeClasses(
       boolean standardization, boolean weighted, boolean intercept, double elasticNet) {
     agreeOnThreeClasses(standardization, weighted, intercept, 0.02, elasticNet);
@@ -110,7 +113,7 @@ class LogisticRegressionIT {
 
   /** Coefficients are determined up to a constant for all classes: MLlib centres them. */
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void threeClassesAgreeWithMllibWithoutAPenalty() {
     agreeOnThreeClasses(true, true, true, 0, 0);
   }

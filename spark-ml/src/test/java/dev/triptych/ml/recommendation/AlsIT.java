@@ -28,7 +28,7 @@ class AlsIT {
   @Test
   void regParamWeighsEachRatingAsInMllib() {
     Dataset<Row> ratings =
-        SparkSessions.local2()
+        SparkSessions.local()
             .range(800)
             .selectExpr("id % 40 AS who", "id div 40 AS film", "3.5 - id % 2 AS stars")
             .where("who < 20 OR film < 10");
@@ -67,9 +67,10 @@ class AlsIT {
           film  | 3.0E9     | a whole number from -2147483648 to 2147483647
           """)
   @Tag("slow")
+  @Tag("rows")
   void aBadValueIsReportedWithItsColumn(String column, String value, String expected) {
     Dataset<Row> ratings =
-        SparkSessions.local2()
+        SparkSessions.local()
             .range(8)
             .selectExpr("id", "id % 2 AS who", "id % 3 AS film", "1.0 AS stars")
             .withColumn(
@@ -85,7 +86,7 @@ class AlsIT {
   @Tag("slow")
   void syncModeFitsBiasesWithinItsRankUnlessRegParamIsSet() {
     Dataset<Row> ratings =
-        SparkSessions.local2()
+        SparkSessions.local()
             .range(0, 3000, 1, 2)
             .selectExpr("id % 300 AS user", "pmod(hash(id), 200) AS item", "id")
             .selectExpr("*", "3 + sin(user) + cos(item) + hash(id, 1) / 2e9 AS rating");
@@ -106,14 +107,14 @@ class AlsIT {
                 new ALS("uid")
                     .setNonnegative(true)
                     .setMode("async")
-                    .fit(SparkSessions.local2().range(1).toDF()))
+                    .fit(SparkSessions.local().range(1).toDF()))
         .hasMessage("uid: nonnegative factors need mode sync, not async");
   }
 
   @Test
-  @Tag("drill")
+  @Tag("slow")
   void biasesPredictRatingsOfMovieLensBetterThanMllibsModel(@TempDir Path folder) {
-    SparkSession spark = SparkSessions.local2();
+    SparkSession spark = SparkSessions.local();
     spark.sparkContext().setCheckpointDir(folder.toString()); // Else MLlib's stack overflows.
     Dataset<Row>[] ratings =
         spark

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AlsSolversIT {
   /** Ratings of rank 2 with noise of deviation 0.29. Users have negative and very large IDs. */
   private static Dataset<Row> ratings(long from, long to) {
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .range(from, to, 1, 2)
         .selectExpr("id", "hash(pmod(hash(id, 1), 200)) AS user", "pmod(hash(id, 2), 100) AS item")
         .selectExpr("*", "float(3 + sin(user) * cos(item) + hash(id, 3) / 4.295e9) AS rating");
@@ -74,7 +74,7 @@ class AlsSolversIT {
   @ValueSource(strings = {"sync", "async", "gossip"})
   void implicitFeedbackPrefersTheItemsOfSimilarUsers(String mode) {
     Dataset<Row> pairs =
-        SparkSessions.local2()
+        SparkSessions.local()
             .range(0, 100 * 20, 1, 2)
             .selectExpr(
                 "id % 100 AS user",
@@ -189,7 +189,7 @@ class AlsSolversIT {
   void nearlyConstantRatingsOfFewUsersArePredicted(
       String mode, int numUsers, int numItems, double spread) {
     Dataset<Row> rows =
-        SparkSessions.local2()
+        SparkSessions.local()
             .range(0, 270, 1, 2)
             .selectExpr(
                 "id %% %d AS user".formatted(numUsers),
@@ -241,11 +241,11 @@ class AlsSolversIT {
   @Test
   void aLargeCatalogIsTrainedWithSparseMessages() {
     Dataset<Row> rows =
-        SparkSessions.local2()
+        SparkSessions.local()
             .range(0, 8000, 1, 2)
             .selectExpr("id % 400 AS user", "pmod(hash(id), 1500) AS item")
             .selectExpr("*", "user % 2 + item % 3 AS rating");
-    ALS als = new ALS().setMode("async").setRank(2).setRegParam(0.01).setEpochs(8);
+    ALS als = new ALS().setMode("async").setNumWorkers(2).setRank(2).setRegParam(0.01).setEpochs(8);
 
     assertThat(als.explain(rows)).contains("Messages:    sparse");
     assertThat(rmse(als.fit(rows), rows)).isLessThan(0.2);

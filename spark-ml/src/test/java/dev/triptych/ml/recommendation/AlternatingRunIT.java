@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.ml.RunSummary;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ class AlternatingRunIT {
   @TempDir Path folder;
 
   private static Dataset<Row> ratings() {
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .range(0, 1200, 1, 2)
         .selectExpr(
             "int(id % 41) AS user",
@@ -52,7 +53,7 @@ class AlternatingRunIT {
 
   /** Makes the user factors of {@link #manyUsers} too large to collect. */
   private static <T> T withSmallResults(Supplier<T> fit) {
-    SparkConf conf = SparkSessions.local2().sparkContext().conf();
+    SparkConf conf = SparkSessions.local().sparkContext().conf();
     conf.set("spark.driver.maxResultSize", "300k");
     try {
       return fit.get();
@@ -62,7 +63,7 @@ class AlternatingRunIT {
   }
 
   private static Dataset<Row> manyUsers() {
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .range(0, 100_000, 1, 2)
         .selectExpr(
             "id",
@@ -74,7 +75,6 @@ class AlternatingRunIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("drill")
   void usersThatStayOnTheExecutorsContinueACheckpointWithTheSameSteps(boolean isImplicit)
       throws IOException {
     ALS als = new ALS().setRank(4).setMaxIter(2).setSeed(1).setImplicitPrefs(isImplicit);
@@ -105,7 +105,7 @@ class AlternatingRunIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
-  @Tag("drill")
+  @Sampled({1, 3})
   void aFitFinishesAlthoughItsUserFactorsExceedTheLimitOnResults(String mode) {
     ALS als =
         new ALS()

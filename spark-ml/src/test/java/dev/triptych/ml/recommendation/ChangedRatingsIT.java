@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Ratings whose file is rewritten before Spark recomputes them. */
 @Tag("slow")
 @Timeout(300)
+@Tag("rows")
 class ChangedRatingsIT {
   private static final int COUNT = 10_000;
   private static final String ERROR = "the training data changed when Spark recomputed a partition";
@@ -41,7 +42,7 @@ class ChangedRatingsIT {
   @BeforeAll
   static void start() {
     // With this limit, the user factors stay on the executors.
-    spark = SparkSessions.local2(Map.of("spark.driver.maxResultSize", "300k"));
+    spark = SparkSessions.local(Map.of("spark.driver.maxResultSize", "300k"));
   }
 
   @AfterAll

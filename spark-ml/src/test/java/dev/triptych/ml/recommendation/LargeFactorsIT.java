@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.ml.IncrementalLearner;
 import dev.triptych.spark.evaluate.RankingQuality;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
 import java.util.Map;
@@ -29,7 +30,7 @@ class LargeFactorsIT {
 
   @BeforeAll
   static void fit() {
-    spark = SparkSessions.local2(Map.of("spark.driver.maxResultSize", "300k"));
+    spark = SparkSessions.local(Map.of("spark.driver.maxResultSize", "300k"));
     ratings =
         spark
             .range(0, 2 * NUM_ITEMS, 1, 2)
@@ -85,6 +86,7 @@ class LargeFactorsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async"})
+  @Sampled(2)
   void aLearnerTakesTheSameRatings(String mode, @TempDir Path folder) {
     IncrementalLearner<ALSModel> learner = als().setMode(mode).incremental(folder.toString());
     learner.update(ratings, 0);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 @Tag("slow")
 class RecommenderIT {
-  private final SparkSession spark = SparkSessions.local2();
+  private final SparkSession spark = SparkSessions.local();
 
   /** User 1 ranks the items 0 to 19 upward, and user 2 downward. */
   private final ALSModel model =

@@ -37,7 +37,7 @@ class GeneralizedLinearRegressionIT {
     agreesWithMllib("poisson", "label", true, 0.3, "offset");
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "poisson, label, true, 0, offset",

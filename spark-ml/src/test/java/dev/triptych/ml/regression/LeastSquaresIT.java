@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.spark.read.InternalRows;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -71,8 +72,8 @@ class LeastSquaresIT {
             .add("features", SQLDataTypes.VectorType())
             .add("singular", SQLDataTypes.VectorType());
     String path = folder.resolve("table").toString();
-    SparkSessions.local2().createDataFrame(rows, schema).write().parquet(path);
-    SparkSession spark = SparkSessions.local2().newSession();
+    SparkSessions.local().createDataFrame(rows, schema).write().parquet(path);
+    SparkSession spark = SparkSessions.local().newSession();
     spark.conf().set("spark.sql.codegen.wholeStage", true); // Spark reads batches only with it.
     table = spark.read().parquet(path);
   }
@@ -115,7 +116,6 @@ class LeastSquaresIT {
             .setOffsetCol("offset"));
   }
 
-  @Tag("drill")
   @ParameterizedTest
   @CsvSource({
     "gaussian, identity, label, offset, true, 0.3",
@@ -131,6 +131,7 @@ class LeastSquaresIT {
     "gamma, identity, label, offset, true, 0",
     "gamma, log, label, offset, false, 0.1"
   })
+  @Sampled({1, 4, 7, 10, 12})
   void everyFamilyAndLinkIsMllibs(
       String family, String link, String label, String offset, boolean intercept, double penalty) {
     assertAgreesWithMllib(
@@ -181,7 +182,6 @@ class LeastSquaresIT {
     assertAgree(metrics(ours.summary()), metrics(mllib.summary()));
   }
 
-  @Tag("drill")
   @Test
   void singularEquationsL1PenaltiesAndConstantLabelsGiveMllibsModel() {
     LinearRegression estimator = new LinearRegression().setWeightCol("weight");
@@ -201,8 +201,8 @@ class LeastSquaresIT {
     assertThat(constant.intercept()).isEqualTo(17);
   }
 
-  @Tag("drill")
   @Test
+  @Tag("rows")
   void badInputIsRefusedInMllibsWordsAndLeavesNoCache() {
     int numCaches = table.sparkSession().sparkContext().getPersistentRDDs().size();
     GeneralizedLinearRegression gamma =
@@ -218,8 +218,8 @@ class LeastSquaresIT {
         .isLessThanOrEqualTo(numCaches);
   }
 
-  @Tag("drill")
   @Test
+  @Tag("rows")
   void theRowsOverruleTheSizeInTheMetadata() {
     Dataset<Row> rows =
         table.withMetadata("features", new AttributeGroup("features", 14).toMetadata());
@@ -231,6 +231,7 @@ class LeastSquaresIT {
   }
 
   @Test
+  @Tag("rows")
   void onlyTheVectorsOfAPlainScanAreViews() {
     Dataset<Row> scan = table.selectExpr("2 * label", "features");
     assertThat(
@@ -248,8 +249,8 @@ class LeastSquaresIT {
   }
 
   /** Other writers than Spark can store them, and MLlib reads them as 0. */
-  @Tag("drill")
   @Test
+  @Tag("rows")
   void nullElementsOfAVectorAreZeros() {
     String path = folder.resolve("nulls").toString();
     table

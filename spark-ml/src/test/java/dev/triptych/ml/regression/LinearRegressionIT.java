@@ -52,7 +52,7 @@ class LinearRegressionIT {
     assertThat(found.totalIterations()).as("iterations in MLlib's summary").isPositive();
   }
 
-  @Tag("drill")
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "true, true, 0",

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class RegressionOptimumIT {
   private static Dataset<Row> rows(String features, String label) {
-    return SparkSessions.local2()
+    return SparkSessions.local()
         .range(0, 200, 1, 2)
         .withColumn("features", array_to_vector(expr("array(" + features + ")")))
         .withColumn("label", expr("double(" + label + ")"));

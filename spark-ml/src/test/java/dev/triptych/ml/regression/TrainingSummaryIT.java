@@ -24,8 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The metrics that MLlib computes during a linear regression's fit describe the training rows. */
 @Tag("slow")
+@Tag("rows")
 class TrainingSummaryIT {
-  private static final SparkSession SPARK = SparkSessions.local2();
+  private static final SparkSession SPARK = SparkSessions.local();
   private static final Dataset<Row> DATA = Frames.numbers(300, 5, 2);
 
   @TempDir Path folder;

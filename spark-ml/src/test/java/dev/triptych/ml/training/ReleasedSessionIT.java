@@ -57,7 +57,7 @@ class ReleasedSessionIT {
 
   /** The line y = 3x − 5000 over the years 2000 to 2099. */
   private final TrainingData data =
-      DataLoader.fromBlocks(SparkSessions.local2Context(), List.of(years(2000), years(2050)));
+      DataLoader.fromBlocks(SparkSessions.localContext(), List.of(years(2000), years(2050)));
 
   private static ExampleBlock years(int first) {
     double[] years = IntStream.range(first, first + 50).asDoubleStream().toArray();

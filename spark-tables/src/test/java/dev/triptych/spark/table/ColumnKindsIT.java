@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
 @Tag("slow")
+@Tag("rows")
 class ColumnKindsIT {
   private static final List<String> PHRASES =
       List.of("Très BIEN merci", "очень плохо да", "这个手机很好用");
@@ -77,7 +78,7 @@ class ColumnKindsIT {
     assertThat(schema.features().get(2).mean()).isEqualTo(15);
     assertThat(tables.predict(schema, tables.read(other))).isEqualTo(expected);
     assertThat(tables.notes().warnings()).isEmpty();
-    SparkSession plain = SparkSessions.local2().newSession();
+    SparkSession plain = SparkSessions.local().newSession();
     plain.conf().set("spark.sql.session.timeZone", "Asia/Kolkata");
     plain.conf().set("spark.sql.ansi.enabled", false);
     Dataset<Row> typed =

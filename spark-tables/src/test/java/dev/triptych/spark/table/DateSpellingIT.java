@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("slow")
+@Tag("rows")
 class DateSpellingIT {
   /** Each cell with its instant when the day comes first; empty if it is no date. */
   private static final List<String[]> CASES =
@@ -50,7 +51,7 @@ class DateSpellingIT {
   @Test
   void javaAndSqlReadEverySpellingAlike() {
     List<Row> inSql =
-        SparkSessions.local2()
+        SparkSessions.local()
             .createDataset(CASES.stream().map(each -> each[0]).toList(), Encoders.STRING())
             .selectExpr("bigint(" + CleaningSql.date("value", DateOrder.DMY, false) + ")")
             .collectAsList();
@@ -67,7 +68,7 @@ class DateSpellingIT {
   void aPipelineWithoutAnOrderRefusesADateThatNeedsOne() {
     assertThatThrownBy(
             () ->
-                SparkSessions.local2()
+                SparkSessions.local()
                     .sql("SELECT " + CleaningSql.date("'03/04/2024'", null, false))
                     .collect())
         .hasMessageContaining("expected an unambiguous date, got 03/04/2024");

@@ -42,7 +42,7 @@ record Tables(Path folder, InputNotes notes, ReadOptions reading) {
   }
 
   RawTable read(Path file) {
-    return DataFiles.open(SparkSessions.local2(), List.of(file.toString()), reading)
+    return DataFiles.open(SparkSessions.local(), List.of(file.toString()), reading)
         .table(List.of("label"), notes);
   }
 
@@ -60,7 +60,7 @@ record Tables(Path folder, InputNotes notes, ReadOptions reading) {
   static PipelineModel pipeline(InputSchema schema) {
     double[] weights = IntStream.rangeClosed(1, schema.numFeatures()).asDoubleStream().toArray();
     return ServingPipeline.of(
-        SparkSessions.local2(),
+        SparkSessions.local(),
         schema,
         new LinearRegressionModel("linear", Vectors.dense(weights), 0));
   }

@@ -32,11 +32,12 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Timeout(120)
 @Tag("slow")
+@Tag("rows")
 class TimeZonesIT {
   private static final String COMPLAINT =
       "column at: expected the times as written, in text or timestamp_ntz, got";
 
-  private final SparkSession losAngeles = SparkSessions.local2().newSession();
+  private final SparkSession losAngeles = SparkSessions.local().newSession();
   private Tables tables;
 
   @BeforeEach
