@@ -1,0 +1,118 @@
+package dev.triptych.ml.contract;
+
+import static dev.triptych.ml.contract.Exemption.DIRECT_SOLVER;
+import static dev.triptych.ml.contract.Exemption.FULL_PASSES;
+import static dev.triptych.ml.contract.Exemption.NO_WEIGHT_COLUMN;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.classification.FMClassifier;
+import dev.triptych.ml.classification.LinearSVC;
+import dev.triptych.ml.classification.LogisticRegression;
+import dev.triptych.ml.classification.MultilayerPerceptronClassifier;
+import dev.triptych.ml.recommendation.ALS;
+import dev.triptych.ml.regression.FMRegressor;
+import dev.triptych.ml.regression.GeneralizedLinearRegression;
+import dev.triptych.ml.regression.LinearRegression;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.ServiceLoader;
+import java.util.stream.Stream;
+import org.apache.spark.ml.Estimator;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Checks the {@link Contract} of every estimator in every mode and {@link Layout}. */
+@Timeout(180)
+class EstimatorContractIT {
+  private static final List<Subject> SUBJECTS =
+      List.of(
+          Subject.of(new LogisticRegression(), Task.PROBABILITIES, FULL_PASSES),
+          Subject.of(new LinearSVC(), Task.CLASSES, FULL_PASSES),
+          Subject.of(new LinearRegression(), Task.NUMBERS, FULL_PASSES, DIRECT_SOLVER),
+          Subject.of(
+              new GeneralizedLinearRegression().setFamily("poisson"),
+              Task.COUNTS,
+              FULL_PASSES,
+              DIRECT_SOLVER),
+          Subject.of(
+              new FMClassifier().setFactorSize(2), Task.PAIRWISE_PROBABILITIES, NO_WEIGHT_COLUMN),
+          Subject.of(new FMRegressor().setFactorSize(2), Task.PAIRWISE_NUMBERS, NO_WEIGHT_COLUMN),
+          Subject.of(
+              new MultilayerPerceptronClassifier().setLayers(new int[] {4, 8, 2}),
+              Task.CURVED_BOUNDARY,
+              NO_WEIGHT_COLUMN),
+          Subject.of(
+              new ALS().setRank(2).setRegParam(0.01), Task.RATINGS, FULL_PASSES, NO_WEIGHT_COLUMN));
+
+  private static final List<Combination> ALL = Combination.all(SUBJECTS);
+  private static final List<Combination> PAIRWISE = Combination.pairwise(ALL);
+
+  private static LeakDetector leaks;
+
+  @TempDir Path folder;
+
+  @BeforeAll
+  static void recordThreads() {
+    leaks = new LeakDetector();
+  }
+
+  @AfterAll
+  static void noThreadIsLeft() {
+    leaks.assertAllThreadsEnd();
+  }
+
+  @Test
+  void everyRegisteredEstimatorIsChecked() {
+    assertThat(SUBJECTS.stream().map(subject -> subject.prototype().getClass().getName()))
+        .containsExactlyInAnyOrderElementsOf(
+            ServiceLoader.load(Estimator.class).stream()
+                .map(ServiceLoader.Provider::type)
+                .filter(type -> ModeParams.class.isAssignableFrom(type) && !type.isMemberClass())
+                .map(Class::getName)
+                .toList());
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  void quick(Combination combination) {
+    new Contract(combination, folder).verify();
+  }
+
+  /** A factorization machine has replicas in every mode. */
+  static Stream<Combination> quick() {
+    return ALL.stream()
+        .filter(
+            each ->
+                each.subject().prototype() instanceof FMClassifier
+                    && each.layout() == Layout.SEVERAL_REPLICAS);
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  @Tag("slow")
+  void pairwise(Combination combination) {
+    new Contract(combination, folder).verify();
+  }
+
+  static List<Combination> pairwise() {
+    return PAIRWISE;
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  @Tag("extended")
+  void remaining(Combination combination) {
+    new Contract(combination, folder).verify();
+  }
+
+  static Stream<Combination> remaining() {
+    return ALL.stream().filter(combination -> !PAIRWISE.contains(combination));
+  }
+}

@@ -1,0 +1,20 @@
+package dev.triptych.ml.contract;
+
+/** The exceptions to the contract, each with its reason. */
+enum Exemption {
+  /**
+   * Sync mode has no replicas and no epochs: L-BFGS, least squares and alternating least squares
+   * communicate only once per pass.
+   */
+  FULL_PASSES,
+
+  /** Sync mode has no run or checkpoints: the driver solves the normal equations. */
+  DIRECT_SOLVER,
+
+  /** Rows have no weights: MLlib's estimator has no {@code setWeightCol}. */
+  NO_WEIGHT_COLUMN;
+
+  boolean appliesIn(String mode) {
+    return this == NO_WEIGHT_COLUMN || mode.equals("sync");
+  }
+}
