@@ -64,6 +64,7 @@ def start_spark(spark: Path, folder: Path) -> Any:
         **HISTORY,
         "spark.master": f"local-cluster[{NUM_EXECUTORS},2,1024]",
         "spark.plugins": "dev.triptych.async.plugin.TriptychPlugin",
+        "spark.triptych.testing.replicaCores": "2",
         "spark.driver.host": "127.0.0.1",
         "spark.ui.enabled": "false",
         "spark.ui.showConsoleProgress": "false",

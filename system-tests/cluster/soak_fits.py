@@ -15,13 +15,15 @@ from pyspark.ml import classification
 from pyspark.ml.linalg import Vectors
 from pyspark.sql import SparkSession
 
-from triptych.ml.classification import LogisticRegression
+import triptych
+from triptych.ml.classification import FMClassifier, LogisticRegression
 
 MAX_FIT_SECONDS = 300
 MAX_CANCEL_SECONDS = 60
 TOLERANCE = 0.05  # Of the objective, relative to the optimum.
 REG_PARAM = 0.05
 STEPS = {"numWorkers": 4, "epochs": 3, "batchSize": 20}
+REPLICAS = {"numReplicas": 2, "epochs": 3}
 MODES: dict[str, dict[str, Any]] = {
     "sync": {"maxIter": 5},
     "tree": {"numWorkers": 4, "aggregation": "tree", "maxIter": 5},
@@ -29,6 +31,10 @@ MODES: dict[str, dict[str, Any]] = {
     "async on the driver": {"mode": "async", **STEPS},
     "async on executors": {"mode": "async", "deployment": "executors", "numServers": 2, **STEPS},
     "gossip": {"mode": "gossip", **STEPS},
+    # In sync mode only non-convex models have replicas.
+    "sync replicas": {"factorSize": 2, **REPLICAS},
+    "async replicas": {"mode": "async", **REPLICAS},
+    "gossip replicas": {"mode": "gossip", **REPLICAS},
 }
 ENDLESS = {"syncAlgorithm": "sgd", "epochs": 1e6, "batchSize": 20, "stepSize": 0.01}
 
@@ -50,15 +56,17 @@ class Fits:
         self._data = spark.read.parquet(str(folder / "data"))
         mllib = classification.LogisticRegression(regParam=REG_PARAM).fit(self._data)
         self._optimum = mllib.summary.objectiveHistory[-1]
+        self._unpenalized = classification.LogisticRegression().fit(self._data).summary.objectiveHistory[-1]
 
     def run_round(self) -> None:
-        """Fits every mode, a third of them with checkpoints, and cancels two further fits. The choices rotate."""
+        """Fits every mode, a third of them with checkpoints, and cancels a further fit of another third, in turn."""
         for index, (name, params) in enumerate(MODES.items()):
             turn = (index + self._rounds) % 3
             self._run(name, {**params, **(self._checkpointed() if turn == 0 else {})}, cancel=False)
             if turn == 1:
                 extra = self._checkpointed() if self._rounds % 2 else {}
-                self._run(f"cancelled {name}", {**params, **ENDLESS, **extra}, cancel=True)
+                endless = {"epochs": ENDLESS["epochs"]} if "numReplicas" in params else ENDLESS
+                self._run(f"cancelled {name}", {**params, **endless, **extra}, cancel=True)
         self._rounds += 1
 
     def _checkpointed(self) -> dict[str, Any]:
@@ -81,7 +89,7 @@ class Fits:
             sys.exit(f"soak: {name}: fit {self.count} did not end")
         if not cancel and fit.exception():
             self.problems[f"{name}: {fit.exception()!s:.300}"] += 1
-        elif not cancel and not abs(fit.result() / self._optimum - 1) <= TOLERANCE:
+        elif not cancel and not abs(fit.result() - 1) <= TOLERANCE:
             self.problems[f"{name}: the objective is not within {TOLERANCE:.0%} of MLlib's"] += 1
         # Checked now, because garbage collection would remove the evidence.
         for rdd in self._context._jsc.getPersistentRDDs().values():
@@ -91,6 +99,11 @@ class Fits:
         shutil.rmtree(self._checkpoints, ignore_errors=True)
 
     def _fit(self, group: str, params: dict[str, Any]) -> float:
+        """Returns the objective relative to MLlib's linear model; the data has no interactions."""
         self._context.setJobGroup(group, group, interruptOnCancel=True)
-        model = LogisticRegression(regParam=REG_PARAM, seed=self.count, **params).fit(self._data)
-        return float(model.summary.objectiveHistory[-1])
+        is_machine = "factorSize" in params
+        estimator = FMClassifier(**params) if is_machine else LogisticRegression(regParam=REG_PARAM, **params)
+        model = estimator.setSeed(self.count).fit(self._data)
+        if "numReplicas" in params and "2 per replica" not in triptych.plan(model):
+            raise AssertionError("expected replicas of two cores")
+        return float(model.summary.objectiveHistory[-1] / (self._unpenalized if is_machine else self._optimum))
