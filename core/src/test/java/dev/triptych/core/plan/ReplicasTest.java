@@ -53,6 +53,19 @@ class ReplicasTest {
   }
 
   @Test
+  void aServerMovesByAboutTheMeanChangeOfItsReplicas() {
+    for (int count : new int[] {1, 2, 16}) {
+      Plan plan =
+          machine(Method.Family.SERVER, 500_000, cluster(16, 2, 1e9))
+              .with(s -> s.replicas = new ReplicaRequest(new Choice<>(count, Choice.SET), null))
+              .plan();
+      assertThat(count * plan.trainerSteps().stepSize().initial())
+          .as("%d replicas", count)
+          .isBetween(1.0, Math.sqrt(count));
+    }
+  }
+
+  @Test
   void moreRowsAndFasterLinksGetMoreReplicas() {
     Method.Family sync = Method.Family.LBFGS;
 
