@@ -106,4 +106,6 @@ class Fits:
         model = estimator.setSeed(self.count).fit(self._data)
         if "numReplicas" in params and "2 per replica" not in triptych.plan(model):
             raise AssertionError("expected replicas of two cores")
-        return float(model.summary.objectiveHistory[-1] / (self._unpenalized if is_machine else self._optimum))
+        if is_machine:  # In PySpark its summary is a method.
+            return float(model.summary().objectiveHistory[-1] / self._unpenalized)
+        return float(model.summary.objectiveHistory[-1] / self._optimum)
