@@ -31,6 +31,18 @@ class CheckpointParamsIT {
     assertResumes(new LogisticRegression());
   }
 
+  @Test
+  @Tag("slow")
+  void anAsyncFitResumes() {
+    // Long enough for the driver, which looks every 100 ms, to write a checkpoint.
+    assertResumes(
+        new LogisticRegression()
+            .setMode("async")
+            .setConsistency("bsp")
+            .setBatchSize(4)
+            .setEpochs(60));
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
   @Tag("slow")

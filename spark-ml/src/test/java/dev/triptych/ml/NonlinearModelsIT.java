@@ -2,6 +2,7 @@ package dev.triptych.ml;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.ml.classification.FMClassifier;
 import dev.triptych.ml.classification.MultilayerPerceptronClassifier;
 import dev.triptych.ml.regression.FMRegressor;
 import dev.triptych.testing.SparkSessions;
@@ -9,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationModel;
+import org.apache.spark.ml.evaluation.RegressionEvaluator;
 import org.apache.spark.ml.linalg.SQLDataTypes;
 import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.sql.Dataset;
@@ -46,6 +48,31 @@ class NonlinearModelsIT {
                 .add("product", SQLDataTypes.VectorType()))
         .coalesce(1)
         .localCheckpoint();
+  }
+
+  @Test
+  @Tag("slow")
+  void factorizationMachinesSeeProductsOfFeatures() {
+    assertThat(
+            new FMClassifier()
+                .setFactorSize(2)
+                .setInitStd(0.1)
+                .setMaxIter(30)
+                .fit(DATA)
+                .summary()
+                .accuracy())
+        .isGreaterThan(0.95);
+    Dataset<Row> predictions =
+        new FMRegressor()
+            .setLabelCol("number")
+            .setFactorSize(2)
+            .setInitStd(0.1)
+            .setMaxIter(30)
+            .fit(DATA)
+            .transform(DATA);
+    assertThat(new RegressionEvaluator().setLabelCol("number").evaluate(predictions))
+        .as("root mean squared error of labels whose deviation is 1")
+        .isLessThan(0.1);
   }
 
   /** One feature has no product, which leaves ridge regression: one minimum. */
@@ -97,5 +124,24 @@ class NonlinearModelsIT {
     assertThat(ours.summary().accuracy())
         .isGreaterThan(0.95)
         .isGreaterThan(mllib.summary().accuracy() - 0.02);
+  }
+
+  @Test
+  @Tag("slow")
+  void aNetworkLearnsInEveryMode() {
+    MultilayerPerceptronClassifier estimator =
+        new MultilayerPerceptronClassifier()
+            .setLayers(new int[] {3, 12, 2})
+            .setSeed(1)
+            .setNumWorkers(2)
+            .setBatchSize(8)
+            .setEpochs(60)
+            .setOptimizer("adam")
+            .setStepSize(0.05);
+    for (String mode : new String[] {"async", "gossip"}) {
+      assertThat(estimator.setMode(mode).fit(DATA).summary().accuracy())
+          .as(mode)
+          .isGreaterThan(0.9);
+    }
   }
 }
