@@ -1,5 +1,6 @@
 package dev.triptych.core.plan;
 
+import dev.triptych.core.training.MergeRule;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,5 +32,9 @@ public record ReplicaRequest(
   }
 
   /** What a checkpoint fixes; see {@link dev.triptych.core.training.LocalSteps}. */
-  public record Saved(int cores, int numSteps, double gain) {}
+  public record Saved(int cores, int numSteps, double gain, MergeRule merge) {
+    public Saved(int cores, int numSteps, double gain) {
+      this(cores, numSteps, gain, MergeRule.MEAN);
+    }
+  }
 }

@@ -18,7 +18,8 @@ import java.util.TreeMap;
  * @param gain multiplies the step size, to make up for averaging over the replicas
  * @param isSparse whether it pays to track the features that a mini-batch touches
  */
-public record LocalSteps(Steps steps, int count, int cores, double gain, boolean isSparse)
+public record LocalSteps(
+    Steps steps, int count, int cores, double gain, boolean isSparse, MergeRule merge)
     implements Serializable {
   /** Keys of a checkpoint's manifest and of a run's settings. */
   public static final String COUNT = "steps-per-exchange";
@@ -37,6 +38,11 @@ public record LocalSteps(Steps steps, int count, int cores, double gain, boolean
         steps.optimizer().name());
   }
 
+  /** Creates steps whose changes are simply averaged. */
+  public LocalSteps(Steps steps, int count, int cores, double gain, boolean isSparse) {
+    this(steps, count, cores, gain, isSparse, MergeRule.MEAN);
+  }
+
   /** Returns the steps of a trainer, to which all local steps of a round are one mini-batch. */
   public Steps outer(double stepSize) {
     return new Steps(
@@ -48,13 +54,10 @@ public record LocalSteps(Steps steps, int count, int cores, double gain, boolean
 
   /** Returns the values by their keys. */
   public Map<String, String> inWords() {
-    return new TreeMap<>(
-        Map.of(
-            COUNT,
-            String.valueOf(count),
-            CORES,
-            String.valueOf(cores),
-            GAIN,
-            String.valueOf(gain)));
+    Map<String, String> words = new TreeMap<>(merge.inWords());
+    words.put(COUNT, String.valueOf(count));
+    words.put(CORES, String.valueOf(cores));
+    words.put(GAIN, String.valueOf(gain));
+    return words;
   }
 }

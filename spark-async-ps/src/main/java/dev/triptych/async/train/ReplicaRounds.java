@@ -30,20 +30,23 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
   private final double[] start;
   private final double[] change;
   private final double[] sums;
+  private final double[] velocity;
   private final boolean isWarm;
+  // Of the latest round that was made. A worker makes each round before it computes the one before.
+  private int @Nullable [] nextKeys;
   private long numRounds;
 
   /**
-   * Where replicas leave their optimizers' squared gradients from one job to the next. Only the
-   * servers' state is durable: a replica that finds none warms its optimizer up again.
+   * Where replicas leave their {@link #state} from one job to the next. Only the servers' state is
+   * durable: a replica that finds none warms its optimizer up again.
    */
   record Stores(@Nullable BlockStore previous, BlockStore next) implements Serializable {
-    double @Nullable [] saved(int worker) {
-      return previous == null ? null : previous.get(worker, double[].class);
+    double @Nullable [][] saved(int worker) {
+      return previous == null ? null : previous.get(worker, double[][].class);
     }
   }
 
-  ReplicaRounds(Objective objective, RunSettings run, Worker worker, double @Nullable [] saved) {
+  ReplicaRounds(Objective objective, RunSettings run, Worker worker, double @Nullable [][] saved) {
     this.objective = objective;
     this.local = Objects.requireNonNull(run.steps().local());
 
@@ -55,7 +58,9 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
     this.change = new double[start.length];
 
     this.isWarm = saved != null;
-    this.sums = saved != null ? saved : new double[start.length];
+    this.sums = saved != null ? saved[0] : new double[start.length];
+    this.velocity =
+        saved != null ? saved[1] : new double[local.merge().hasVelocity() ? start.length : 0];
   }
 
   /** Returns the rounds on the worker's own rows. */
@@ -66,6 +71,7 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
   @Override
   public MiniBatch make(BatchStream batches, long position, long round) {
     int[] keys = ModelReplica.parametersOf(position, objective, local, batches);
+    nextKeys = keys;
     double[] pulled = keys == null ? start : new double[keys.length];
     return new MiniBatch(
         round,
@@ -81,11 +87,17 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
       start[keys[k]] = pulled[k];
     }
     replica.train(batches, position, start, sums, isWarm ? round : numRounds++, change);
-    return keys == null ? change : Arrays.stream(keys).mapToDouble(key -> change[key]).toArray();
+    double[] pushed =
+        keys == null ? change : Arrays.stream(keys).mapToDouble(key -> change[key]).toArray();
+    local.merge().accelerate(keys, pushed, velocity);
+    if (keys != null && nextKeys != null) {
+      local.merge().flush(keys, pushed, velocity, nextKeys);
+    }
+    return pushed;
   }
 
-  /** Returns the optimizer's squared gradients, which the next job's rounds continue from. */
-  double[] sums() {
-    return sums;
+  /** Returns the squared gradients and the velocity, which the next job's rounds continue from. */
+  double[][] state() {
+    return new double[][] {sums, velocity};
   }
 }

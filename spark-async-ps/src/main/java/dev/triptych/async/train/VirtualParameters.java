@@ -175,7 +175,7 @@ final class VirtualParameters implements Parameters {
       if (run.steps().local() != null) {
         ReplicaRounds earlier = replicas.get(index);
         ReplicaRounds rounds =
-            new ReplicaRounds(objective, run, worker, earlier == null ? null : earlier.sums());
+            new ReplicaRounds(objective, run, worker, earlier == null ? null : earlier.state());
         replicas.put(index, rounds);
         return stealing == null ? rounds.pinned() : stealing.steps(index, owner -> rounds);
       }

@@ -141,7 +141,7 @@ record WorkerTask(
     LOG.trace("worker {}, attempt {}: finished", worker.index(), attempt);
     tally.end();
     if (stores != null && rounds != null) {
-      stores.next().put(worker.index(), rounds.sums());
+      stores.next().put(worker.index(), rounds.state());
     }
     return tally;
   }

@@ -171,6 +171,11 @@ public final class NodeState implements Serializable {
     return optimizerState;
   }
 
+  /** Returns the live velocity of a replica's outer momentum. */
+  public double[] velocity() {
+    return keptOrZeros("outer-velocity");
+  }
+
   /** One optimizer step on {@code vector}, in place, with this node's optimizer state. */
   public void adapt(double[] vector, double[] gradient, double stepSize) {
     optimizer.apply(vector, gradient, stepSize, optimizerState);

@@ -8,6 +8,7 @@ import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.ModelReplica;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.rounds.GossipNode;
 import dev.triptych.spark.data.WorkerRows;
 import dev.triptych.spark.worker.Pacer;
@@ -42,11 +43,7 @@ final class LocalGradient implements GossipNode.Gradient {
    * state.
    */
   static GossipNode.Gradient ofReplica(
-      Segment segment,
-      WorkerRows rows,
-      int number,
-      Cores cores,
-      Supplier<OptimizerState> optimizer) {
+      Segment segment, WorkerRows rows, int number, Cores cores, Supplier<NodeState> node) {
     LocalSteps local = Objects.requireNonNull(segment.run().steps().local());
     ModelReplica replica =
         new ModelReplica(
@@ -55,8 +52,11 @@ final class LocalGradient implements GossipNode.Gradient {
             rows.batches(local.steps().batchSize(), segment.run().seed(), number),
             cores);
     return (round, weights, change) -> {
-      OptimizerState state = optimizer.get();
+      OptimizerState state = node.get().optimizerState();
       replica.train(round, weights, state.first(), state.numUpdates(), change);
+      if (local.merge().hasVelocity()) {
+        local.merge().accelerate(change, node.get().velocity());
+      }
     };
   }
 

@@ -35,7 +35,7 @@ final class RoundWorker extends NodeWorker {
             worker.rows(),
             number,
             new LentCores(segment.run().maxWait()),
-            () -> node.state().optimizerState());
+            () -> node.state());
     return (round, weights, change) ->
         gradientOf.paced(round, () -> steps.at(round, weights, change));
   }

@@ -43,7 +43,7 @@ final class VirtualRounds extends VirtualNodes.Node {
 
   private GossipNode.Gradient localSteps() {
     return LocalGradient.ofReplica(
-        segment, WorkerRows.of(block), number, Cores.ONE, () -> node.state().optimizerState());
+        segment, WorkerRows.of(block), number, Cores.ONE, () -> node.state());
   }
 
   static List<VirtualRounds> of(VirtualNodes all, Segment segment, int numNodes) {

@@ -6,6 +6,7 @@ import dev.triptych.core.plan.Planner;
 import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.MergeRule;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
@@ -40,7 +41,8 @@ public final class ReplicaTraining {
         new ReplicaRequest.Saved(
             Integer.parseInt(manifest.get(LocalSteps.CORES)),
             Integer.parseInt(manifest.get(LocalSteps.COUNT)),
-            Double.parseDouble(manifest.get(LocalSteps.GAIN))));
+            Double.parseDouble(manifest.get(LocalSteps.GAIN)),
+            MergeRule.of(manifest)));
   }
 
   /** Returns the graph on which this many replicas gossip. */

@@ -5,6 +5,7 @@ import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.MergeRule;
 import dev.triptych.core.training.ModelReplica;
 import dev.triptych.spark.data.WorkerRows;
 import java.io.Serializable;
@@ -17,14 +18,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Synchronous training of {@link ModelReplica}s: in each round all take local steps from the same
- * weights, which then move by the mean change. The optimizers' squared gradients are averaged less
- * often, and only then is the state of a run the same everywhere, so that it can be saved.
+ * weights, which then move by the mean change with its momentum. The optimizers' squared gradients
+ * are averaged less often, and only then is the state of a run the same everywhere, so that it can
+ * be saved.
  */
 final class ReplicaSgd extends AveragedSgd {
   private final Workers workers;
   private final MiniBatches batches;
   private final int roundsPerState;
   private final Rounds rounds;
+  private final MergeRule merge;
+  private double[] velocity;
 
   // Null while each replica has its own.
   private double @Nullable [] sums;
@@ -41,6 +45,8 @@ final class ReplicaSgd extends AveragedSgd {
     this.roundsPerState = keepsReplicas ? ReplicaPlan.EXCHANGES_PER_STATE : 1;
     this.rounds = new Rounds(batches, workers.cores());
     this.sums = new double[batches.objective().model().numParameters()];
+    this.merge = Objects.requireNonNull(batches.run().steps().local()).merge();
+    this.velocity = new double[merge.hasVelocity() ? sums.length : 0];
   }
 
   @Override
@@ -59,9 +65,10 @@ final class ReplicaSgd extends AveragedSgd {
                 (into, shared, worker, rows) ->
                     each.addChange(round, start, into, shared, worker, rows)));
     sums = sum.length > length ? Arrays.copyOfRange(sum, length, sum.length) : null;
-    double[] next = new double[length];
+    double[] next = Arrays.copyOf(sum, length);
+    merge.accelerate(next, velocity);
     double stepSize = stepSize();
-    Arrays.setAll(next, j -> weights[j] - stepSize * sum[j]);
+    Arrays.setAll(next, j -> weights[j] - stepSize * next[j]);
     return next;
   }
 
@@ -72,12 +79,13 @@ final class ReplicaSgd extends AveragedSgd {
 
   @Override
   List<double[]> state(double[] weights) {
-    return List.of(weights, Objects.requireNonNull(sums), new double[0], average);
+    return List.of(weights, Objects.requireNonNull(sums), velocity, average);
   }
 
   @Override
   void restore(List<double[]> state) {
     sums = state.get(1);
+    velocity = state.get(2).clone();
     average = state.get(SlicedOptimizer.NUM_VECTORS);
   }
 
