@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 
 /**
  * Makes the {@link SparseBatch}es of one worker, without sorting: a bitmap over the features holds
@@ -38,12 +39,17 @@ public final class SparseBatcher {
 
   /** The rows of consecutive mini-batches, from any blocks with the same number of features. */
   public SparseBatch batch(BatchStream batches, long firstStep, int count) {
+    return batch(
+        Math.toIntExact(count * batches.batchSize()),
+        consumer -> batches.forEach(firstStep, count, consumer));
+  }
+
+  /** The same for this many rows, which {@code selection} passes to its argument. */
+  public SparseBatch batch(int numRows, Consumer<BatchStream.RowsConsumer> selection) {
     List<ExampleBlock> sources = new ArrayList<>(2);
-    int[] sourceOf = new int[Math.toIntExact(count * batches.batchSize())];
+    int[] sourceOf = new int[numRows];
     IntBuffer rowOf = IntBuffer.allocate(sourceOf.length);
-    batches.forEach(
-        firstStep,
-        count,
+    selection.accept(
         (source, rows, from, to) -> {
           Arrays.fill(sourceOf, rowOf.position(), rowOf.position() + to - from, sources.size());
           rowOf.put(rows, from, to - from);

@@ -142,6 +142,24 @@ public record ItemFactors(
       double scale,
       double[] gradient) {
     RatingSolver solver = new RatingSolver(loss, rank, weights);
+    double[] users = addObserved(solver, block, rows, from, to, weights, scale, gradient);
+    if (loss.isImplicit()) {
+      NormalEquations sums = new NormalEquations(rank);
+      sums.addAll(users, to - from);
+      allPairs(scale, sums).add(weights, 0, numParameters(), gradient);
+    }
+  }
+
+  /** Adds the gradient of the stored ratings, and returns the users' factors if implicit. */
+  double[] addObserved(
+      RatingSolver solver,
+      ExampleBlock block,
+      int[] rows,
+      int from,
+      int to,
+      double[] weights,
+      double scale,
+      double[] gradient) {
     double[] users = new double[loss.isImplicit() ? Math.multiplyExact(to - from, rank) : 0];
     for (int i = from; i < to; i++) {
       double[] user = solver.solve(block, rows[i]);
@@ -150,9 +168,7 @@ public record ItemFactors(
         Kernels.axpy(Math.sqrt(block.weight(rows[i])), user, 0, users, (i - from) * rank, rank);
       }
     }
-    if (loss.isImplicit()) {
-      addAllPairs(users, weights, scale * lossScale(), gradient);
-    }
+    return users;
   }
 
   private void addUser(
@@ -171,27 +187,31 @@ public record ItemFactors(
     solver.entries.scatter(user, rank, weights, gradient);
   }
 
-  /** Adds (Σ p pᵀ) q to the gradient of every item q. */
-  private void addAllPairs(double[] users, double[] weights, double scale, double[] gradient) {
-    NormalEquations sums = new NormalEquations(rank);
-    sums.addAll(users, users.length / rank);
+  /** Returns (Σ p pᵀ) q for any item q, given the parts of that sum. Not thread-safe. */
+  ImplicitGradient.AllPairs allPairs(double scale, NormalEquations... parts) {
     double[] gram = new double[rank * rank];
-    Arrays.setAll(gram, k -> scale * sums.entry(k / rank, k % rank));
+    double factor = scale * lossScale();
+    for (NormalEquations part : parts) {
+      Arrays.setAll(gram, k -> gram[k] + factor * part.entry(k / rank, k % rank));
+    }
     if (loss.isSolvedIteratively(rank)) {
       // The users have only the precision of float32.
       FloatMatrix rounded = new FloatMatrix(gram, rank, rank);
       int[] all = IntStream.range(0, rank).toArray();
       double[] item = new double[rank];
-      for (int at = 0; at < numParameters(); at += rank) {
-        System.arraycopy(weights, at, item, 0, rank);
-        rounded.addCombination(all, item, 0, rank, gradient, at);
-      }
-      return;
+      return (weights, from, to, gradient) -> {
+        for (int at = from; at < to; at += rank) {
+          System.arraycopy(weights, at, item, 0, rank);
+          rounded.addCombination(all, item, 0, rank, gradient, at);
+        }
+      };
     }
     RowCombination product = RowCombination.fastest();
-    for (int at = 0; at < numParameters(); at += rank) {
-      product.add(null, weights, at, at + rank, gram, 0, rank, gradient, at, rank);
-    }
+    return (weights, from, to, gradient) -> {
+      for (int at = from; at < to; at += rank) {
+        product.add(null, weights, at, at + rank, gram, 0, rank, gradient, at, rank);
+      }
+    };
   }
 
   @Override

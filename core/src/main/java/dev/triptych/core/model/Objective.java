@@ -423,10 +423,7 @@ public final class Objective implements Serializable {
     int batchSize = batch.rows().numRows();
     Model compact = model.withNumFeatures(keys.length);
     Arrays.fill(gradient, 0, compact.numParameters(), 0);
-    new Objective(compact, 0)
-        .withSinglePrecision(isSinglePrecision)
-        .addLossGradient(
-            batch.rows(), identity(batchSize), 0, batchSize, weights, 1.0 / batchSize, gradient);
+    addCompactGradient(batch.rows(), keys.length, weights, 1.0 / batchSize, gradient);
     if (regularizer.isNone() && prior == null) {
       return;
     }
@@ -452,6 +449,15 @@ public final class Objective implements Serializable {
     for (int numPenalized = compact.numPenalized(); j < numPenalized; j++) {
       gradient[j] += regularizer.slope(weights[j]);
     }
+  }
+
+  /** {@link #addLossGradient} of all rows, for the same model over fewer features. */
+  public void addCompactGradient(
+      ExampleBlock rows, int numFeatures, double[] weights, double factor, double[] gradient) {
+    new Objective(model.withNumFeatures(numFeatures), 0)
+        .withSinglePrecision(isSinglePrecision)
+        .addLossGradient(
+            rows, identity(rows.numRows()), 0, rows.numRows(), weights, factor, gradient);
   }
 
   private static int[] identity(int length) {

@@ -26,11 +26,20 @@ public final class RatingSolverSetup {
 
   /** Takes the weights of the other side. */
   public RatingSolverSetup(RatingLoss loss, int rank, float[] others) {
+    this(loss, rank, others, new double[others.length]);
+  }
+
+  /** Reads the weights without copying them. */
+  RatingSolverSetup(RatingLoss loss, int rank, double[] others) {
+    this(loss, rank, new float[0], others);
+  }
+
+  private RatingSolverSetup(RatingLoss loss, int rank, float[] source, double[] others) {
     this.loss = loss;
     this.rank = rank;
     width = loss.width(rank);
-    floats = others;
-    doubles = new double[others.length];
+    floats = source;
+    doubles = others;
     // A range's Gram matrix must be small beside its rows.
     partialGrams = new double[Math.min(MAX_RANGES, 1 + others.length / width / (8 * width))][];
   }
@@ -52,11 +61,12 @@ public final class RatingSolverSetup {
   }
 
   private int start(int range) {
-    return (int) ((long) floats.length / width * range / partialGrams.length);
+    return (int) ((long) doubles.length / width * range / partialGrams.length);
   }
 
   private void read(int range) {
-    for (int j = start(range) * width, end = start(range + 1) * width; j < end; j++) {
+    int end = Math.min(floats.length, start(range + 1) * width);
+    for (int j = start(range) * width; j < end; j++) {
       doubles[j] = floats[j];
     }
     NormalEquations gram = new NormalEquations(width);

@@ -1,15 +1,16 @@
 package dev.triptych.core.training;
 
 import dev.triptych.core.data.BatchStream;
-import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.model.ImplicitGradient;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.optimizer.Derivatives;
 import dev.triptych.core.optimizer.Slice;
-import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,22 +20,25 @@ import org.slf4j.LoggerFactory;
  * 2019). To a trainer, the change of its weights in a round is a gradient.
  *
  * <p>Its cores share the weights. Each computes the gradient of a part of the mini-batch, and then
- * sums and applies all parts for a range of the features. The result therefore depends on the
+ * sums and applies all parts for some ranges of the features. The result therefore depends on the
  * number of parts, but not on how many threads run them. Not thread-safe.
  */
 public final class ModelReplica {
   private static final Logger LOG = LoggerFactory.getLogger(ModelReplica.class);
+
+  /** Frequent features lie close together, so each core gets ranges from all over the model. */
+  private static final int RANGES_PER_CORE = 32;
 
   private final Objective objective;
   private final Model model;
   private final LocalSteps local;
   private final BatchStream ownBatches;
   private final Cores cores;
-  private final boolean isSparse;
-  private final double[] weights;
-  // By part. Gradients are zero between steps.
-  private final double[][] gradients;
-  private final long[][] touched;
+  private final @Nullable ImplicitGradient implicit;
+  private final PartGradient[] parts;
+  // The sum of the parts, which is zero between steps.
+  private final double[] gradient;
+  private final long[] touched;
 
   /**
    * Creates a replica.
@@ -47,10 +51,36 @@ public final class ModelReplica {
     this.local = local;
     this.ownBatches = batches;
     this.cores = cores;
-    this.isSparse = local.isSparse();
-    this.weights = new double[model.numParameters()];
-    this.gradients = new double[local.cores()][weights.length];
-    this.touched = new long[local.cores()][isSparse ? numWords(model) : 0];
+    this.implicit = ImplicitGradient.of(model, local.cores());
+    this.gradient = new double[model.numParameters()];
+    this.touched = new long[FeatureBits.numWords(model.numFeatures())];
+    this.parts =
+        IntStream.range(0, local.cores()).mapToObj(this::newPart).toArray(PartGradient[]::new);
+  }
+
+  /**
+   * Returns the gradients of all weights that a replica keeps. With one weight per feature,
+   * renumbering the features would take longer than the gradient.
+   */
+  public static int numFullGradients(int cores, boolean isSparse, int weightsPerFeature) {
+    return isSparse && weightsPerFeature > 1 ? 1 : cores;
+  }
+
+  private PartGradient newPart(int part) {
+    if (numFullGradients(local.cores(), local.isSparse(), model.parametersPerFeature())
+        < local.cores()) {
+      return new CompactGradient(objective);
+    }
+    double[] own = part == 0 ? gradient : new double[gradient.length];
+    ImplicitGradient shared = implicit;
+    return shared == null
+        ? new FullGradient(model, objective::addLossGradient, own, local.isSparse())
+        : new FullGradient(
+            model,
+            (block, rows, from, to, weights, scale, into) ->
+                shared.addObserved(part, block, rows, from, to, weights, scale, into),
+            own,
+            true);
   }
 
   /** Returns the ascending parameters that a round can change, or null for all of them. */
@@ -59,11 +89,11 @@ public final class ModelReplica {
     if (!local.isSparse() || objective.hasPenalty()) {
       return null;
     }
-    long[] features = new long[numWords(objective.model())];
+    long[] features = new long[FeatureBits.numWords(objective.model().numFeatures())];
     for (int k = 0; k < local.count(); k++) {
       batches.forEach(
           round * local.count() + k,
-          (block, rows, from, to) -> mark(block, rows, from, to, features));
+          (block, rows, from, to) -> FeatureBits.mark(block, rows, from, to, features));
     }
     return SparseWeights.parameters(objective.model(), BitSet.valueOf(features).stream().toArray());
   }
@@ -88,135 +118,115 @@ public final class ModelReplica {
       double[] sums,
       long numRounds,
       double[] change) {
-    System.arraycopy(start, 0, weights, 0, weights.length);
-    // Trainers average across rounds, so the optimizer's own average goes to scratch space.
-    Slice slice = new Slice(weights, sums, change);
-    double scale = 1.0 / (double) batches.batchSize();
+    // The weights train in the array of their change. Trainers average across rounds, so the
+    // optimizer's own average goes to the gradient that it has just used.
+    Slice slice = new Slice(change, sums, gradient);
+    forAllWeights((from, to) -> begin(start, slice, from, to));
     for (int k = 0; k < local.count(); k++) {
-      batches.forEach(
-          round * local.count() + k,
-          (block, rows, from, to) ->
-              cores.run(
-                  gradients.length,
-                  part ->
-                      addGradient(
-                          part,
-                          block,
-                          rows,
-                          from + cut(to - from, part),
-                          from + cut(to - from, part + 1),
-                          scale)));
-      if (objective.prior() != null) {
-        // It can couple all weights, so it must not run beside their update.
-        objective.addPriorGradient(weights, 0, weights.length, gradients[0]);
-      }
-      long update = numRounds * local.count() + k + 1;
-      cores.run(gradients.length, part -> step(part, slice, update));
-      Arrays.stream(touched).forEach(words -> Arrays.fill(words, 0));
+      step(batches, round * local.count() + k, slice, numRounds * local.count() + k + 1);
     }
-    subtractFrom(start, change);
+    forAllWeights((from, to) -> subtractFrom(start, change, from, to));
     LOG.debug("finished round {}", round);
   }
 
-  // With this loop in train, the JIT compiler would spend seconds on inlining all of a step there.
-  private void subtractFrom(double[] start, double[] change) {
-    for (int j = 0; j < weights.length; j++) {
-      change[j] = start[j] - weights[j];
-    }
+  private void forAllWeights(FeatureBits.Run action) {
+    cores.run(
+        parts.length,
+        part -> action.accept(cut(gradient.length, part), cut(gradient.length, part + 1)));
   }
 
   private int cut(int length, int part) {
-    return (int) ((long) length * part / gradients.length);
+    return (int) ((long) length * part / parts.length);
   }
 
-  private void addGradient(
-      int part, ExampleBlock block, int[] rows, int from, int to, double scale) {
-    if (from == to) {
-      return;
-    }
-    objective.addLossGradient(block, rows, from, to, weights, scale, gradients[part]);
-    if (isSparse) {
-      mark(block, rows, from, to, touched[part]);
+  private void begin(double[] start, Slice slice, int from, int to) {
+    System.arraycopy(start, from, slice.weights(), from, to - from);
+    double common = local.merge().commonSquares();
+    double[] sums = slice.first();
+    for (int j = from; common > 0 && j < to; j++) {
+      sums[j] += common;
     }
   }
 
-  private static int numWords(Model model) {
-    return model.numFeatures() / Long.SIZE + 1;
-  }
-
-  private static void mark(ExampleBlock block, int[] rows, int from, int to, long[] features) {
-    for (int i = from; i < to; i++) {
-      block.markColumns(rows[i], features);
+  private static void subtractFrom(double[] start, double[] weights, int from, int to) {
+    for (int j = from; j < to; j++) {
+      weights[j] = start[j] - weights[j];
     }
   }
 
-  /** Returns which of the features first..end a part has touched, counted from the first. */
-  private BitSet touched(int part, int first, int end) {
-    if (!isSparse) {
-      BitSet all = new BitSet();
-      all.set(0, end - first);
-      return all;
+  private void step(BatchStream batches, long step, Slice slice, long update) {
+    double[] weights = slice.weights();
+    double scale = 1.0 / (double) batches.batchSize();
+    List<BatchPart> rows = BatchPart.split(batches, step, parts.length);
+    if (implicit != null) {
+      implicit.begin(weights).forEach(stage -> cores.run(stage.size(), k -> stage.get(k).run()));
     }
-    int word = first / Long.SIZE;
-    return BitSet.valueOf(LongBuffer.wrap(touched[part], word, end / Long.SIZE + 1 - word))
-        .get(first % Long.SIZE, end - word * Long.SIZE);
+    cores.run(parts.length, part -> parts[part].compute(rows.get(part), weights, scale));
+    if (objective.prior() != null) {
+      // It can couple all weights, so it must not run beside their update.
+      forAllWeights((from, to) -> objective.addPriorGradient(weights, from, to, gradient));
+    }
+    cores.run(parts.length, part -> update(part, scale, slice, update));
   }
 
-  /** Updates one range of the features, and one of the parameters that no feature owns. */
-  private void step(int part, Slice slice, long update) {
-    int first = cut(model.numFeatures(), part);
-    int end = cut(model.numFeatures(), part + 1);
-    int shared = model.numFeatureParameters();
-    int sharedFrom = shared + cut(weights.length - shared, part);
-    int sharedTo = shared + cut(weights.length - shared, part + 1);
-    BitSet changing = new BitSet(end - first);
-    for (int other = 0; other < gradients.length; other++) {
-      BitSet features = touched(other, first, end);
-      changing.or(features);
-      if (other > 0) {
-        double[] gradient = gradients[other];
-        forEachRun(features, first, (from, to) -> collect(gradient, from, to));
-        collect(gradient, sharedFrom, sharedTo);
+  /** Updates a core's ranges of the features, and one of the parameters that no feature owns. */
+  private void update(int core, double scale, Slice slice, long update) {
+    int width = model.parametersPerFeature();
+    ImplicitGradient.AllPairs allPairs = implicit == null ? null : implicit.allPairs(scale);
+    int numTurns = tracksFeatures() ? RANGES_PER_CORE : 1;
+    for (int turn = 0; turn < numTurns; turn++) {
+      int range = turn * parts.length + (core + turn) % parts.length;
+      int first = startOf(range, numTurns * parts.length);
+      int end = startOf(range + 1, numTurns * parts.length);
+      for (PartGradient part : parts) {
+        part.moveFeatures(first, end, gradient, touched);
+      }
+      if (allPairs != null) {
+        allPairs.add(slice.weights(), first * width, end * width, gradient);
+      }
+      if (changesAll()) {
+        apply(slice, first * width, end * width, update);
+      } else {
+        FeatureBits.drain(
+            touched, first, end, (from, to) -> apply(slice, from * width, to * width, update));
       }
     }
-    if (objective.hasPenalty()) {
-      changing.set(0, end - first);
+    int shared = model.numFeatureParameters();
+    int from = shared + cut(gradient.length - shared, core);
+    int to = shared + cut(gradient.length - shared, core + 1);
+    for (PartGradient part : parts) {
+      part.moveShared(from, to, gradient);
     }
-    forEachRun(changing, first, (from, to) -> apply(slice, from, to, update));
-    apply(slice, sharedFrom, sharedTo, update);
+    apply(slice, from, to, update);
   }
 
-  private void forEachRun(BitSet features, int first, Range action) {
-    int width = model.parametersPerFeature();
-    for (int from = features.nextSetBit(0); from >= 0; ) {
-      int to = features.nextClearBit(from);
-      action.accept((first + from) * width, (first + to) * width);
-      from = features.nextSetBit(to);
-    }
+  private boolean tracksFeatures() {
+    return local.isSparse() || implicit != null;
   }
 
-  private void collect(double[] gradient, int from, int to) {
-    double[] sum = gradients[0];
-    for (int j = from; j < to; j++) {
-      sum[j] += gradient[j];
-      gradient[j] = 0;
+  private boolean changesAll() {
+    return !local.isSparse() || objective.hasPenalty();
+  }
+
+  private int startOf(int range, int numRanges) {
+    if (range == 0 || range == numRanges) {
+      return range == 0 ? 0 : model.numFeatures();
     }
+    double share = (double) range / numRanges;
+    int feature = changesAll() ? (int) (share * model.numFeatures()) : parts[0].quantile(share);
+    return tracksFeatures() ? feature & -Long.SIZE : feature;
   }
 
   private void apply(Slice slice, int from, int to, long update) {
     Steps steps = local.steps();
-    objective.addPenaltyGradient(weights, from, to, gradients[0]);
+    objective.addPenaltyGradient(slice.weights(), from, to, gradient);
     steps
         .optimizer()
         .apply(
             slice,
-            new Derivatives(null, gradients[0], from, to, 0),
+            new Derivatives(null, gradient, from, to, 0),
             local.gain() * steps.stepSize().initial(),
             update);
-    Arrays.fill(gradients[0], from, to, 0);
-  }
-
-  private interface Range {
-    void accept(int from, int to);
+    Arrays.fill(gradient, from, to, 0);
   }
 }

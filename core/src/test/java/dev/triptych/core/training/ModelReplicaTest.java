@@ -9,8 +9,13 @@ import dev.triptych.core.data.BlockSource;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.ItemFactors;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Prior;
+import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.OptimizerState;
 import dev.triptych.core.optimizer.SmoothedAdaGrad;
@@ -23,6 +28,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ModelReplicaTest {
   private static final int FEATURES = 300;
@@ -34,14 +40,16 @@ class ModelReplicaTest {
   private static final Cores REVERSED =
       (numParts, part) -> IntStream.range(0, numParts).forEach(k -> part.accept(numParts - 1 - k));
 
-  private static BatchStream batches() {
+  private static BatchStream batches(Objective objective) {
+    int negative = objective.model() instanceof MultilayerPerceptron ? 0 : -1;
     SplittableRandom random = new SplittableRandom(1);
     List<ExampleBlock> blocks = new ArrayList<>();
     for (int b = 0; b < 3; b++) {
       BlockBuilder rows = new BlockBuilder(FEATURES);
       for (int r = 0; r < 20; r++) {
         int[] features = {random.nextInt(3), 3 + random.nextInt(100), 200 + random.nextInt(100)};
-        rows.addSparse(random.nextBoolean() ? 1 : -1, features, random.doubles(3).toArray(), 3);
+        rows.addSparse(
+            random.nextBoolean() ? 1 : negative, features, random.doubles(3).toArray(), 3);
       }
       blocks.add(rows.build());
     }
@@ -77,7 +85,7 @@ class ModelReplicaTest {
   private static double[] change(Objective objective, LocalSteps local, Cores cores) {
     double[] start = start(objective);
     double[] change = new double[start.length];
-    new ModelReplica(objective, local, batches(), cores)
+    new ModelReplica(objective, local, batches(objective), cores)
         .train(1, start, new double[start.length], 0, change);
     return change;
   }
@@ -92,12 +100,34 @@ class ModelReplicaTest {
   })
   void aRoundIsTheOptimizersOwnStepsOnAnyNumberOfCores(
       int cores, boolean isSparse, double lambda, boolean hasPrior) {
-    Objective objective = objective(lambda, hasPrior);
+    assertOwnSteps(objective(lambda, hasPrior), cores, isSparse, 1e-12);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3, 9})
+  void soIsARoundOfEveryOtherModel(int cores) {
+    for (Model sparse :
+        List.of(
+            new LinearModel(new LogisticLoss(), FEATURES, true),
+            new MultilayerPerceptron(FEATURES, 3, 2),
+            new ItemFactors(RatingLoss.withBiases(0.5, 1, 0.1), FEATURES, 3, 3))) {
+      assertOwnSteps(new Objective(sparse, 0), cores, true, 1e-12);
+    }
+    RatingLoss implicit = RatingLoss.ofMllib(true, 2, 0.1);
+    assertOwnSteps(
+        new Objective(new ItemFactors(implicit, FEATURES, 3, 3), 0), cores, false, 1e-12);
+    // This rank is solved in float32.
+    assertOwnSteps(
+        new Objective(new ItemFactors(implicit, FEATURES, 40, 3), 0), cores, false, 1e-6);
+  }
+
+  private static void assertOwnSteps(
+      Objective objective, int cores, boolean isSparse, double tolerance) {
     double[] start = start(objective);
     double[] expected = start.clone();
     double[] gradient = new double[start.length];
     OptimizerState state = STEPS.optimizer().newState(start.length);
-    BatchStream batches = batches();
+    BatchStream batches = batches(objective);
     for (int step = 5; step < 10; step++) {
       objective.batchGradient(batches, step, 1, expected, gradient);
       STEPS.optimizer().apply(expected, gradient, 0.2, state);
@@ -106,7 +136,7 @@ class ModelReplicaTest {
     LocalSteps local = new LocalSteps(STEPS, 5, cores, 2, isSparse);
 
     assertThat(change(objective, local, Cores.ONE))
-        .containsExactly(expected, within(1e-12))
+        .containsExactly(expected, within(tolerance))
         .isEqualTo(change(objective, local, REVERSED));
   }
 
@@ -115,8 +145,12 @@ class ModelReplicaTest {
     LocalSteps local = new LocalSteps(STEPS, 5, 2, 1, true);
     double[] change = change(objective(0, false), local, Cores.ONE);
 
-    assertThat(ModelReplica.parametersOf(1, objective(0, false), local, batches()))
+    assertThat(
+            ModelReplica.parametersOf(1, objective(0, false), local, batches(objective(0, false))))
         .containsExactly(IntStream.range(0, change.length).filter(j -> change[j] != 0).toArray());
-    assertThat(ModelReplica.parametersOf(1, objective(0.1, false), local, batches())).isNull();
+    assertThat(
+            ModelReplica.parametersOf(
+                1, objective(0.1, false), local, batches(objective(0, false))))
+        .isNull();
   }
 }

@@ -11,6 +11,8 @@ import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.LbfgsPlan;
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.ModelReplica;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
@@ -183,10 +185,13 @@ public record TrainingPlan(
 
   /** Estimates the heap that one copy of the algorithm takes, with its temporary vectors. */
   public long heapBytes() {
-    return heapBytes(numParameters())
-        + (settings.run().steps().local() == null
+    LocalSteps local = settings.run().steps().local();
+    int width = batches.objective().model().parametersPerFeature();
+    long ofReplica =
+        local == null
             ? 0
-            : (4L + settings.run().coresPerWorker()) * Double.BYTES * numParameters());
+            : 4L + ModelReplica.numFullGradients(local.cores(), local.isSparse(), width);
+    return heapBytes(numParameters()) + ofReplica * Double.BYTES * numParameters();
   }
 
   public long heapBytes(long numWeights) {
