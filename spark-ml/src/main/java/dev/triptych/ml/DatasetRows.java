@@ -380,8 +380,8 @@ public final class DatasetRows implements AutoCloseable {
   }
 
   /**
-   * Assigns the rows to workers as the planner says, without running a job. Row weights are scaled
-   * to a mean of 1, and classes 0 and 1 become −1 and +1 where the model wants those.
+   * Assigns the rows to workers as the planner says. Row weights are scaled to a mean of 1, and
+   * classes 0 and 1 become −1 and +1 where the model wants those.
    *
    * @throws InvalidInputException if a label is none for the model
    */

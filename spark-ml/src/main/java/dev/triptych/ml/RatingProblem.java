@@ -20,6 +20,7 @@ import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.model.AlsModels;
+import dev.triptych.spark.worker.LinkProbe;
 import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.sync.AlternatingLeastSquares;
 import dev.triptych.sync.AlternatingTrainer;
@@ -75,17 +76,23 @@ public final class RatingProblem implements AutoCloseable {
     keepsUsers =
         RatingsPlan.keepsUsers(
             table.numUsers(), table.numItems(), als.getRank(), initial != null, resources);
+    ItemFactors model =
+        new ItemFactors(
+            RatingLoss.ofMllib(als.getImplicitPrefs(), als.getAlpha(), als.getRegParam()),
+            table.numItems(),
+            als.getRank(),
+            1);
     Replicas replicas =
-        Replicas.ofRatings(
-            request,
-            new ItemFactors(
-                RatingLoss.ofMllib(als.getImplicitPrefs(), als.getAlpha(), als.getRegParam()),
-                table.numItems(),
-                als.getRank(),
-                1),
-            table.numUsers(),
-            table.numRatings(),
-            resources);
+        Replicas.ofRatings(request, model, table.numUsers(), table.numRatings(), resources);
+    if (replicas != null && replicas.dependOnNetwork()) {
+      replicas =
+          Replicas.ofRatings(
+              request,
+              model,
+              table.numUsers(),
+              table.numRatings(),
+              LinkProbe.measured(spark, resources));
+    }
     this.validation = validation;
     this.als = als;
     this.table = table;

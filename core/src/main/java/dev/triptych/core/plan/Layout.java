@@ -39,6 +39,7 @@ public record Layout(
    * What reading the input has shown.
    *
    * @param needsExactShares whether stragglers or a non-IID partitioning depend on who has each row
+   * @param cacheBytes of all rows
    */
   @SuppressWarnings("ArrayRecordComponent")
   public record Input(
@@ -46,7 +47,37 @@ public record Layout(
       int numFeatures,
       long numStored,
       int weightsPerFeature,
-      boolean needsExactShares) {
+      boolean needsExactShares,
+      long cacheBytes,
+      TouchedFeatures touched) {
+    /** Describes rows of four bytes per value, the least that a cache takes. */
+    public Input(
+        long[] rowsPerPartition,
+        int numFeatures,
+        long numStored,
+        int weightsPerFeature,
+        boolean needsExactShares) {
+      this(
+          rowsPerPartition,
+          numFeatures,
+          numStored,
+          weightsPerFeature,
+          needsExactShares,
+          Integer.BYTES * numStored,
+          TouchedFeatures.UNKNOWN);
+    }
+
+    public Input with(TouchedFeatures counted) {
+      return new Input(
+          rowsPerPartition,
+          numFeatures,
+          numStored,
+          weightsPerFeature,
+          needsExactShares,
+          cacheBytes,
+          counted);
+    }
+
     long numRows() {
       return Arrays.stream(rowsPerPartition).sum();
     }
@@ -64,7 +95,7 @@ public record Layout(
 
   static Layout of(Safeguards safeguards, Input input, Resources resources) {
     Request request = safeguards.request();
-    ReplicaCosts costs = ReplicaCosts.of(request.method().family(), input, resources);
+    ReplicaCosts costs = ReplicaCosts.of(request, input, resources);
     Replicas replicas = Replicas.of(request, costs);
     if (replicas != null) {
       return new Layout(

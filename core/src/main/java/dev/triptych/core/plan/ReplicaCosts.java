@@ -1,6 +1,8 @@
 package dev.triptych.core.plan;
 
 import dev.triptych.core.model.ItemFactors;
+import dev.triptych.core.training.ModelReplica;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Estimates the time of an epoch of replicas, from which their number, cores, mini-batch and
@@ -8,6 +10,9 @@ import dev.triptych.core.model.ItemFactors;
  *
  * @param perValue the gradient of one stored value
  * @param perPart what each core adds to a step, whatever its share of the mini-batch
+ * @param cacheBytes of all rows
+ * @param hasSparseGradients whether the loss of a row depends on few of the weights
+ * @param touched null if a round may change every weight
  */
 public record ReplicaCosts(
     Method.Family family,
@@ -17,7 +22,10 @@ public record ReplicaCosts(
     int width,
     double perValue,
     double perPart,
-    Resources resources) {
+    Resources resources,
+    long cacheBytes,
+    boolean hasSparseGradients,
+    @Nullable TouchedFeatures touched) {
   /** Waking a core twice, and the imbalance between the cores. */
   private static final double BARRIERS = 1.5e5;
 
@@ -44,7 +52,10 @@ public record ReplicaCosts(
   /** The further epochs that each doubling of the replicas costs. */
   private static final double EPOCHS_PER_DOUBLING = 0.2;
 
-  /** Copies of the weights besides one gradient per core: state, messages and snapshots. */
+  /** The same beyond four replicas. */
+  private static final double EPOCHS_WITH_MOMENTUM = 0.05;
+
+  /** Copies of the weights besides the gradients: state, messages and snapshots. */
   private static final int VECTORS = 14;
 
   private static final double HEAP_SHARE = 0.75;
@@ -58,18 +69,57 @@ public record ReplicaCosts(
   /** In each epoch with servers on executors, for validating in Spark jobs. */
   private static final double SPREAD_OVERHEAD = 5e8;
 
-  static ReplicaCosts of(Method.Family family, Layout.Input input, Resources resources) {
+  /** What Spark itself needs of a heap. */
+  private static final double SPARK_BYTES = 5e8;
+
+  /** Spark caches in 60% of the heap, part of which the input takes until it is shuffled. */
+  private static final double CACHE_SHARE = 0.4;
+
+  /** A column and a rating. */
+  private static final int BYTES_PER_RATING = Integer.BYTES + Double.BYTES;
+
+  /** Describes dense gradients and messages, and rows that take no memory. */
+  public ReplicaCosts(
+      Method.Family family,
+      long numRows,
+      long numStored,
+      int numFeatures,
+      int width,
+      double perValue,
+      double perPart,
+      Resources resources) {
+    this(
+        family,
+        numRows,
+        numStored,
+        numFeatures,
+        width,
+        perValue,
+        perPart,
+        resources,
+        0,
+        false,
+        null);
+  }
+
+  static ReplicaCosts of(Request request, Layout.Input input, Resources resources) {
+    // The objective is not known yet. Only flexible models are sure to have no default penalty.
+    boolean mayPenalizeAll =
+        !request.generalization().isFlexible() || request.generalization().isPenaltySet();
     int width = input.weightsPerFeature();
     boolean isDense = !isSparse(input.numRows(), input.numStored(), input.numFeatures());
     return new ReplicaCosts(
-        family,
+        request.method().family(),
         input.numRows(),
         input.numStored(),
         input.numFeatures(),
         width,
         width == 1 ? 8 : 40 + width / 5.0,
         BARRIERS + (isDense ? PER_WEIGHT * input.numFeatures() * width : 0),
-        resources);
+        resources,
+        input.cacheBytes(),
+        !isDense,
+        isDense || mayPenalizeAll ? null : input.touched());
   }
 
   /**
@@ -82,6 +132,8 @@ public record ReplicaCosts(
       long numRatings,
       Resources resources) {
     int width = model.parametersPerFeature();
+    boolean isSparse =
+        !model.loss().isImplicit() && isSparse(numUsers, numRatings, model.numFeatures());
     return new ReplicaCosts(
         family,
         numUsers,
@@ -90,12 +142,25 @@ public record ReplicaCosts(
         width,
         40 + width * (double) width / 2,
         BARRIERS + (model.loss().isImplicit() ? model.numParameters() * (width / 4.0) : 0),
-        resources);
+        resources,
+        BYTES_PER_RATING * numRatings,
+        isSparse,
+        isSparse ? TouchedFeatures.UNKNOWN : null);
   }
 
   ReplicaCosts inMode(Method.Family other) {
     return new ReplicaCosts(
-        other, numRows, numStored, numFeatures, width, perValue, perPart, resources);
+        other,
+        numRows,
+        numStored,
+        numFeatures,
+        width,
+        perValue,
+        perPart,
+        resources,
+        cacheBytes,
+        hasSparseGradients,
+        touched);
   }
 
   static boolean isSparse(long numRows, long numStored, int numFeatures) {
@@ -123,7 +188,20 @@ public record ReplicaCosts(
 
   private int coresInHeap(int numReplicas) {
     double bytes = HEAP_SHARE * (double) resources.executorHeapBytes() / perExecutor(numReplicas);
-    return (int) Math.max(0, bytes / (Double.BYTES * numWeights()) - VECTORS);
+    int gradients = (int) Math.max(0, bytes / (Double.BYTES * numWeights()) - VECTORS);
+    return gradients >= numGradients(Integer.MAX_VALUE) ? Integer.MAX_VALUE : gradients;
+  }
+
+  private int numGradients(int cores) {
+    return ModelReplica.numFullGradients(cores, hasSparseGradients, width);
+  }
+
+  /** Returns the fewest executors whose memory holds the rows beside a replica each. */
+  int executorsForRows() {
+    double heap = (double) resources.executorHeapBytes();
+    double free = heap - SPARK_BYTES - executorBytes(1, Math.max(1, cores(1)));
+    return (int)
+        Math.ceil((double) cacheBytes / (CACHE_SHARE * Math.max(free, (1 - HEAP_SHARE) * heap)));
   }
 
   boolean areLimitedByHeap(int numReplicas) {
@@ -135,7 +213,7 @@ public record ReplicaCosts(
   }
 
   double executorBytes(int numReplicas, int cores) {
-    return perExecutor(numReplicas) * (VECTORS + cores) * Double.BYTES * numWeights();
+    return perExecutor(numReplicas) * (VECTORS + numGradients(cores)) * Double.BYTES * numWeights();
   }
 
   /** Returns the mini-batch beyond which the cores would gain little. */
@@ -162,7 +240,11 @@ public record ReplicaCosts(
             numReplicas,
             Math.max(1, cores(numReplicas)),
             MIN_EXCHANGES,
-            copiesSent(numReplicas) / numReplicas * Float.BYTES * numWeights());
+            copiesSent(numReplicas)
+                / numReplicas
+                * Float.BYTES
+                * numWeights()
+                * sentShare(numReplicas));
   }
 
   /** The same for senders that each exchange so many messages of this size in an epoch. */
@@ -175,9 +257,42 @@ public record ReplicaCosts(
     return onDriver > Math.max(spread, COMMUNICATION_SHARE * computing(numSenders, cores));
   }
 
+  /** Returns true if the size of a message depends on {@link #touched}. */
+  public boolean sendsTouchedOnly() {
+    return touched != null && !family.isAdaptiveGossip();
+  }
+
+  /**
+   * Returns the share of the weights in the largest message. A ring sends those of all replicas.
+   */
+  private double sentShare(int numReplicas) {
+    double rows = 1 / MIN_EXCHANGES / (family.isSync() ? 1 : numReplicas);
+    return touched != null && sendsTouchedOnly() ? touched.share(rows, numStored, numFeatures) : 1;
+  }
+
+  /** Returns what an epoch of so many replicas could gain from free links and every executor. */
+  double gainFromFreeLinks(int numReplicas) {
+    ReplicaCosts free =
+        new ReplicaCosts(
+            family,
+            numRows,
+            numStored,
+            numFeatures,
+            width,
+            perValue,
+            perPart,
+            resources.withMeasuredLink(1e15),
+            cacheBytes,
+            hasSparseGradients,
+            touched);
+    return epoch(numReplicas)
+        - Math.min(free.epoch(numReplicas), free.epoch(resources.numExecutors()));
+  }
+
   private double exchange(int numReplicas) {
     double onBusiestLink =
         copiesSent(numReplicas)
+            * sentShare(numReplicas)
             / (!family.usesServers()
                 ? numReplicas
                 : spreadsServers(numReplicas) ? numReplicas / SPREAD_TRAFFIC : 1);
@@ -198,7 +313,10 @@ public record ReplicaCosts(
   /** Returns the time for the progress that one replica makes in an epoch. */
   double epoch(int numReplicas) {
     int cores = Math.max(1, cores(numReplicas));
-    return (1 + EPOCHS_PER_DOUBLING * Math.log(numReplicas) / Math.log(2))
+    double doublings = Math.log(numReplicas) / Math.log(2);
+    return (1
+            + EPOCHS_PER_DOUBLING * Math.min(2, doublings)
+            + EPOCHS_WITH_MOMENTUM * Math.max(0, doublings - 2))
         * (computing(numReplicas, cores)
             + exchangesPerEpoch(numReplicas, cores) * exchange(numReplicas)
             + (spreadsServers(numReplicas) ? SPREAD_OVERHEAD : 0)

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 public record Replicas(
     Choice<Integer> count, Choice<Integer> cores, Choice<Integer> workers, ReplicaCosts costs) {
 
+  /** The time that measuring the link and the messages takes. */
+  private static final double MEASURING_NANOS = 1e9;
+
   /** Returns the replicas of async or gossip mode on ratings, or null for one worker per slot. */
   public static @Nullable Replicas ofRatings(
       Request request, ItemFactors model, int numUsers, long numRatings, Resources resources) {
@@ -132,11 +135,15 @@ public record Replicas(
                 costs.numRows(),
                 family.isAdaptiveGossip() || (family.usesServers() && resources.isLocal()) ? 2 : 1);
     int most = (int) Math.max(least, Math.min(resources.numExecutors(), costs.numRows()));
-    int best =
-        IntStream.rangeClosed(least, most)
-            .boxed()
-            .min(Comparator.comparingDouble(costs::epoch))
-            .orElseThrow();
+    int best = fastest(least, most, costs);
+    int holdingRows = Math.min(most, costs.executorsForRows());
+    if (best < holdingRows) {
+      return new Choice<>(
+          fastest(holdingRows, most, costs),
+          "the rows need the memory of "
+              + (holdingRows == most ? "all" : holdingRows)
+              + " executors");
+    }
     return new Choice<>(
         best,
         best > resources.numExecutors()
@@ -144,6 +151,21 @@ public record Replicas(
             : best == resources.numExecutors()
                 ? "one per executor"
                 : "more would cost more time than they save");
+  }
+
+  private static int fastest(int least, int most, ReplicaCosts costs) {
+    return IntStream.rangeClosed(least, most)
+        .boxed()
+        .min(Comparator.comparingDouble(costs::epoch))
+        .orElseThrow();
+  }
+
+  /**
+   * Returns true if measuring the link and the messages, and planning again, can pay in one epoch.
+   */
+  public boolean dependOnNetwork() {
+    return costs.resources().numExecutors() > 1
+        && costs.gainFromFreeLinks(count.value()) > MEASURING_NANOS;
   }
 
   /** Returns the same replicas for another run on their rows, or null if that cannot use them. */

@@ -17,9 +17,34 @@ public record Resources(
     int slotsPerExecutor,
     long executorHeapBytes,
     double linkBytesPerSecond,
-    long maxResultBytes) {
+    long maxResultBytes,
+    boolean isLinkMeasured) {
   /** 1 Gbit/s. Assuming too slow a link costs little, and too fast a link much. */
   public static final double DEFAULT_LINK = 1.25e8;
+
+  /** Describes a cluster whose link speed is set or assumed. */
+  public Resources(
+      boolean isLocal,
+      boolean ownsSlots,
+      int numSlots,
+      long driverHeapBytes,
+      int numExecutors,
+      int slotsPerExecutor,
+      long executorHeapBytes,
+      double linkBytesPerSecond,
+      long maxResultBytes) {
+    this(
+        isLocal,
+        ownsSlots,
+        numSlots,
+        driverHeapBytes,
+        numExecutors,
+        slotsPerExecutor,
+        executorHeapBytes,
+        linkBytesPerSecond,
+        maxResultBytes,
+        false);
+  }
 
   /** Describes a cluster with Spark's default limit on results. */
   public Resources(
@@ -61,6 +86,24 @@ public record Resources(
         ample,
         linkBytesPerSecond,
         ample);
+  }
+
+  /** Rounds the speed to 0.3, 1, 3, 10 Gbit/s and so on, so that noise seldom changes a plan. */
+  public Resources withMeasuredLink(double bytesPerSecond) {
+    long halfDecades = Math.round(2 * Math.log10(bytesPerSecond / DEFAULT_LINK));
+    double gigabits =
+        Math.pow(10, (double) Math.floorDiv(halfDecades, 2)) * (halfDecades % 2 == 0 ? 1 : 3);
+    return new Resources(
+        isLocal,
+        ownsSlots,
+        numSlots,
+        driverHeapBytes,
+        numExecutors,
+        slotsPerExecutor,
+        executorHeapBytes,
+        gigabits / 8e-9,
+        maxResultBytes,
+        true);
   }
 
   /** Returns true if this many weight vectors fit in a share of the driver's heap. */

@@ -119,7 +119,7 @@ public record ServerPlan(
     Layout.Input input =
         new Layout.Input(
             new long[] {data.numRows()}, data.numFeatures(), data.numStored(), width, false);
-    return ReplicaCosts.of(plan.request().method().family(), input, resources)
+    return ReplicaCosts.of(plan.request(), input, resources)
         .spreadsServers(
             data.numWorkers(), 1, (double) data.numRows() / data.numWorkers() / rows, bytes);
   }

@@ -9,8 +9,10 @@ import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.data.OccurringFeatures;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Planner;
+import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
+import dev.triptych.core.plan.TouchedFeatures;
 import dev.triptych.spark.input.Input;
 import dev.triptych.spark.input.InputBlock;
 import dev.triptych.spark.input.InputIndex;
@@ -19,6 +21,7 @@ import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.Placement;
 import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.spark.read.ReadFailure;
+import dev.triptych.spark.worker.LinkProbe;
 import dev.triptych.spark.worker.TaskSlots;
 import java.util.List;
 import java.util.Objects;
@@ -113,8 +116,17 @@ public final class PackedRows implements AutoCloseable {
             numFeatures,
             index.numEntries(),
             weightsPerFeature,
-            needsExactShares);
+            needsExactShares,
+            index.numBytes(),
+            TouchedFeatures.UNKNOWN);
     Resources resources = TaskSlots.resources(cached.context(), numSlots);
+    Replicas replicas = Planner.layout(request, input, resources).replicas();
+    if (replicas != null && replicas.dependOnNetwork()) {
+      resources = LinkProbe.measured(cached.context(), resources);
+      if (replicas.costs().sendsTouchedOnly()) {
+        input = input.with(FeatureSamples.count(this, numFeatures));
+      }
+    }
     long storageBytes = cached.context().env().memoryManager().maxOnHeapStorageMemory();
     return Planner.layout(request, input, resources)
         .withCachedInput(input, resources, (double) index.numBytes() / (double) storageBytes);

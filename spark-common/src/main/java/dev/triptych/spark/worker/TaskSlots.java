@@ -29,7 +29,7 @@ public final class TaskSlots {
   /** How long a gang waits for more slots when fewer than half of those it needs are free. */
   private static final long PATIENCE = 30 * SECOND;
 
-  private static final String LINK_SPEED = "spark.triptych.linkGbps";
+  static final String LINK_SPEED = "spark.triptych.linkGbps";
 
   /** Concurrent fits with few replicas each start on different executors. */
   private static final AtomicLong NEXT_EXECUTOR = new AtomicLong();
