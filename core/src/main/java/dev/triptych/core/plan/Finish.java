@@ -64,11 +64,15 @@ public record Finish(
     double iteration = CostModel.LBFGS_WEIGHT * work.numWeights();
     boolean isCheap =
         iteration <= CostModel.LONG_PASS && !(isLong && CostModel.isWide(work.numWeights()));
+    boolean fitsDriver = resources.fits(CostModel.LBFGS_VECTORS + 1, work.numWeights(), 0.25);
+    // Replicas can level off above the optimum, so their trace is no substitute for L-BFGS.
+    boolean needsLbfgs = work.isConvex() && work.data().layout().replicasOf(request) != null;
     // Workers exchange sparse messages, whereas L-BFGS sums a dense vector from each of them.
     boolean isAffordable =
-        isLong
-            && iteration <= main.epochs().value() * (double) work.data().numStored()
-            && resources.fits(CostModel.LBFGS_VECTORS + 1, work.numWeights(), 0.25);
+        fitsDriver
+            && (needsLbfgs
+                || (isLong
+                    && iteration <= main.epochs().value() * (double) work.data().numStored()));
     boolean isForced = request.refinement() != null;
 
     Choice<Refinement> refinement;
@@ -79,12 +83,16 @@ public record Finish(
     } else if (isForced) {
       refinement = new Choice<>(Refinement.ALWAYS, Choice.SET);
     } else if (!isCheap && !isAffordable) {
-      refinement = new Choice<>(Refinement.NEVER, "the weights would dominate the cost of L-BFGS");
+      refinement =
+          new Choice<>(
+              Refinement.NEVER,
+              needsLbfgs
+                  ? "too many weights for the driver"
+                  : "the weights would dominate the cost of L-BFGS");
     } else {
       String need = needForAllPasses(work, isCheap || work.data().layout().replicas() == null);
       refinement =
           new Choice<>(
-              // The mean of replicas levels off above the optimum, so its trace says little.
               isCheap || work.data().layout().replicas() != null
                   ? Refinement.ALWAYS
                   : Refinement.IF_IMPROVING,
@@ -112,7 +120,12 @@ public record Finish(
             && hasCanonicalIntercept(work.objective().model()),
         // It rotates the factors, away from those that an initial model has for other IDs.
         isRatings && validation != null && !hasTrainedStart,
-        isCheap && !isRatings && !request.method().isSharded(),
+        (isCheap
+                || (needsLbfgs
+                    && fitsDriver
+                    && work.numWeights() <= CostModel.MAX_COLLECTED_WEIGHTS))
+            && !isRatings
+            && !request.method().isSharded(),
         !request.method().isLbfgs() && !isRatings && Preparation.isOutOfReach(work));
   }
 

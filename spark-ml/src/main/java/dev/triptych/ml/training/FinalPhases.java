@@ -8,6 +8,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Finish;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.ValidationPlan;
@@ -218,12 +219,12 @@ record FinalPhases(
               CostModel.MAX_COLLECTED_WEIGHTS));
     } else if (validated != null || plan.safeguards().skipsValidation()) {
       return; // A lower objective could mean a worse model.
+    } else if (hasConvexReplicas() && !plan.finish().checksByLbfgs()) {
+      warnings.accept(
+          new SettingMessage(
+              "convergence was not checked: replicas can level off above the optimum, and the driver cannot run L-BFGS on so many weights; use mode sync for the optimum"));
     } else if (run.weights() == null || !plan.finish().checksByLbfgs()) {
-      warn(
-          run,
-          "the objective still fell by %.0f %% at the end",
-          recent,
-          run.finalObjective() + recent);
+      warn(run, "at the end, the objective still fell by", recent, run.finalObjective() + recent);
     } else if (!isLbfgs || run.updates() == 0 || isLarge(recent, Finish.MIN_GAIN, run)) {
       int passes = StopRule.TRIAL_PASSES;
       TrainingRun probe =
@@ -235,21 +236,32 @@ record FinalPhases(
               false);
       warn(
           run,
-          "the objective can be lowered by at least %.0f %%",
+          "the objective can be lowered by at least",
           run.finalObjective() - probe.finalObjective(),
           run.finalObjective());
     }
   }
 
+  private boolean hasConvexReplicas() {
+    return plan.replicas() != null && plan.family().has(ModelFamily.Trait.CONVEX);
+  }
+
   private void warn(TrainingRun run, String evidence, double decrease, double before) {
-    if (!isLarge(decrease, WARN_ABOVE, run)) {
+    // The result of replicas depends on the cluster, so a smaller gap is worth knowing.
+    if (!isLarge(decrease, hasConvexReplicas() ? Finish.MIN_GAIN : WARN_ABOVE, run)) {
       return;
     }
+    boolean isFar = isLarge(decrease, WARN_ABOVE, run);
     Request.StepSettings steps = plan.request().steps();
     warnings.accept(
         new SettingMessage(
-            "training stopped far from a stationary point: %s; increase %s%s",
-            String.format(Locale.ROOT, evidence, 100 * decrease / Math.abs(before)),
+            "training stopped %s: %s; increase %s%s",
+            isFar ? "far from a stationary point" : "short of the optimum",
+            String.format(
+                Locale.ROOT,
+                isFar ? "%s %.0f %%" : "%s %.1f %%",
+                evidence,
+                100 * decrease / Math.abs(before)),
             Setting.EPOCHS,
             steps.optimizer() == null && steps.stepSize() == null
                 ? ""
