@@ -5,11 +5,13 @@ set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.."
 # With --split, the last version runs the Python tests, and the others the spark-submit programs and Spark's own suites.
 # --split leaves out Spark Connect, Delta and Iceberg. It checks the imports of all PySpark's examples, but runs only one.
+# --rest runs what --split leaves out.
 # --own-tests runs only Spark's suites, --connect only the Python tests over Spark Connect, and --install nothing.
-own='' split='' connect='' install='' examples='*'
+own='' split='' rest='' connect='' install='' examples='*'
 case ${1-} in
   --own-tests) own=1 && shift ;;
   --split) split=1 examples=pipeline_example && shift ;;
+  --rest) rest=1 && shift ;;
   --connect) connect=1 && shift ;;
   --install) install=1 && shift ;;
 esac
@@ -72,6 +74,13 @@ install_spark() {
   "$spark/bin/python3" -m pip install --no-compile "pyspark[ml,connect]==$version" "pandas<3" pytest
 }
 
+# Whether this version runs the spark-submit programs and Spark's own suites.
+runs_programs() {
+  if [[ $version == "$last" ]]; then [[ -z $split$connect ]]; else [[ -z $rest ]]; fi
+}
+
+runs_python() { [[ -z $connect ]] && { [[ -z $split$rest ]] || ! runs_programs; }; }
+
 our_tests() {
   part "the jar's references" java --add-modules jdk.incubator.vector -cp "$(echo "$spark"/lib/python*/site-packages/pyspark/jars)/*:$jar" \
     system-tests/spark-versions/Linkage.java "$jar"
@@ -80,7 +89,7 @@ our_tests() {
   out=$spark/out
   rm -rf "$out"
   [[ $version != 4.0.* || -n $split ]] || part "Delta and Iceberg tables" system-tests/spark-versions/check-table-formats.sh "$jar" "$out/tables"
-  if [[ -z $split$connect || $version != "$last" ]]; then
+  if runs_programs; then
     part "the three modes on a cluster, with servers in its executors" spark-submit --master "local-cluster[2,1,1024]" --class dev.triptych.cli.Triptych "$jar" \
       compare --data synthetic:clicklog,rows=2000,features=200 --epochs 2 --deployment executors --shards 2 --out "$out/report"
     part "training on a raw table" spark-submit --master "local[4]" --class dev.triptych.cli.Triptych "$jar" \
@@ -92,9 +101,8 @@ our_tests() {
       --conf spark.plugins=dev.triptych.async.plugin.TriptychPlugin "$program" fit "$out"
     part "saved models without our jar" spark-submit --master "local[4]" "$program" load "$out"
     part "PySpark's examples" python3 system-tests/spark-versions/pyspark_examples.py "$examples"
-    [[ -z $split ]] || return 0
   fi
-  [[ $connect ]] || part "the Python package" pytest -q "--junitxml=$reports/TEST-$version.xml" "--junit-prefix=$version" python/tests
+  ! runs_python || part "the Python package" pytest -q "--junitxml=$reports/TEST-$version.xml" "--junit-prefix=$version" python/tests
   # Over Spark Connect on the last Spark only: it is the same Python.
   [[ $version != "$last" || $split ]] || part "the Python package over Spark Connect" env SPARK_REMOTE="local[4]" pytest -q "--junitxml=$reports/TEST-connect.xml" --junit-prefix=connect python/tests
 }
@@ -140,7 +148,7 @@ for installation in "${installations[@]}"; do
     our_tests &
     side_by_side+=($!)
     # The suites are compiled against the oldest version, which must be installed too.
-    if [[ -z $connect && $1 == "$oldest" && (-z $split || $version != "$last") ]]; then
+    if [[ $1 == "$oldest" ]] && runs_programs; then
       own_tests &
       side_by_side+=($!)
     fi

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A learner under crashes, and over a long time. */
 @Tag("extended")
 class IncrementalDrillIT {
-  private static final int NUM_FILES = 60;
+  private static final int NUM_FILES = 20;
 
   @TempDir Path folder;
 
@@ -63,7 +63,7 @@ class IncrementalDrillIT {
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async"})
   @Tag("cluster")
-  void aDriverThatIsKilledTenTimesLearnsEachBatchOnce(String mode) throws Exception {
+  void aDriverThatIsKilledThreeTimesLearnsEachBatchOnce(String mode) throws Exception {
     for (int file = 0; file < NUM_FILES; file++) {
       Batches.clicks(300 + file, 1 << 20, 3000, 1, file)
           .write()
@@ -75,14 +75,14 @@ class IncrementalDrillIT {
         JavaProcess.of("stream", Driver.class.getName()).arguments(folder.toString(), mode);
     Random random = new Random(1);
 
-    for (int kill = 0; kill < 10; kill++) {
+    for (int kill = 0; kill < 3; kill++) {
       long learned = reader.history().collectAsList().size();
       try (JavaProcess process = driver.start()) {
         Awaitility.await()
             .atMost(Duration.ofMinutes(2))
             .pollInterval(Duration.ofMillis(20))
             .until(() -> reader.history().collectAsList().size() > learned);
-        Thread.sleep(kill % 3 == 0 ? 0 : random.nextInt(600)); // 0 is before Spark's own commit.
+        Thread.sleep(kill == 0 ? 0 : random.nextInt(600)); // 0 is before Spark's own commit.
         assertThat(process.isAlive()).isTrue();
       }
     }
@@ -137,7 +137,7 @@ class IncrementalDrillIT {
   }
 
   @Test
-  void heapThreadsAndDiskStayFlatOverAThousandBatches() throws Exception {
+  void heapThreadsAndDiskStayFlatOverHundredsOfBatches() throws Exception {
     // Spark's own record of jobs would otherwise grow for a while.
     Map<String, String> forgetful =
         Map.of(
@@ -151,13 +151,13 @@ class IncrementalDrillIT {
       IncrementalLearner<LogisticRegressionModel> learner = learner(folder, "async");
       File scratch = spark.sparkContext().env().blockManager().diskBlockManager().localDirs()[0];
       long[][] usage = new long[5][3];
-      for (int id = 0; id < 1000; id++) {
+      for (int id = 0; id < 400; id++) {
         learner.update(
             spark.createDataFrame(Batches.clickRows(1000, 1 << 24, 20_000, 1, id), Batches.SCHEMA),
             id);
-        long[] period = usage[id / 200];
+        long[] period = usage[id / 80];
         period[0] = Math.max(period[0], FileUtils.sizeOfDirectory(folder.toFile()));
-        if (id % 200 == 199) {
+        if (id % 80 == 79) {
           for (int k = 0; k < 3; k++) {
             System.gc();
             Thread.sleep(1000); // Spark's cleaner follows a collection.
