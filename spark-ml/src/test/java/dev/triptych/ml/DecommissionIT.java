@@ -166,7 +166,9 @@ class DecommissionIT {
     List<TrainingRun> runs = new ArrayList<>();
 
     JavaSparkContext spark = SharedCluster.context(conf);
-    TrainingRun undisturbed = train(spark, mode, fast, ProgressListener.SILENT);
+    // Without pacing, the workers of a timing-dependent run would take unequal shares of the steps.
+    TrainingRun undisturbed =
+        train(spark, mode, tolerance == EXACT ? fast : paced, ProgressListener.SILENT);
     double decrease = undisturbed.trace().get(0).objective() - undisturbed.finalObjective();
     assertThat(decrease).isGreaterThan(0.01);
     for (int i = 1; i <= NOTICE_EPOCHS.length; i++) {

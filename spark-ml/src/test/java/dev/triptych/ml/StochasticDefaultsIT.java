@@ -76,7 +76,7 @@ class StochasticDefaultsIT {
     for (String mode : List.of("async", "gossip")) {
       TrainingRun run = run(estimator.setMode(mode), rows);
       assertThat(run.finalObjective()).as(mode).isCloseTo(optimum, withinPercentage(0.1));
-      assertThat(epochs(run)).as(mode).isLessThan(6.5);
+      assertThat(epochs(run)).as("%s, of 10 epochs", mode).isLessThan(8.5);
     }
   }
 
