@@ -55,7 +55,18 @@ class ReplicaFixturesIT {
   })
   void resumesToTheWeightsOfTheOriginalRun(String model, String mode, double tolerance)
       throws IOException {
-    Path fixture = RELEASED.resolve(model + "-" + mode).toAbsolutePath();
+    assertResumes(RELEASED, model, mode, tolerance);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"fm, sync, 1e-4", "fm, async, 0.8", "logistic, gossip, 1e-4"})
+  void soDoReplicasWithMomentum(String model, String mode, double tolerance) throws IOException {
+    assertResumes(RELEASED.resolveSibling("momentum-1"), model, mode, tolerance);
+  }
+
+  private static void assertResumes(Path folder, String model, String mode, double tolerance)
+      throws IOException {
+    Path fixture = folder.resolve(model + "-" + mode).toAbsolutePath();
     double[] expected =
         Files.readAllLines(fixture.resolve("weights.txt")).stream()
             .mapToDouble(Double::parseDouble)

@@ -12,6 +12,12 @@ public class FlexibleSteps {
   /** Factors grow from small random values, which takes many updates whatever the batch size. */
   static final double STEPS_PER_EPOCH = 64;
 
+  /** Longer local steps alone make up for averaging over this many replicas. */
+  static final double MAX_AVERAGED = 4;
+
+  /** More would remember changes for longer than an epoch. */
+  static final double MAX_MOMENTUM = 0.9;
+
   /** Beyond this size, a push to the servers costs by its keys. */
   private static final int MAX_PUSHED_WEIGHTS = 1 << 20;
 
@@ -45,6 +51,35 @@ public class FlexibleSteps {
    */
   protected double localGain(int numReplicas) {
     return Math.min(2, Math.sqrt(numReplicas));
+  }
+
+  /** The same for rules that depend on the data or the mode. */
+  double localGain(Workload work, double stepSize, Method.Family mode, int numReplicas) {
+    return localGain(numReplicas);
+  }
+
+  /**
+   * Returns the momentum of the {@link dev.triptych.core.training.MergeRule}. The local gain makes
+   * up for four replicas, and momentum μ for 1/(1 − μ) times as many. Late changes get a little
+   * more, for their shorter step.
+   */
+  double outerMomentum(Method.Family mode, int numReplicas) {
+    double shortfall =
+        mode.isSync() ? numReplicas / MAX_AVERAGED : (numReplicas - 1) / (MAX_AVERAGED - 1);
+    return Math.min(MAX_MOMENTUM, 1 - 1 / Math.max(1, shortfall));
+  }
+
+  /**
+   * Returns that rule's step size. With changes that are a round late, it is as stable as the plain
+   * mean.
+   */
+  double outerStepSize(Method.Family mode, int numReplicas) {
+    return mode.isSync() ? 1 : 1 - outerMomentum(mode, numReplicas) * 2 / 3;
+  }
+
+  /** Returns that rule's common term for an epoch, as a sum of squared gradients of single rows. */
+  double commonSquares(Workload work, double stepSize) {
+    return 0;
   }
 
   /** Returns the factor on the replicas' changes, which a server otherwise averages. */

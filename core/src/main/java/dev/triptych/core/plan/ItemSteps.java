@@ -32,6 +32,12 @@ final class ItemSteps extends FlexibleSteps {
   /** In gradients of one rating. */
   private static final double SMOOTHING = 3;
 
+  /** Solving for the users flattens the loss, so local steps stay stable up to this factor. */
+  private static final double MAX_GAIN = 4;
+
+  /** Per epoch. */
+  private static final double COMMON_RATINGS = 2;
+
   /** Both starts work near this confidence. Below it, small factors rank slightly better. */
   private static final double HIGH_CONFIDENCE = 50;
 
@@ -73,7 +79,12 @@ final class ItemSteps extends FlexibleSteps {
   /** Implicit feedback moves all items in every step, so the replicas agree. */
   @Override
   protected double localGain(int numReplicas) {
-    return model.loss().isImplicit() ? 1 : super.localGain(numReplicas);
+    return model.loss().isImplicit() ? 1 : Math.min(MAX_GAIN, Math.sqrt(numReplicas));
+  }
+
+  @Override
+  double commonSquares(Workload work, double stepSize) {
+    return model.loss().isImplicit() ? 0 : COMMON_RATINGS * model.lossScale() * model.lossScale();
   }
 
   @Override

@@ -63,9 +63,29 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
       return Math.min(1.4, Math.sqrt(numReplicas));
     }
 
+    /**
+     * Long local steps with momentum start fast but level off too high, so momentum replaces them.
+     */
+    @Override
+    double localGain(Workload work, double stepSize, Method.Family mode, int numReplicas) {
+      return numReplicas <= MAX_AVERAGED ? localGain(numReplicas) : mode.isSync() ? 0.8 : 1.3;
+    }
+
+    /** RMSProp divides by the noise of a replica's gradient, which grows as √R. */
+    @Override
+    double outerMomentum(Method.Family mode, int numReplicas) {
+      return numReplicas <= MAX_AVERAGED
+          ? 0
+          : Math.min(MAX_MOMENTUM, 1 - 0.4 / Math.sqrt(numReplicas));
+    }
+
     /** Hidden units drift apart, and a server applies a change up to one round late. */
     @Override
     protected double minExchanges(Method.Family mode, int numReplicas) {
+      if (numReplicas > MAX_AVERAGED) {
+        // An epoch must be longer than the memory of the momentum.
+        return Math.rint((mode.isSync() ? 1.6 : 3.2) / (1 - outerMomentum(mode, numReplicas)));
+      }
       return super.minExchanges(mode, numReplicas)
           * (mode.usesServers() ? 2 - 1.0 / numReplicas : 1);
     }

@@ -96,6 +96,9 @@ record PlanText(Plan plan) {
               "mini-batches are noisier than its rounding"));
     }
     if (plan.replicas() != null) {
+      if (plan.replicas().count() > 1) {
+        lines.add(plan.replicas().mergeLine());
+      }
       lines.addAll(plan.replicas().lines(data.numRows()));
     } else if (plan.sparseMessages() != null) {
       lines.add(

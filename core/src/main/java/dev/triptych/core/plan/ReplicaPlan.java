@@ -5,6 +5,7 @@ import static dev.triptych.core.plan.Choice.text;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.MergeRule;
 import dev.triptych.core.training.Steps;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -26,7 +27,8 @@ public record ReplicaPlan(
     double gain,
     double serverGain,
     boolean isSparse,
-    double sentShare) {
+    double sentShare,
+    Choice<MergeRule> merge) {
   /** Synchronous replicas average their optimizers' state in one exchange of this many. */
   public static final int EXCHANGES_PER_STATE = 8;
 
@@ -36,6 +38,26 @@ public record ReplicaPlan(
   public static final String TOPOLOGY = "one-peer-exponential";
 
   private static final double MIN_BATCH = 4;
+
+  /** Creates a plan whose changes are simply averaged. */
+  public ReplicaPlan(
+      Replicas replicas,
+      Choice<Integer> batchSize,
+      Choice<Integer> numSteps,
+      double gain,
+      double serverGain,
+      boolean isSparse,
+      double sentShare) {
+    this(
+        replicas,
+        batchSize,
+        numSteps,
+        gain,
+        serverGain,
+        isSparse,
+        sentShare,
+        new Choice<>(MergeRule.MEAN, ""));
+  }
 
   static ReplicaPlan of(
       Replicas replicas,
@@ -48,24 +70,26 @@ public record ReplicaPlan(
     DataSummary data = work.data();
     ReplicaRequest.Saved saved = Objects.requireNonNull(safeguards.request().replicas()).saved();
     double rows = (double) data.numRows() / count;
+    FlexibleSteps rules = rules(safeguards, work);
     Choice<Integer> batch;
     Choice<Integer> numSteps;
     double gain;
+    Choice<MergeRule> merge;
     if (saved != null && savedSteps.batchSize() != null) {
       batch = new Choice<>(savedSteps.batchSize(), Planner.RESUMED);
       numSteps = new Choice<>(saved.numSteps(), Planner.RESUMED);
       gain = saved.gain();
+      merge = new Choice<>(saved.merge(), Planner.RESUMED);
     } else {
-      double least =
-          Math.max(rules(safeguards, work).localStepsPerEpoch(), StepPlan.MIN_STEPS / epochs);
-      double share = rules(safeguards, work).localBatchShare(count);
+      double least = Math.max(rules.localStepsPerEpoch(), StepPlan.MIN_STEPS / epochs);
+      double share = rules.localBatchShare(count);
       double ample = share * replicas.costs().ampleBatch(cores, work.objective().hasPenalty());
       double steps = Math.max(1, Math.min(Math.max(least, rows / ample), rows / MIN_BATCH));
       Method.Family mode = safeguards.request().stepMethod().family();
       double perEpoch =
           Math.max(
               replicas.costs().inMode(mode).exchangesPerEpoch(count, cores),
-              rules(safeguards, work).minExchanges(mode, count));
+              rules.minExchanges(mode, count));
       double exchanges = Math.floor(Math.min(steps, perEpoch / Math.min(1, epochs)));
       int each = (int) Math.round(steps / exchanges);
       batch =
@@ -78,7 +102,12 @@ public record ReplicaPlan(
                       : "computing outweighs the overhead of a step");
       numSteps =
           Choice.of(each, "%.0f per epoch, from the time of computing and sending", exchanges);
-      gain = rules(safeguards, work).localGain(count);
+      double stepSize =
+          Objects.requireNonNullElseGet(
+              safeguards.request().steps().stepSize(), () -> rules.stepSize(work).value());
+      gain = rules.localGain(work, stepSize, mode, count);
+      double common = rules.commonSquares(work, stepSize) / exchanges / Math.pow(batch.value(), 2);
+      merge = merge(rules, mode, count, common);
     }
     boolean isSparse =
         work.family().obstacleToSparse() == null
@@ -92,9 +121,23 @@ public record ReplicaPlan(
         batch,
         numSteps,
         gain,
-        family.usesServers() ? rules(safeguards, work).serverGain(count) : 1,
+        family.usesServers() && !merge.value().hasVelocity() ? rules.serverGain(count) : 1,
         isSparse,
-        sendsAll ? 1 : touchedShare(work, rowsPerMessage));
+        sendsAll ? 1 : touchedShare(work, rowsPerMessage),
+        merge);
+  }
+
+  private static Choice<MergeRule> merge(
+      FlexibleSteps rules, Method.Family mode, int count, double commonSquares) {
+    // The common term stands in for the rows of the other replicas.
+    MergeRule rule =
+        new MergeRule(
+            rules.outerMomentum(mode, count),
+            rules.outerStepSize(mode, count),
+            (1 - 1.0 / count) * commonSquares);
+    return new Choice<>(
+        rule,
+        rule.hasVelocity() ? "averaging shortens each change" : "so few replicas need no momentum");
   }
 
   static FlexibleSteps rules(Safeguards safeguards, Workload work) {
@@ -123,7 +166,8 @@ public record ReplicaPlan(
 
   /** Returns the steps of the trainer. A server applies the replicas' changes one by one. */
   Steps outer(Steps inner) {
-    return new LocalSteps(inner, numSteps.value(), replicas.cores().value(), gain, isSparse)
+    return new LocalSteps(
+            inner, numSteps.value(), replicas.cores().value(), gain, isSparse, merge.value())
         .outer(replicas.costs().family().usesServers() ? serverGain / count() : 1);
   }
 
@@ -133,6 +177,16 @@ public record ReplicaPlan(
     double exchanges = (double) numRows / count() / batchSize.value() / numSteps.value();
     double share = sentShare + (costs.family().isSync() ? 1.0 / EXCHANGES_PER_STATE : 0);
     return exchanges * costs.copiesSent(count()) * share * costs.numWeights() * Float.BYTES;
+  }
+
+  Decision mergeLine() {
+    MergeRule rule = merge.value();
+    return merge.line(
+        "Merge",
+        "the mean change"
+            + (rule.stepSize() == 1 ? "" : " times " + PlanText.number(rule.stepSize()))
+            + (rule.momentum() == 0 ? "" : ", momentum " + PlanText.number(rule.momentum()))
+            + (rule.commonSquares() == 0 ? "" : ", equalized steps on rare features"));
   }
 
   List<Decision> lines(long numRows) {
@@ -147,9 +201,10 @@ public record ReplicaPlan(
             costs.copiesSent(count()) == 0
                 ? "one process"
                 : text(
-                    "%s, %.0f%% of the weights per message, links of %s Gbit/s",
+                    "%s, %.0f%% of the weights per message, %slinks of %s Gbit/s",
                     costs.family().usesServers() ? "int8 pushes and float32 pulls" : "float32",
                     Math.ceil(100 * sentShare),
+                    costs.resources().isLinkMeasured() ? "measured " : "",
                     PlanText.number(8e-9 * costs.resources().linkBytesPerSecond()))),
         new Decision(
             "Memory",

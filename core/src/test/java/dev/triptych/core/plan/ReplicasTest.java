@@ -11,6 +11,8 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.MergeRule;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,6 +22,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReplicasTest {
   private static Scenario machine(Method.Family family, long numRows, Resources resources) {
@@ -63,6 +67,31 @@ class ReplicasTest {
           .as("%d replicas", count)
           .isBetween(1.0, Math.sqrt(count));
     }
+  }
+
+  /** Each replica overshoots the minimum at 0 by 30%, from the weight of a round ago. */
+  @ParameterizedTest
+  @ValueSource(ints = {4, 8, 16, 64, 1000})
+  void lateChangesDoNotOscillate(int count) {
+    MergeRule rule =
+        machine(Method.Family.SERVER, 500_000, Scenario.TEST_HOSTS)
+            .with(s -> s.replicas = new ReplicaRequest(new Choice<>(count, Choice.SET), null))
+            .plan()
+            .replicas()
+            .merge()
+            .value();
+    double weight = 1;
+    double[] pulled = new double[count];
+    Arrays.fill(pulled, weight);
+    double[][] velocities = new double[count][1];
+    for (int push = 0; push < 50 * count; push++) {
+      double[] change = {1.3 * pulled[push % count]};
+      rule.accelerate(change, velocities[push % count]);
+      weight -= change[0] / count;
+      pulled[push % count] = weight;
+    }
+
+    assertThat(Arrays.stream(pulled).map(Math::abs).max().orElseThrow()).isLessThan(0.05);
   }
 
   @Test
