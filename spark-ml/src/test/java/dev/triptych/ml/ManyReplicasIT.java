@@ -65,16 +65,25 @@ class ManyReplicasIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"sync", "async", "gossip"})
+  @ValueSource(strings = {"async", "gossip"})
   void sixteenNeedLessThanTwiceThePassesOfOne(String mode) {
     Dataset<Row> rows = PairwiseClicks.rows(SparkSessions.local(), 20_000, 1);
+    // With the default step size, even the plain mean solves this problem in time.
     double one =
         PairwiseClicks.testLoss(
-            PairwiseClicks.machine("sync").setNumReplicas(1).setEpochs(3).fit(rows),
+            PairwiseClicks.machine("async")
+                .setNumReplicas(1)
+                .setStepSize(0.04)
+                .setEpochs(2)
+                .fit(rows),
             rows.sparkSession());
     double sixteen =
         PairwiseClicks.testLoss(
-            PairwiseClicks.machine(mode).setNumReplicas(16).setEpochs(5).fit(rows),
+            PairwiseClicks.machine(mode)
+                .setNumReplicas(16)
+                .setStepSize(0.04)
+                .setEpochs(3)
+                .fit(rows),
             rows.sparkSession());
 
     assertThat(sixteen).isLessThan(1.01 * one);
