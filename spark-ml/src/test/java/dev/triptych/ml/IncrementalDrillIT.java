@@ -163,6 +163,7 @@ class IncrementalDrillIT {
             Thread.sleep(1000); // Spark's cleaner follows a collection.
           }
           period[0] += FileUtils.sizeOfDirectory(scratch);
+          System.gc(); // Otherwise the allocation buffers of the last second would count.
           period[1] = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
           period[2] = ManagementFactory.getThreadMXBean().getThreadCount();
         }
