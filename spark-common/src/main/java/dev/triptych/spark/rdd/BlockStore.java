@@ -148,9 +148,10 @@ public record BlockStore(int rddId, BlockManagerId driver, boolean isOnDriver)
     }
   }
 
-  /** Removes all values asynchronously. */
+  /** Removes all values asynchronously, including those that arrive later. */
   public void remove(SparkContext spark) {
     if (!spark.isStopped()) {
+      LateBlocks.of(spark).reject(rddId);
       spark.unpersistRDD(rddId, false);
     }
   }
