@@ -5,6 +5,7 @@ import dev.triptych.async.protocol.Request;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 
 /** The shards of a run, to be asked: over the network, or by messages of a simulation. */
@@ -44,13 +45,14 @@ public interface Shards {
     for (int shard = 0; shard < numShards; shard++) {
       asked.add(ask(shard, request.apply(shard), expected, what));
     }
+    AtomicInteger numMissing = new AtomicInteger(numShards);
     for (CompletableFuture<A> one : asked) {
       CompletableFuture<A> unused =
           one.whenComplete(
               (answer, failure) -> {
                 if (failure != null) {
                   all.completeExceptionally(failure);
-                } else if (asked.stream().allMatch(CompletableFuture::isDone)) {
+                } else if (numMissing.decrementAndGet() == 0) {
                   all.complete(asked.stream().map(CompletableFuture::join).toList());
                 }
               });
