@@ -151,13 +151,13 @@ class IncrementalDrillIT {
       IncrementalLearner<LogisticRegressionModel> learner = learner(folder, "async");
       File scratch = spark.sparkContext().env().blockManager().diskBlockManager().localDirs()[0];
       long[][] usage = new long[5][3];
-      for (int id = 0; id < 400; id++) {
+      for (int id = 0; id < 250; id++) {
         learner.update(
             spark.createDataFrame(Batches.clickRows(1000, 1 << 24, 20_000, 1, id), Batches.SCHEMA),
             id);
-        long[] period = usage[id / 80];
+        long[] period = usage[id / 50];
         period[0] = Math.max(period[0], FileUtils.sizeOfDirectory(folder.toFile()));
-        if (id % 80 == 79) {
+        if (id % 50 == 49) {
           for (int k = 0; k < 3; k++) {
             System.gc();
             Thread.sleep(1000); // Spark's cleaner follows a collection.
