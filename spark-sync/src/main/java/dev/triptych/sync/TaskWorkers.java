@@ -49,7 +49,8 @@ final class TaskWorkers implements Workers {
 
   @Override
   public double[] sum(double[] shared, Round round, Update update) {
-    double[] sum = cleared(round.length());
+    // Replicas exchange too rarely to gain from buffers, and need the memory.
+    double[] sum = hasReplicas() ? new double[round.length()] : cleared(round.length());
     try {
       if (backups != null) {
         backups.addParts(sum, shared, round);
@@ -81,8 +82,12 @@ final class TaskWorkers implements Workers {
     return new LentCores(task.plan().maxWait());
   }
 
+  private boolean hasReplicas() {
+    return task.plan().settings().run().steps().local() != null;
+  }
+
   private void exchange(double[] sum, Update update) throws InterruptedException {
-    if (task.plan().settings().run().steps().local() != null) {
+    if (hasReplicas()) {
       result.bytes +=
           RowSum.sum(ring, sum, task.plan().batches().objective().model().parametersPerFeature());
       return;

@@ -3,7 +3,11 @@ package dev.triptych.core.data;
 import static dev.triptych.core.Arguments.check;
 
 import java.nio.IntBuffer;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
@@ -23,6 +27,7 @@ public final class BatchStream {
   private final long seed;
   private final int worker;
   private final int[] blockOrder;
+  private final Map<Integer, int[]> shuffledAhead = new ConcurrentHashMap<>();
   private long epoch = -1;
 
   // The window: a block whose shuffled rows are the positions start..end of the epoch.
@@ -32,7 +37,7 @@ public final class BatchStream {
   private long start;
   private long end;
 
-  /** Receives the rows {@code rows[from..to)} of a block. The array is reused. */
+  /** Receives the rows {@code rows[from..to)} of a block. Nobody may change the array. */
   public interface RowsConsumer {
     void accept(ExampleBlock block, int[] rows, int from, int to);
   }
@@ -69,9 +74,6 @@ public final class BatchStream {
       moveTo(position);
       int from = (int) (position - start);
       int to = (int) (Math.min(last, end) - start);
-      if (blockOrder.length > 1 && to - from >= MIN_SORTED_ROWS) {
-        sortRows(from, to);
-      }
       consumer.accept(block, rows, from, to);
     }
   }
@@ -91,8 +93,51 @@ public final class BatchStream {
     consumer.accept(block, joined.array(), 0, joined.capacity());
   }
 
+  /**
+   * Returns independent jobs that shuffle the next blocks, if this step is about to need one of
+   * them. Running them is optional and changes no mini-batch, but they must end before the next
+   * call.
+   */
+  public List<Runnable> shuffleAhead(long step, int numBlocks) {
+    if (batchSize == numRows) {
+      return List.of();
+    }
+    long position = seek(step);
+    long[] sizes = source.rowsPerBlock();
+    List<Runnable> jobs = new ArrayList<>();
+    long next = 0;
+    for (int index : blockOrder) {
+      long first = next;
+      next += sizes[index];
+      if (first >= position + batchSize && jobs.size() % numBlocks == 0) {
+        break;
+      }
+      boolean isWindow = first == start && next == end;
+      if (next > position && !isWindow && !shuffledAhead.containsKey(index)) {
+        int size = (int) sizes[index];
+        jobs.add(() -> shuffledAhead.put(index, shuffled(index, first, size)));
+      }
+    }
+    return jobs;
+  }
+
+  /** Returns the order of a block's rows, which begin at this position of the epoch. */
+  private int[] shuffled(int index, long first, int size) {
+    int[] order = new int[size];
+    // mix(0) is 0, so a single block is shuffled as BatchSampler does it.
+    BatchSampler.shuffle(order, seed + IndexPermutation.mix(index), worker, epoch);
+    boolean sorts = blockOrder.length > 1 && batchSize >= MIN_SORTED_ROWS;
+    for (int from = 0, to; sorts && from < order.length; from = to) {
+      to = (int) Math.min(order.length, from + batchSize - (first + from) % batchSize);
+      if (to - from >= MIN_SORTED_ROWS) {
+        sortRows(order, from, to);
+      }
+    }
+    return order;
+  }
+
   /** Order within a mini-batch does not matter, and ascending rows are prefetched from memory. */
-  private void sortRows(int from, int to) {
+  private static void sortRows(int[] rows, int from, int to) {
     BitSet selected = new BitSet(rows.length);
     for (int i = from; i < to; i++) {
       selected.set(rows[i]);
@@ -118,6 +163,7 @@ public final class BatchStream {
       inEpoch = step % batchesPerEpoch;
       BatchSampler.shuffle(blockOrder, ~seed, worker, epoch);
       end = 0;
+      shuffledAhead.clear();
     }
     return inEpoch * batchSize;
   }
@@ -135,16 +181,15 @@ public final class BatchStream {
       block = NONE; // Lets the old block be collected while the new one loads.
       block = source.block(blockOrder[k]);
       loaded = blockOrder[k];
-      rows = new int[block.numRows()];
       check(
-          rows.length == sizes[loaded],
+          block.numRows() == sizes[loaded],
           "worker %s: expected %s rows in a block, got %s",
           worker,
           sizes[loaded],
-          rows.length);
+          block.numRows());
     }
-    end = start + rows.length;
-    // mix(0) is 0, so a single block is shuffled as BatchSampler does it.
-    BatchSampler.shuffle(rows, seed + IndexPermutation.mix(loaded), worker, epoch);
+    end = start + block.numRows();
+    int[] ready = shuffledAhead.remove(loaded);
+    rows = ready != null ? ready : shuffled(loaded, start, block.numRows());
   }
 }

@@ -3,14 +3,16 @@ package dev.triptych.core.training;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.ExampleBlock;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** One core's rows of a mini-batch, which may lie in several blocks. */
 final class BatchPart {
   /** The work on a row besides its values, in values. */
   private static final int ROW_OVERHEAD = 4;
+
+  private static final int PROBED_ROWS = 64;
 
   private final List<Piece> pieces = new ArrayList<>(2);
 
@@ -35,19 +37,47 @@ final class BatchPart {
   static List<BatchPart> split(BatchStream batches, long step, int numParts) {
     BatchPart whole = new BatchPart();
     batches.forEach(
-        step,
-        (block, rows, from, to) ->
-            whole.pieces.add(new Piece(block, Arrays.copyOfRange(rows, from, to), 0, to - from)));
-    return numParts == 1 ? List.of(whole) : whole.split(numParts);
+        step, (block, rows, from, to) -> whole.pieces.add(new Piece(block, rows, from, to)));
+    if (numParts == 1) {
+      return List.of(whole);
+    }
+    return whole.seemsUniform() ? whole.splitByRows(numParts) : whole.splitByWork(numParts);
   }
 
-  private List<BatchPart> split(int numParts) {
+  /**
+   * One-hot and dense rows all have the same length, so measuring each would only hold up the
+   * cores.
+   */
+  private boolean seemsUniform() {
+    return pieces.stream()
+            .flatMapToInt(
+                piece -> IntStream.range(piece.from, piece.to).limit(PROBED_ROWS).map(piece::work))
+            .distinct()
+            .count()
+        == 1;
+  }
+
+  private List<BatchPart> splitByRows(int numParts) {
+    List<BatchPart> parts = Stream.generate(BatchPart::new).limit(numParts).toList();
+    int size = (numRows() - 1) / numParts + 1;
+    int done = 0;
+    for (Piece piece : pieces) {
+      for (int from = piece.from, to; from < piece.to; from = to) {
+        to = from + Math.min(piece.to - from, size - done % size);
+        parts.get(done / size).pieces.add(new Piece(piece.block, piece.rows, from, to));
+        done += to - from;
+      }
+    }
+    return parts;
+  }
+
+  private List<BatchPart> splitByWork(int numParts) {
     List<BatchPart> parts = Stream.generate(BatchPart::new).limit(numParts).toList();
     long remaining = pieces.stream().mapToLong(Piece::work).sum();
     long room = 0;
     int part = -1;
     for (Piece piece : pieces) {
-      for (int to = 0; to < piece.to; ) {
+      for (int to = piece.from; to < piece.to; ) {
         if (room < piece.work(to) / 2) {
           room = remaining / (numParts - ++part);
         }

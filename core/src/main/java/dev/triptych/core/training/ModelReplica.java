@@ -84,18 +84,25 @@ public final class ModelReplica {
   }
 
   /** Returns the ascending parameters that a round can change, or null for all of them. */
-  public static int @Nullable [] parametersOf(
-      long round, Objective objective, LocalSteps local, BatchStream batches) {
-    if (!local.isSparse() || objective.hasPenalty()) {
+  public int @Nullable [] parametersOf(BatchStream batches, long round) {
+    if (changesAll()) {
       return null;
     }
-    long[] features = new long[FeatureBits.numWords(objective.model().numFeatures())];
+    long[][] stored = new long[parts.length][touched.length];
     for (int k = 0; k < local.count(); k++) {
-      batches.forEach(
-          round * local.count() + k,
-          (block, rows, from, to) -> FeatureBits.mark(block, rows, from, to, features));
+      List<BatchPart> split = split(batches, round * local.count() + k);
+      cores.run(
+          parts.length,
+          part ->
+              split
+                  .get(part)
+                  .forEach(
+                      (block, rows, from, to) ->
+                          FeatureBits.mark(block, rows, from, to, stored[part])));
     }
-    return SparseWeights.parameters(objective.model(), BitSet.valueOf(features).stream().toArray());
+    BitSet features = new BitSet();
+    Arrays.stream(stored).map(BitSet::valueOf).forEach(features::or);
+    return SparseWeights.parameters(model, features.stream().toArray());
   }
 
   /**
@@ -118,14 +125,23 @@ public final class ModelReplica {
       double[] sums,
       long numRounds,
       double[] change) {
-    // The weights train in the array of their change. Trainers average across rounds, so the
-    // optimizer's own average goes to the gradient that it has just used.
-    Slice slice = new Slice(change, sums, gradient);
-    forAllWeights((from, to) -> begin(start, slice, from, to));
+    forAllWeights((from, to) -> System.arraycopy(start, from, change, from, to - from));
+    trainInPlace(batches, round, change, sums, numRounds);
+    forAllWeights((from, to) -> subtractFrom(start, change, from, to));
+  }
+
+  /** Takes the same steps on the weights themselves. Only those of {@link #parametersOf} matter. */
+  public void trainInPlace(
+      BatchStream batches, long round, double[] weights, double[] sums, long numRounds) {
+    // Trainers average across rounds, so the optimizer's own average goes to the gradient that it
+    // has just used.
+    Slice slice = new Slice(weights, sums, gradient);
+    if (local.merge().commonSquares() > 0) {
+      forAllWeights((from, to) -> addCommonSquares(sums, from, to));
+    }
     for (int k = 0; k < local.count(); k++) {
       step(batches, round * local.count() + k, slice, numRounds * local.count() + k + 1);
     }
-    forAllWeights((from, to) -> subtractFrom(start, change, from, to));
     LOG.debug("finished round {}", round);
   }
 
@@ -139,11 +155,9 @@ public final class ModelReplica {
     return (int) ((long) length * part / parts.length);
   }
 
-  private void begin(double[] start, Slice slice, int from, int to) {
-    System.arraycopy(start, from, slice.weights(), from, to - from);
+  private void addCommonSquares(double[] sums, int from, int to) {
     double common = local.merge().commonSquares();
-    double[] sums = slice.first();
-    for (int j = from; common > 0 && j < to; j++) {
+    for (int j = from; j < to; j++) {
       sums[j] += common;
     }
   }
@@ -157,9 +171,9 @@ public final class ModelReplica {
   private void step(BatchStream batches, long step, Slice slice, long update) {
     double[] weights = slice.weights();
     double scale = 1.0 / (double) batches.batchSize();
-    List<BatchPart> rows = BatchPart.split(batches, step, parts.length);
+    List<BatchPart> rows = split(batches, step);
     if (implicit != null) {
-      implicit.begin(weights).forEach(stage -> cores.run(stage.size(), k -> stage.get(k).run()));
+      implicit.begin(weights).forEach(this::runAll);
     }
     cores.run(parts.length, part -> parts[part].compute(rows.get(part), weights, scale));
     if (objective.prior() != null) {
@@ -167,6 +181,19 @@ public final class ModelReplica {
       forAllWeights((from, to) -> objective.addPriorGradient(weights, from, to, gradient));
     }
     cores.run(parts.length, part -> update(part, scale, slice, update));
+  }
+
+  private List<BatchPart> split(BatchStream batches, long step) {
+    if (parts.length > 1) {
+      runAll(batches.shuffleAhead(step, parts.length));
+    }
+    return BatchPart.split(batches, step, parts.length);
+  }
+
+  private void runAll(List<Runnable> jobs) {
+    if (!jobs.isEmpty()) {
+      cores.run(jobs.size(), k -> jobs.get(k).run());
+    }
   }
 
   /** Updates a core's ranges of the features, and one of the parameters that no feature owns. */

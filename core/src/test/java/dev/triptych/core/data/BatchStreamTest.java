@@ -54,6 +54,23 @@ class BatchStreamTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {70, 300, 1100})
+  void shufflingAheadChangesNoBatch(int batchSize) {
+    long[] sizes = {700, 400, 900, 650, 800};
+    BatchStream plain = new BatchStream(source(sizes), batchSize, 5, 1);
+    BatchStream ahead = new BatchStream(source(sizes), batchSize, 5, 1);
+    int numJobs = 0;
+
+    for (int step = 0; step < 2 * (3450 / batchSize); step++) {
+      List<Runnable> jobs = ahead.shuffleAhead(step, 3);
+      jobs.parallelStream().forEach(Runnable::run);
+      numJobs += jobs.size();
+      assertThat(labels(ahead, step, 1)).isEqualTo(labels(plain, step, 1));
+    }
+    assertThat(numJobs).isEqualTo(2 * sizes.length);
+  }
+
   @Test
   void everyEpochHasItsOwnBlockOrder() {
     BatchStream stream = new BatchStream(source(1, 1, 1, 1, 1, 1, 1, 1), 1, 5, 1);

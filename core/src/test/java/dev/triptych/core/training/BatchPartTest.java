@@ -21,10 +21,14 @@ class BatchPartTest {
   void partsHoldEveryRowOnceAndAboutEquallyManyValues(
       @ForAll @IntRange(min = 1, max = 150) int batchSize,
       @ForAll @IntRange(min = 1, max = 12) int numParts,
-      @ForAll @IntRange(max = 20) int step) {
+      @ForAll @IntRange(max = 20) int step,
+      @ForAll boolean isUniform) {
     BatchStream batches =
         new BatchStream(
-            BlockSource.of(new long[] {50, 50, 50}, BatchPartTest::block), batchSize, 1, 0);
+            BlockSource.of(new long[] {50, 50, 50}, index -> block(index, isUniform)),
+            batchSize,
+            1,
+            0);
     List<Row> expected = new ArrayList<>();
     batches.forEach(step, into(expected));
     List<Row> all = new ArrayList<>();
@@ -51,11 +55,11 @@ class BatchPartTest {
             .forEach(i -> seen.add(new Row(block.label(rows[i]), block.rowLength(rows[i]))));
   }
 
-  private static ExampleBlock block(int index) {
+  private static ExampleBlock block(int index, boolean isUniform) {
     SplittableRandom random = new SplittableRandom(index);
     BlockBuilder rows = new BlockBuilder(LONGEST);
     for (int row = 0; row < 50; row++) {
-      int length = random.nextInt(index == 0 ? LONGEST : 5);
+      int length = isUniform ? LONGEST : random.nextInt(index == 0 ? LONGEST : 5);
       rows.addSparse(
           50 * index + row,
           IntStream.range(0, length).toArray(),

@@ -145,12 +145,13 @@ class ModelReplicaTest {
     LocalSteps local = new LocalSteps(STEPS, 5, 2, 1, true);
     double[] change = change(objective(0, false), local, Cores.ONE);
 
-    assertThat(
-            ModelReplica.parametersOf(1, objective(0, false), local, batches(objective(0, false))))
+    assertThat(announced(objective(0, false), local))
         .containsExactly(IntStream.range(0, change.length).filter(j -> change[j] != 0).toArray());
-    assertThat(
-            ModelReplica.parametersOf(
-                1, objective(0.1, false), local, batches(objective(0, false))))
-        .isNull();
+    assertThat(announced(objective(0.1, false), local)).isNull();
+  }
+
+  private static int[] announced(Objective objective, LocalSteps local) {
+    BatchStream batches = batches(objective);
+    return new ModelReplica(objective, local, batches, REVERSED).parametersOf(batches, 1);
   }
 }

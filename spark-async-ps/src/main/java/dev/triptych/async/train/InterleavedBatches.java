@@ -36,20 +36,25 @@ final class InterleavedBatches implements LongFunction<MiniBatch> {
         own.weights,
         () -> {
           own.order.scatter(own.weights, batch.weights());
-          own.order.gather(batch.gradient(), own.gradient);
-          return own.gradient;
+          return own.gathered(batch.gradient());
         });
   }
 
   private static final class Buffers {
     final Interleaving.Order order;
     final double[] weights;
-    final double[] gradient;
+    // Allocated late, because a worker prepares a mini-batch ahead.
+    private double[] gradient = {};
 
     Buffers(Interleaving.Order order) {
       this.order = order;
       weights = new double[order.sources().length];
-      gradient = new double[weights.length];
+    }
+
+    double[] gathered(double[] byParameter) {
+      gradient = gradient.length == 0 ? new double[weights.length] : gradient;
+      order.gather(byParameter, gradient);
+      return gradient;
     }
   }
 }

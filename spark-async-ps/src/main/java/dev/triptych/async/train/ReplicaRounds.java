@@ -22,19 +22,19 @@ import org.jspecify.annotations.Nullable;
  * al. 2012). Not thread-safe.
  */
 final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
-  private final Objective objective;
   private final LocalSteps local;
 
   private final ModelReplica replica;
   private final BatchStream own;
-  private final double[] start;
-  private final double[] change;
+  private final double[] weights;
   private final double[] sums;
   private final double[] velocity;
   private final boolean isWarm;
   // Of the latest round that was made. A worker makes each round before it computes the one before.
   private int @Nullable [] nextKeys;
   private long numRounds;
+  // Receives the pulls of all dense rounds.
+  private double[] allPulled = {};
 
   /**
    * Where replicas leave their {@link #state} from one job to the next. Only the servers' state is
@@ -47,20 +47,18 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
   }
 
   ReplicaRounds(Objective objective, RunSettings run, Worker worker, double @Nullable [][] saved) {
-    this.objective = objective;
     this.local = Objects.requireNonNull(run.steps().local());
 
     int batchSize = local.steps().batchSize();
     this.own = new BatchStream(worker.rows(), batchSize, run.seed(), worker.index());
     this.replica = new ModelReplica(objective, local, own, new LentCores(run.maxWait()));
 
-    this.start = new double[objective.model().numParameters()];
-    this.change = new double[start.length];
+    this.weights = new double[objective.model().numParameters()];
 
     this.isWarm = saved != null;
-    this.sums = saved != null ? saved[0] : new double[start.length];
+    this.sums = saved != null ? saved[0] : new double[weights.length];
     this.velocity =
-        saved != null ? saved[1] : new double[local.merge().hasVelocity() ? start.length : 0];
+        saved != null ? saved[1] : new double[local.merge().hasVelocity() ? weights.length : 0];
   }
 
   /** Returns the rounds on the worker's own rows. */
@@ -70,9 +68,12 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
 
   @Override
   public MiniBatch make(BatchStream batches, long position, long round) {
-    int[] keys = ModelReplica.parametersOf(position, objective, local, batches);
+    int[] keys = replica.parametersOf(batches, position);
     nextKeys = keys;
-    double[] pulled = keys == null ? start : new double[keys.length];
+    if (keys == null && allPulled.length == 0) {
+      allPulled = new double[weights.length];
+    }
+    double[] pulled = keys == null ? allPulled : new double[keys.length];
     return new MiniBatch(
         round,
         Math.toIntExact(local.count() * batches.batchSize()),
@@ -83,17 +84,21 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
 
   private double[] train(
       BatchStream batches, long position, long round, int @Nullable [] keys, double[] pulled) {
-    for (int k = 0; keys != null && k < keys.length; k++) {
-      start[keys[k]] = pulled[k];
+    long numSeen = isWarm ? round : numRounds++;
+    if (keys == null) {
+      replica.train(batches, position, pulled, sums, numSeen, weights);
+      local.merge().accelerate(weights, velocity);
+      return weights;
     }
-    replica.train(batches, position, start, sums, isWarm ? round : numRounds++, change);
-    double[] pushed =
-        keys == null ? change : Arrays.stream(keys).mapToDouble(key -> change[key]).toArray();
-    local.merge().accelerate(keys, pushed, velocity);
-    if (keys != null && nextKeys != null) {
-      local.merge().flush(keys, pushed, velocity, nextKeys);
+    for (int k = 0; k < keys.length; k++) {
+      weights[keys[k]] = pulled[k];
     }
-    return pushed;
+    replica.trainInPlace(batches, position, weights, sums, numSeen);
+    double[] change = pulled; // No later round uses this array.
+    Arrays.setAll(change, k -> pulled[k] - weights[keys[k]]);
+    local.merge().accelerate(keys, change, velocity);
+    local.merge().flush(keys, change, velocity, Objects.requireNonNull(nextKeys));
+    return change;
   }
 
   /** Returns the squared gradients and the velocity, which the next job's rounds continue from. */

@@ -123,35 +123,34 @@ public final class RingAllReduce implements AutoCloseable {
    * reduce-scatter, something done with each part where it is, and an all-gather.
    */
   public void sum(double[] values, Completion completion) throws InterruptedException {
-    sum(values, completion, Double.BYTES);
+    sum(values, values.length, completion, Double.BYTES);
   }
 
-  /** Like {@link #sum(double[])}, but every partial sum is rounded to float32 before it is sent. */
-  void sumRounded(double[] values) throws InterruptedException {
-    sum(values, (begin, end) -> {}, Float.BYTES);
+  /** Sums the first values only, and rounds every partial sum to float32 before it is sent. */
+  void sumRounded(double[] values, int length) throws InterruptedException {
+    sum(values, length, (begin, end) -> {}, Float.BYTES);
   }
 
   int numNodes() {
     return numNodes;
   }
 
-  private void sum(double[] values, Completion completion, int valueBytes)
+  private void sum(double[] values, int length, Completion completion, int valueBytes)
       throws InterruptedException {
     if (addresses.isEmpty()) {
       throw new IllegalStateException(this + ": call connect() first");
     }
-    RingPlan plan = plan(values.length);
+    RingPlan plan = plan(length);
     Share begun = begin(plan, values, completion);
     if (numNodes == 1) {
-      completion.completed(0, values.length);
+      completion.completed(0, length);
     }
     // Chunk i starts at node i.
     for (int piece = 0; piece < plan.numPieces(node) && numNodes > 1; piece++) {
       carry(
           passOn(
               begun,
-              new PieceHeader(
-                  runId, begun.sequence, node, piece, 1, values.length, (byte) valueBytes)));
+              new PieceHeader(runId, begun.sequence, node, piece, 1, length, (byte) valueBytes)));
     }
     await(begun);
     end();

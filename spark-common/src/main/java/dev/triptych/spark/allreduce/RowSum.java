@@ -1,5 +1,6 @@
 package dev.triptych.spark.allreduce;
 
+import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /**
@@ -39,27 +40,30 @@ public final class RowSum {
                     (((long) counts[row / lanes] >> (row % lanes * bits)) & ((1L << bits) - 1))
                         != 0)
             .toArray();
-    double[] packed = new double[rows.length * width];
-    for (int k = 0; k < rows.length; k++) {
-      System.arraycopy(
-          values,
-          rows[k] * width,
-          packed,
-          k * width,
-          Math.min(width, values.length - rows[k] * width));
+    int numPacked = 0;
+    for (int row : rows) {
+      int length = Math.min(width, values.length - row * width);
+      System.arraycopy(values, row * width, values, numPacked, length);
+      numPacked += length;
     }
-    ring.sumRounded(packed);
-    for (int k = 0; k < rows.length; k++) {
-      System.arraycopy(
-          packed,
-          k * width,
-          values,
-          rows[k] * width,
-          Math.min(width, values.length - rows[k] * width));
-    }
+    ring.sumRounded(values, numPacked);
+    unpack(values, rows, width);
     return 2L
         * (ring.numNodes() - 1)
-        * ((long) Double.BYTES * counts.length + (long) Float.BYTES * packed.length);
+        * ((long) Double.BYTES * counts.length + (long) Float.BYTES * numPacked);
+  }
+
+  /** Moves consecutive rows back to their places, with zeros between them. */
+  private static void unpack(double[] values, int[] rows, int width) {
+    int end = values.length;
+    for (int k = rows.length - 1; k >= 0; k--) {
+      int start = rows[k] * width;
+      int length = Math.min(width, end - start);
+      System.arraycopy(values, k * width, values, start, length);
+      Arrays.fill(values, start + length, end, 0);
+      end = start;
+    }
+    Arrays.fill(values, 0, end, 0);
   }
 
   /** Returns the sizes of the two all-reduces that yield this sum, in doubles. */
@@ -67,8 +71,11 @@ public final class RowSum {
     int numRows = (sum.length + width - 1) / width;
     int lanes = EXACT_BITS / bitsPerCount(numNodes);
     long numSent =
-        IntStream.range(0, numRows).filter(row -> !isZero(sum, row * width, width)).count();
-    return new int[] {(numRows + lanes - 1) / lanes, Math.toIntExact((numSent * width + 1) / 2)};
+        IntStream.range(0, numRows)
+            .filter(row -> !isZero(sum, row * width, width))
+            .mapToLong(row -> Math.min(width, sum.length - row * width))
+            .sum();
+    return new int[] {(numRows + lanes - 1) / lanes, Math.toIntExact((numSent + 1) / 2)};
   }
 
   private static int bitsPerCount(int numNodes) {

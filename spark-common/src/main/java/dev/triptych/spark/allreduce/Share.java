@@ -55,10 +55,10 @@ final class Share {
 
   /** All nodes have to add up equally many values; the failure is this node's too. */
   void requireLength(int length) {
-    if (values.length != length) {
+    if (plan.length() != length) {
       IllegalArgumentException different =
           new IllegalArgumentException(
-              "one node adds up " + values.length + " values, another " + length);
+              "one node adds up " + plan.length() + " values, another " + length);
       fail(different);
       throw different;
     }

@@ -2,6 +2,7 @@ package dev.triptych.gossip.algorithm;
 
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.OptimizerState;
+import dev.triptych.core.optimizer.OuterStep;
 import dev.triptych.core.state.DamagedStateException;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
@@ -24,6 +25,7 @@ public final class NodeState implements Serializable {
   private final int node;
   // Stays behind: Spark's Kryo serializer cannot read records, which optimizers are.
   private final transient Optimizer optimizer;
+  private final boolean takesOuterSteps;
   private final OptimizerState optimizerState;
   private final TreeMap<String, double[]> memory = new TreeMap<>();
   private double[] weights;
@@ -45,7 +47,12 @@ public final class NodeState implements Serializable {
       int node, Optimizer optimizer, OptimizerState optimizerState, double[] weights) {
     this.node = node;
     this.optimizer = optimizer;
-    this.optimizerState = optimizerState;
+    this.takesOuterSteps = optimizer instanceof OuterStep;
+    // The node has its own average, so an outer step needs no second vector.
+    this.optimizerState =
+        takesOuterSteps
+            ? new OptimizerState(optimizerState.numUpdates(), optimizerState.first(), new double[0])
+            : optimizerState;
     this.weights = weights;
   }
 
@@ -132,7 +139,8 @@ public final class NodeState implements Serializable {
   public void writeTo(StateWriter out) throws IOException {
     out.putLong(round).putVector(weights);
     out.putLong(optimizerState.numUpdates());
-    out.putVector(optimizerState.first()).putVector(optimizerState.second());
+    out.putVector(optimizerState.first());
+    out.putVector(takesOuterSteps ? new double[weights.length] : optimizerState.second());
     out.putVector(average == null ? new double[0] : average);
     out.putInt(memory.size());
     for (Map.Entry<String, double[]> kept : memory.entrySet()) {

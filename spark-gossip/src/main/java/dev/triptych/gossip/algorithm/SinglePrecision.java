@@ -31,12 +31,11 @@ public record SinglePrecision(RoundAlgorithm algorithm) implements RoundAlgorith
     if (!(message instanceof DenseMessage)) {
       return message;
     }
-    double[] exact = message.values().clone();
-    double[] before = node.kept(ROUNDED_OFF);
-    if (before != null) {
-      for (int p = 0; p < exact.length; p++) {
-        exact[p] += before[p];
-      }
+    double[] exact = node.kept(ROUNDED_OFF);
+    if (exact == null) {
+      exact = message.values().clone();
+    } else {
+      message.addTo(1, exact);
     }
     DenseMessage rounded = DenseMessage.rounded(exact);
     rounded.addTo(-1, exact);

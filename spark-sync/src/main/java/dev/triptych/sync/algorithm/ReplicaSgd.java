@@ -29,6 +29,7 @@ final class ReplicaSgd extends AveragedSgd {
   private final Rounds rounds;
   private final MergeRule merge;
   private double[] velocity;
+  private boolean ownsWeights;
 
   // Null while each replica has its own.
   private double @Nullable [] sums;
@@ -65,10 +66,12 @@ final class ReplicaSgd extends AveragedSgd {
                 (into, shared, worker, rows) ->
                     each.addChange(round, start, into, shared, worker, rows)));
     sums = sum.length > length ? Arrays.copyOfRange(sum, length, sum.length) : null;
-    double[] next = Arrays.copyOf(sum, length);
-    merge.accelerate(next, velocity);
+    merge.accelerate(sum, velocity);
     double stepSize = stepSize();
-    Arrays.setAll(next, j -> weights[j] - stepSize * next[j]);
+    // The first weights belong to the caller. After them, the result of a run is the average.
+    double[] next = ownsWeights ? weights : new double[length];
+    ownsWeights = true;
+    Arrays.setAll(next, j -> weights[j] - stepSize * sum[j]);
     return next;
   }
 
@@ -98,7 +101,7 @@ final class ReplicaSgd extends AveragedSgd {
     private transient @Nullable Map<Integer, Kept> replicas;
 
     @SuppressWarnings("ArrayRecordComponent")
-    private record Kept(ModelReplica replica, double[] sums, double[] change) {}
+    private record Kept(ModelReplica replica, double[] sums) {}
 
     Rounds(MiniBatches batches, Cores cores) {
       this.batches = batches;
@@ -118,7 +121,6 @@ final class ReplicaSgd extends AveragedSgd {
                       new BatchStream(
                           rows, local.steps().batchSize(), batches.run().seed(), worker),
                       Objects.requireNonNullElse(cores, Cores.ONE)),
-                  new double[length],
                   new double[length]));
     }
 
@@ -134,9 +136,10 @@ final class ReplicaSgd extends AveragedSgd {
       if (sums != null) {
         System.arraycopy(sums, 0, kept.sums, 0, length);
       }
-      kept.replica.train(round, weights, kept.sums, round, kept.change);
+      double[] change = new double[length];
+      kept.replica.train(round, weights, kept.sums, round, change);
       double share = batches.shares()[worker];
-      Kernels.axpy(share, kept.change, 0, into, 0, length);
+      Kernels.axpy(share, change, 0, into, 0, length);
       if (into.length > length) {
         Kernels.axpy(share, kept.sums, 0, into, length, length);
       }

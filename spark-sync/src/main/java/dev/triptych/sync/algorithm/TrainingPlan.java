@@ -188,9 +188,7 @@ public record TrainingPlan(
     LocalSteps local = settings.run().steps().local();
     int width = batches.objective().model().parametersPerFeature();
     long ofReplica =
-        local == null
-            ? 0
-            : 4L + ModelReplica.numFullGradients(local.cores(), local.isSparse(), width);
+        local == null ? 0 : ModelReplica.numFullGradients(local.cores(), local.isSparse(), width);
     return heapBytes(numParameters()) + ofReplica * Double.BYTES * numParameters();
   }
 
