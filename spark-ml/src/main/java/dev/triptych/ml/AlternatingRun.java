@@ -92,8 +92,9 @@ final class AlternatingRun implements Training {
     return ListUtils.union(
         ListUtils.union(
             ratings.earlier,
-            plan.decisions(
-                table.numRatings(), table.numUsers(), table.numItems(), ratings.workers)),
+            ratings.memory.addTo(
+                plan.decisions(
+                    table.numRatings(), table.numUsers(), table.numItems(), ratings.workers))),
         ratings.initial == null
             ? RatingsPlan.userLines(ratings.keepsUsers)
             : List.of(Planner.TRAINED_START));

@@ -18,6 +18,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Softmax;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Layout;
+import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.Sharding;
@@ -221,6 +222,14 @@ public final class DatasetRows implements AutoCloseable {
   public <T> T summarize(
       BlockSummarizer<T> summarizer, TreeReduction.Merge<T> merge, long bytesEach) {
     return Objects.requireNonNull(packed).summarize(summarizer, merge, bytesEach);
+  }
+
+  /** Estimates the memory of a direct solver, after reading the rows. */
+  public MemoryPlan memoryOfLeastSquares() {
+    return MemoryPlan.ofLeastSquares(
+        statisticsOfAny().numFeatures(),
+        Objects.requireNonNull(packed).numBytes(),
+        TaskSlots.resources(spark(), spark().defaultParallelism()));
   }
 
   /** Adds rows over the {@linkplain #keepColumns kept columns}; a Spark job. */

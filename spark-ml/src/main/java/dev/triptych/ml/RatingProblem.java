@@ -8,6 +8,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
+import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
@@ -46,6 +47,7 @@ public final class RatingProblem implements AutoCloseable {
   final RatingMatrix matrix;
   final @Nullable InitialRatings initial;
   final Choice<Boolean> keepsUsers;
+  final MemoryPlan memory;
   private final JavaRDD<ExampleBlock> byUser;
   private final @Nullable RatingTable validation;
   private final @Nullable JavaRDD<ExampleBlock> given;
@@ -76,6 +78,14 @@ public final class RatingProblem implements AutoCloseable {
     keepsUsers =
         RatingsPlan.keepsUsers(
             table.numUsers(), table.numItems(), als.getRank(), initial != null, resources);
+    memory =
+        RatingsPlan.memory(
+            table.numRatings(),
+            table.numUsers(),
+            table.numItems(),
+            als.getRank(),
+            keepsUsers.value(),
+            resources);
     ItemFactors model =
         new ItemFactors(
             RatingLoss.ofMllib(als.getImplicitPrefs(), als.getAlpha(), als.getRegParam()),

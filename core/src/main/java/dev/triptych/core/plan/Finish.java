@@ -64,7 +64,7 @@ public record Finish(
     double iteration = CostModel.LBFGS_WEIGHT * work.numWeights();
     boolean isCheap =
         iteration <= CostModel.LONG_PASS && !(isLong && CostModel.isWide(work.numWeights()));
-    boolean fitsDriver = resources.fits(CostModel.LBFGS_VECTORS + 1, work.numWeights(), 0.25);
+    boolean fitsDriver = minDriverBytes(work.numWeights()) < (double) resources.driverHeapBytes();
     // Replicas can level off above the optimum, so their trace is no substitute for L-BFGS.
     boolean needsLbfgs = work.isConvex() && work.data().layout().replicasOf(request) != null;
     // Workers exchange sparse messages, whereas L-BFGS sums a dense vector from each of them.
@@ -127,6 +127,11 @@ public record Finish(
             && !isRatings
             && !request.method().isSharded(),
         !request.method().isLbfgs() && !isRatings && Preparation.isOutOfReach(work));
+  }
+
+  /** L-BFGS may take a quarter of the driver's heap. */
+  static double minDriverBytes(double numWeights) {
+    return 4 * (CostModel.LBFGS_VECTORS + 1) * Double.BYTES * numWeights;
   }
 
   /** With these losses, the intercept's gradient is the predicted total minus the observed one. */

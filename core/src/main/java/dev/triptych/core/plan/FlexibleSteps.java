@@ -58,6 +58,11 @@ public class FlexibleSteps {
     return localGain(numReplicas);
   }
 
+  /** Returns by how much a replica with this gain smooths less, because it sees fewer rows. */
+  double smoothingDivisor(double gain, int numReplicas) {
+    return gain;
+  }
+
   /**
    * Returns the momentum of the {@link dev.triptych.core.training.MergeRule}. The local gain makes
    * up for four replicas, and momentum μ for 1/(1 − μ) times as many. Late changes get a little

@@ -82,6 +82,16 @@ final class ItemSteps extends FlexibleSteps {
     return model.loss().isImplicit() ? 1 : Math.min(MAX_GAIN, Math.sqrt(numReplicas));
   }
 
+  /**
+   * A change takes several rounds of gossip to reach all replicas, and the long local steps drift.
+   */
+  @Override
+  protected double minExchanges(Method.Family mode, int numReplicas) {
+    boolean drifts =
+        mode.isAdaptiveGossip() && localGain(numReplicas) > super.localGain(numReplicas);
+    return (drifts ? 2 : 1) * super.minExchanges(mode, numReplicas);
+  }
+
   @Override
   double commonSquares(Workload work, double stepSize) {
     return model.loss().isImplicit() ? 0 : COMMON_RATINGS * model.lossScale() * model.lossScale();

@@ -11,12 +11,14 @@ import org.jspecify.annotations.Nullable;
  * @param replicas null unless consecutive workers are the cores of one replica
  * @param shufflesInMemory whether tasks copy their rows from the cached input, without shuffle
  *     files
+ * @param cacheBytes of the rows as they were read; 0 if unknown
  */
 public record Layout(
     Choice<Integer> workers,
     Choice<Boolean> inPlace,
     @Nullable Replicas replicas,
-    boolean shufflesInMemory) {
+    boolean shufflesInMemory,
+    long cacheBytes) {
   private static final int MIN_ROWS_PER_WORKER = 16;
 
   /** A partition with more than this many times a worker's even share would leave cores idle. */
@@ -24,6 +26,15 @@ public record Layout(
 
   /** The input and its shuffled copy must both stay in memory. */
   private static final double MAX_SHARE_OF_STORAGE = 0.45;
+
+  /** Creates a layout of rows whose size is unknown. */
+  public Layout(
+      Choice<Integer> workers,
+      Choice<Boolean> inPlace,
+      @Nullable Replicas replicas,
+      boolean shufflesInMemory) {
+    this(workers, inPlace, replicas, shufflesInMemory, 0);
+  }
 
   /** Creates a layout whose shuffle, if any, writes files. */
   public Layout(Choice<Integer> workers, Choice<Boolean> inPlace, @Nullable Replicas replicas) {
@@ -123,8 +134,8 @@ public record Layout(
   }
 
   /**
-   * Chooses a shuffle in memory where it pays. Every task then reads all of the input, which suits
-   * only local mode.
+   * Notes the size of the rows, and chooses a shuffle in memory where it pays. Every task then
+   * reads all of the input, which suits only local mode.
    *
    * @param shareOfStorage the cached input's size over Spark's storage memory
    */
@@ -134,13 +145,14 @@ public record Layout(
         || input.needsExactShares()
         || CostModel.isSmallShare(input.numStored(), workers.value())
         || shareOfStorage > MAX_SHARE_OF_STORAGE) {
-      return this;
+      return new Layout(workers, inPlace, replicas, shufflesInMemory, input.cacheBytes());
     }
     return new Layout(
         workers,
         new Choice<>(false, inPlace.reason() + "; both copies fit in this JVM"),
         replicas,
-        true);
+        true,
+        input.cacheBytes());
   }
 
   private static Choice<Integer> workers(

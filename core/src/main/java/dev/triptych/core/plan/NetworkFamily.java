@@ -33,6 +33,16 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
     return safeguards.smoothsSteps() ? new NetworkSteps() : null;
   }
 
+  /** RMSProp divides by the noise of a replica's gradient, which grows as √R. */
+  private static double momentum(int numReplicas) {
+    return Math.min(FlexibleSteps.MAX_MOMENTUM, 1 - 0.4 / Math.sqrt(numReplicas));
+  }
+
+  /** An epoch must be much longer than the memory of the momentum. */
+  static double exchangesWithMomentum(Method.Family mode, int numReplicas) {
+    return Math.rint((mode.isSync() ? 3.2 : 6.4) / (1 - momentum(numReplicas)));
+  }
+
   private final class NetworkSteps extends FlexibleSteps {
     /** A network learns more from many steps than from large ones. */
     @Override
@@ -68,23 +78,24 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
      */
     @Override
     double localGain(Workload work, double stepSize, Method.Family mode, int numReplicas) {
-      return numReplicas <= MAX_AVERAGED ? localGain(numReplicas) : mode.isSync() ? 0.8 : 1.3;
+      return numReplicas <= MAX_AVERAGED ? localGain(numReplicas) : mode.isSync() ? 0.6 : 1.3;
     }
 
-    /** RMSProp divides by the noise of a replica's gradient, which grows as √R. */
+    @Override
+    double smoothingDivisor(double gain, int numReplicas) {
+      return numReplicas <= MAX_AVERAGED ? gain : 1;
+    }
+
     @Override
     double outerMomentum(Method.Family mode, int numReplicas) {
-      return numReplicas <= MAX_AVERAGED
-          ? 0
-          : Math.min(MAX_MOMENTUM, 1 - 0.4 / Math.sqrt(numReplicas));
+      return numReplicas <= MAX_AVERAGED ? 0 : momentum(numReplicas);
     }
 
     /** Hidden units drift apart, and a server applies a change up to one round late. */
     @Override
     protected double minExchanges(Method.Family mode, int numReplicas) {
       if (numReplicas > MAX_AVERAGED) {
-        // An epoch must be longer than the memory of the momentum.
-        return Math.rint((mode.isSync() ? 1.6 : 3.2) / (1 - outerMomentum(mode, numReplicas)));
+        return exchangesWithMomentum(mode, numReplicas);
       }
       return super.minExchanges(mode, numReplicas)
           * (mode.usesServers() ? 2 - 1.0 / numReplicas : 1);

@@ -82,6 +82,11 @@ public record Plan(
     return servers != null && servers.areOnExecutors().value();
   }
 
+  /** Returns true if the main run can level off above an optimum that L-BFGS would reach. */
+  public boolean hasConvexReplicas() {
+    return replicas != null && family().has(ModelFamily.Trait.CONVEX);
+  }
+
   /** Returns the steps of the mode's trainer, which for replicas are their rounds. */
   public Steps trainerSteps() {
     Choice<Boolean> stealing = stealsWork();

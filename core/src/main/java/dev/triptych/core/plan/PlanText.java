@@ -226,14 +226,17 @@ record PlanText(Plan plan) {
         && lbfgs == null
         && !plan.request().frontEnd().isTimed()
         && !plan.safeguards().skipsValidation()) {
+      boolean isUnchecked = plan.hasConvexReplicas() && !finish.checksByLbfgs();
       lines.add(
           new Decision(
               "Check",
               (finish.prunes() ? "prunes small weights, then " : "")
                   + (finish.checksByLbfgs()
                       ? text("%d discarded passes of L-BFGS", StopRule.TRIAL_PASSES)
-                      : "examines the trace"),
-              "warns if the run has not converged"));
+                      : isUnchecked ? "none" : "examines the trace"),
+              isUnchecked
+                  ? "too many weights for L-BFGS on the driver, so the fit warns"
+                  : "warns if the run has not converged"));
     }
   }
 

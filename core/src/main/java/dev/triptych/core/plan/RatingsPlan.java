@@ -13,6 +13,9 @@ public final class RatingsPlan {
   /** An item's weight on an executor: a float, a double, and serialized. */
   private static final double EXECUTOR_BYTES = 16;
 
+  /** An ID with its index, and serialized. */
+  private static final double BYTES_PER_ID = 32;
+
   /** A way to train. */
   public enum Solver {
     MLLIB,
@@ -79,6 +82,26 @@ public final class RatingsPlan {
     return keepsUsers.value()
         ? List.of(keepsUsers.line("Users", "solved and kept on the executors"))
         : List.of();
+  }
+
+  /** Estimates the memory of alternating least squares. Every mode ends with one of its steps. */
+  public static MemoryPlan memory(
+      long numRatings,
+      int numUsers,
+      int numItems,
+      int rank,
+      boolean keepsUsers,
+      Resources resources) {
+    double broadcast = (numItems + (keepsUsers ? 0.0 : numUsers)) * rank;
+    double ids = BYTES_PER_ID * ((double) numUsers + numItems);
+    double onDriver = BYTES_PER_WEIGHT * broadcast;
+    double onExecutor = EXECUTOR_BYTES * broadcast;
+    // Besides the table, the ratings are cached by user, and either by item or as user factors.
+    double rows = MemoryPlan.BYTES_PER_VALUE * (double) numRatings;
+    double cache = rows + (keepsUsers ? (double) Float.BYTES * numUsers * rank : rows);
+    return MemoryPlan.of(
+            onDriver + ids, onExecutor + ids, cache / resources.numExecutors(), resources)
+        .atLeast(keepsUsers ? 0 : 2 * onDriver, 2 * (keepsUsers ? onExecutor : onDriver));
   }
 
   private static long smallestHeap(Resources resources) {

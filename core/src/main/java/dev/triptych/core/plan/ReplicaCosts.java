@@ -55,9 +55,6 @@ public record ReplicaCosts(
   /** The same beyond four replicas. */
   private static final double EPOCHS_WITH_MOMENTUM = 0.05;
 
-  /** Copies of the weights besides the gradients: state, messages and snapshots. */
-  private static final int VECTORS = 14;
-
   private static final double HEAP_SHARE = 0.75;
 
   /** The traffic of servers on executors, with their backups, relative to one in the driver. */
@@ -68,15 +65,6 @@ public record ReplicaCosts(
 
   /** In each epoch with servers on executors, for validating in Spark jobs. */
   private static final double SPREAD_OVERHEAD = 5e8;
-
-  /** What Spark itself needs of a heap. */
-  private static final double SPARK_BYTES = 5e8;
-
-  /** Spark caches in 60% of the heap, part of which the input takes until it is shuffled. */
-  private static final double CACHE_SHARE = 0.4;
-
-  /** A column and a rating. */
-  private static final int BYTES_PER_RATING = Integer.BYTES + Double.BYTES;
 
   /** Describes dense gradients and messages, and rows that take no memory. */
   public ReplicaCosts(
@@ -143,7 +131,7 @@ public record ReplicaCosts(
         40 + width * (double) width / 2,
         BARRIERS + (model.loss().isImplicit() ? model.numParameters() * (width / 4.0) : 0),
         resources,
-        BYTES_PER_RATING * numRatings,
+        MemoryPlan.BYTES_PER_VALUE * numRatings,
         isSparse,
         isSparse ? TouchedFeatures.UNKNOWN : null);
   }
@@ -188,8 +176,14 @@ public record ReplicaCosts(
 
   private int coresInHeap(int numReplicas) {
     double bytes = HEAP_SHARE * (double) resources.executorHeapBytes() / perExecutor(numReplicas);
-    int gradients = (int) Math.max(0, bytes / (Double.BYTES * numWeights()) - VECTORS);
+    int gradients =
+        (int) Math.max(0, bytes / (Double.BYTES * numWeights()) - numVectors(numReplicas));
     return gradients >= numGradients(Integer.MAX_VALUE) ? Integer.MAX_VALUE : gradients;
+  }
+
+  /** Returns the copies of the weights besides the gradients: state, messages and one snapshot. */
+  private double numVectors(int numReplicas) {
+    return family.isSync() ? 7 : family.usesServers() ? 4 + 10 * sentShare(numReplicas) : 9;
   }
 
   private int numGradients(int cores) {
@@ -199,9 +193,11 @@ public record ReplicaCosts(
   /** Returns the fewest executors whose memory holds the rows beside a replica each. */
   int executorsForRows() {
     double heap = (double) resources.executorHeapBytes();
-    double free = heap - SPARK_BYTES - executorBytes(1, Math.max(1, cores(1)));
+    double free = heap - MemoryPlan.SPARK_BYTES - executorBytes(1, Math.max(1, cores(1)));
     return (int)
-        Math.ceil((double) cacheBytes / (CACHE_SHARE * Math.max(free, (1 - HEAP_SHARE) * heap)));
+        Math.ceil(
+            (double) cacheBytes
+                / (MemoryPlan.CACHE_SHARE * Math.max(free, (1 - HEAP_SHARE) * heap)));
   }
 
   boolean areLimitedByHeap(int numReplicas) {
@@ -213,7 +209,10 @@ public record ReplicaCosts(
   }
 
   double executorBytes(int numReplicas, int cores) {
-    return perExecutor(numReplicas) * (VECTORS + numGradients(cores)) * Double.BYTES * numWeights();
+    return perExecutor(numReplicas)
+        * (numVectors(numReplicas) + numGradients(cores))
+        * Double.BYTES
+        * numWeights();
   }
 
   /** Returns the mini-batch beyond which the cores would gain little. */
@@ -310,6 +309,15 @@ public record ReplicaCosts(
     return Math.rint(Math.max(MIN_EXCHANGES, Math.min(MAX_EXCHANGES, affordable)));
   }
 
+  /** The model is not known yet, but on dense rows only a network has weights enough to matter. */
+  private double requiredExchanges(int numReplicas) {
+    return numReplicas > FlexibleSteps.MAX_AVERAGED
+            && width > 1
+            && !isSparse(numRows, numStored, numFeatures)
+        ? NetworkFamily.exchangesWithMomentum(family, numReplicas)
+        : MIN_EXCHANGES;
+  }
+
   /** Returns the time for the progress that one replica makes in an epoch. */
   double epoch(int numReplicas) {
     int cores = Math.max(1, cores(numReplicas));
@@ -318,7 +326,8 @@ public record ReplicaCosts(
             + EPOCHS_PER_DOUBLING * Math.min(2, doublings)
             + EPOCHS_WITH_MOMENTUM * Math.max(0, doublings - 2))
         * (computing(numReplicas, cores)
-            + exchangesPerEpoch(numReplicas, cores) * exchange(numReplicas)
+            + Math.max(exchangesPerEpoch(numReplicas, cores), requiredExchanges(numReplicas))
+                * exchange(numReplicas)
             + (spreadsServers(numReplicas) ? SPREAD_OVERHEAD : 0)
             + PER_REPLICA * Math.sqrt(numReplicas));
   }

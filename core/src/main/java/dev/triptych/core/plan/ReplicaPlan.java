@@ -205,13 +205,7 @@ public record ReplicaPlan(
                     costs.family().usesServers() ? "int8 pushes and float32 pulls" : "float32",
                     Math.ceil(100 * sentShare),
                     costs.resources().isLinkMeasured() ? "measured " : "",
-                    PlanText.number(8e-9 * costs.resources().linkBytesPerSecond()))),
-        new Decision(
-            "Memory",
-            text(
-                "about %s MB per executor, besides the rows",
-                megabytes(costs.executorBytes(count(), replicas.cores().value()))),
-            ""));
+                    PlanText.number(8e-9 * costs.resources().linkBytesPerSecond()))));
   }
 
   static String megabytes(double bytes) {

@@ -33,6 +33,9 @@ public record ServerPlan(
   /** The key and both values of a weight in a sparse push and pull. */
   private static final int SPARSE_BYTES = 17;
 
+  /** The time in which a server receives and answers an empty message. */
+  private static final double SECONDS_PER_MESSAGE = 2e-5;
+
   /** Creates a plan that one server can run. */
   public ServerPlan(
       Choice<Boolean> areOnExecutors,
@@ -62,7 +65,7 @@ public record ServerPlan(
         plan.request().frontEnd() == Request.FrontEnd.ESTIMATOR
             || !plan.family().has(ModelFamily.Trait.LINEAR);
     double vector = Double.BYTES * (double) work.numWeights();
-    double bytes = (state + SNAPSHOTS) * vector;
+    double bytes = bytesOfAllShards(plan);
     double onDriver = HEAP_SHARE * (double) resources.driverHeapBytes();
     double onExecutor = HEAP_SHARE * (double) resources.executorHeapBytes();
     Choice<Boolean> place =
@@ -74,10 +77,8 @@ public record ServerPlan(
                     ? new Choice<>(true, "the driver's link would be the limit")
                     : new Choice<>(false, "its link and heap suffice");
     int numShards =
-        savedShards != null
-            ? savedShards
-            : place.value() ? Math.min(numExecutors, work.data().numFeatures()) : 1;
-    double share = place.value() ? Math.ceil((double) numShards / numExecutors) / numShards : 1;
+        savedShards != null ? savedShards : place.value() ? usefulShards(work, resources) : 1;
+    double share = place.value() ? shareOfExecutor(numShards, resources) : 1;
     require(
         !usesAll || (state + 1) * vector * share <= (place.value() ? onExecutor : onDriver),
         "the parameter servers cannot hold %,d weights and their optimizer state in half of the heap; raise %s to %dm%s",
@@ -98,6 +99,39 @@ public record ServerPlan(
             : 1;
     return new ServerPlan(
         place, numShards, backups, (backups.value() ? 2 : 1) * bytes * share, minServers);
+  }
+
+  /** Describes servers that the user has placed in the driver or in the executors. */
+  public static ServerPlan given(
+      Plan plan, boolean areOnExecutors, int numShards, boolean hasBackups, Resources resources) {
+    double share = areOnExecutors ? shareOfExecutor(numShards, resources) : 1;
+    return new ServerPlan(
+        new Choice<>(areOnExecutors, Choice.SET),
+        numShards,
+        new Choice<>(hasBackups, ""),
+        (hasBackups ? 2 : 1) * bytesOfAllShards(plan) * share);
+  }
+
+  /** Every push goes to every shard, so a shard's weights must outweigh handling a message. */
+  private static int usefulShards(Workload work, Resources resources) {
+    double seconds = 2.0 * Double.BYTES * work.numWeights() / resources.linkBytesPerSecond();
+    int most = Math.min(resources.numExecutors(), work.data().numFeatures());
+    return (int) Math.min(most, Math.max(2, seconds / SECONDS_PER_MESSAGE));
+  }
+
+  private static double bytesOfAllShards(Plan plan) {
+    return (1.0 + plan.trainerSteps().optimizer().numStateVectors() + SNAPSHOTS)
+        * Double.BYTES
+        * plan.transform().objective().model().numParameters();
+  }
+
+  private static double shareOfExecutor(int numShards, Resources resources) {
+    return Math.ceil((double) numShards / resources.numExecutors()) / numShards;
+  }
+
+  /** Returns the smallest heap that allows these servers, also while they replace a lost one. */
+  double minHeapBytes() {
+    return serverBytes * (hasBackups.value() ? SHARDS_WITH_BACKUPS / 2.0 : 1) / HEAP_SHARE;
   }
 
   private static boolean isLinkTheLimit(Plan plan, Workload work, Resources resources) {

@@ -20,10 +20,10 @@ public record Sharding(int numFeatures, long numOccurring, int width, Resources 
   private static final int COUNT_BYTES = 12;
 
   /** The optimizer's vectors, and temporary ones. */
-  private static final int VECTORS_PER_WEIGHT = CostModel.LBFGS_VECTORS + 9;
+  static final int VECTORS_PER_WEIGHT = CostModel.LBFGS_VECTORS + 9;
 
   /** Statistics, scales and the preconditioner, with their copies. */
-  private static final int VECTORS_PER_FEATURE = 14;
+  static final int VECTORS_PER_FEATURE = 14;
 
   /** Every worker also holds all weights and its whole gradient. */
   private static final int WHOLE_VECTORS = 2;
@@ -99,7 +99,7 @@ public record Sharding(int numFeatures, long numOccurring, int width, Resources 
     return (double) (dropsAbsent() ? numOccurring : numFeatures) * width * Double.BYTES;
   }
 
-  private double executorBytes() {
+  double executorBytes() {
     return weightBytes()
         * (WHOLE_VECTORS * resources.slotsPerExecutor()
             + (double) VECTORS_PER_WEIGHT / resources.numExecutors());
@@ -109,9 +109,7 @@ public record Sharding(int numFeatures, long numOccurring, int width, Resources 
   public Decision line() {
     return new Decision(
         "Sharding",
-        text(
-            "statistics and optimizer on the workers, about %s MB per executor besides the rows",
-            ReplicaPlan.megabytes(executorBytes())),
+        "statistics and optimizer on the workers",
         resultBytes() > (double) resources.maxResultBytes()
             ? "they would exceed spark.driver.maxResultSize"
             : text("the driver would need about %s MB", ReplicaPlan.megabytes(driverBytes())));

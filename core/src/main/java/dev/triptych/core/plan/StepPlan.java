@@ -68,7 +68,8 @@ public record StepPlan(
     FlexibleSteps own = ReplicaPlan.rules(safeguards, work);
     Choice<Double> stepSize =
         pick(safeguards.request().steps().stepSize(), saved.stepSize(), () -> own.stepSize(work));
-    double rows = replicas.gain() * replicas.batchSize().value();
+    double rows =
+        own.smoothingDivisor(replicas.gain(), replicas.count()) * replicas.batchSize().value();
     return new StepPlan(
         pick(null, saved.optimizer(), () -> own.optimizer(work, stepSize.value(), rows, 1)),
         replicas.batchSize(),

@@ -25,14 +25,15 @@ import dev.triptych.core.training.Decision;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Makes every change of policy a visible diff of {@code src/test/resources/plans}. Run with {@code
@@ -101,6 +102,10 @@ class ApprovedPlansTest {
         "replicas-census-gossip", Scenario.census(GRADIENT_TRACKING).on(Scenario.LARGE_CLUSTER));
     all.put("large-ratings-sync", Scenario.manyRatings(LBFGS));
     all.put("large-ratings-async", Scenario.manyRatings(SERVER));
+    all.put(
+        "replicas-wide-async",
+        new Scenario(SERVER, 120_000, 850_000, 40, Scenario.Values.ONE_HOT)
+            .on(Scenario.MANY_CORES));
     all.put("replicas-local-async", Scenario.clicks(SERVER).on(Scenario.MANY_CORES));
     all.put(
         "replicas-ratings-gossip",
@@ -217,7 +222,9 @@ class ApprovedPlansTest {
   @ParameterizedTest
   @MethodSource("names")
   void thePlanIsTheApprovedOne(String name) throws IOException {
-    String plan = Decision.text(scenarios().get(name).decisions()) + "\n";
+    Scenario scenario = scenarios().get(name);
+    List<Decision> lines = scenario.decisions();
+    String plan = Decision.text(scenario.isBatch ? lines : scenario.memory().addTo(lines)) + "\n";
     Path file = FOLDER.resolve(name + ".txt");
     if (Boolean.getBoolean("approvePlans")) {
       Files.writeString(file, plan);
@@ -225,19 +232,35 @@ class ApprovedPlansTest {
     assertThat(plan).isEqualToNormalizingNewlines(Files.readString(file));
   }
 
-  @Test
-  void theLargePlansFitTheirExecutors() throws IOException {
-    for (String name : names().stream().filter(each -> each.contains("large")).toList()) {
-      double megabytes =
-          Pattern.compile("about (\\d+) MB per executor")
-              .matcher(Files.readString(FOLDER.resolve(name + ".txt")))
-              .results()
-              .mapToDouble(found -> Double.parseDouble(found.group(1)))
-              .sum();
-      assertThat(1e6 * megabytes)
-          .as(name)
-          .isLessThan((double) Scenario.LARGE_CLUSTER.executorHeapBytes() / 2);
-    }
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "large-fm-sync",
+        "large-fm-async",
+        "large-ratings-sync",
+        "replicas-fm-gossip",
+        "wide-train-async"
+      })
+  void theStatedMemoryKeepsThePlan(String name) {
+    Scenario scenario = scenarios().get(name);
+    List<String> before = scenario.decisions().stream().map(Decision::value).toList();
+    MemoryPlan memory = scenario.memory();
+    Resources given = scenario.resources;
+    long executor = (long) (memory.executorBytes() + memory.rowBytes());
+    assertThat(memory.executorBytes()).isLessThan((double) given.executorHeapBytes());
+
+    scenario.resources =
+        new Resources(
+            given.isLocal(),
+            given.ownsSlots(),
+            given.numSlots(),
+            given.isLocal() ? executor : (long) memory.driverBytes(),
+            given.numExecutors(),
+            given.slotsPerExecutor(),
+            executor,
+            given.linkBytesPerSecond());
+
+    assertThat(scenario.decisions()).extracting(Decision::value).isEqualTo(before);
   }
 
   @Test

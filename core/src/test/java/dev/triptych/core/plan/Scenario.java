@@ -84,6 +84,7 @@ final class Scenario {
   ReplicaRequest replicas;
   QualityTarget qualityTarget;
 
+  private Plan lastDescribed;
   private final long numRows;
   private final int numFeatures;
   private final int valuesPerRow;
@@ -168,6 +169,18 @@ final class Scenario {
     return this;
   }
 
+  /** Returns the memory of the latest {@link #decisions}. */
+  MemoryPlan memory() {
+    if (model instanceof ItemFactors items && family == Family.LBFGS) {
+      int numUsers = (int) numRows;
+      boolean keepsUsers =
+          RatingsPlan.keepsUsers(numUsers, numFeatures, items.rank(), false, resources).value();
+      return RatingsPlan.memory(
+          numRows * valuesPerRow, numUsers, numFeatures, items.rank(), keepsUsers, resources);
+    }
+    return MemoryPlan.of(lastDescribed, resources);
+  }
+
   /** Returns the lines that users read. Sync mode trains ratings by alternating least squares. */
   List<Decision> decisions() {
     if (model instanceof ItemFactors items && family == Family.LBFGS) {
@@ -189,6 +202,7 @@ final class Scenario {
                   RatingsPlan.workers(null, resources.numSlots(), (int) numRows)));
     }
     Plan plan = plan();
+    lastDescribed = plan;
     if (model instanceof ItemFactors items) {
       return withUsers(items, plan.decisions());
     } else if (plan.request().method().isSharded()) {

@@ -72,4 +72,16 @@ class ServerPlanTest {
 
     assertThat(plan.hasServersOnExecutors()).as(Decision.text(plan.decisions())).isTrue();
   }
+
+  @Test
+  void aSmallModelGetsFewShardsHoweverManyExecutorsThereAre() {
+    ServerPlan servers =
+        new Scenario(Method.Family.SERVER, 200_000, 2000, 20, Scenario.Values.ONE_HOT)
+            .with(s -> s.resources = Scenario.TEST_HOSTS.simulated(1000, 1))
+            .plan()
+            .servers();
+
+    assertThat(servers.areOnExecutors().value()).isTrue();
+    assertThat(servers.numShards()).isBetween(4, 32);
+  }
 }

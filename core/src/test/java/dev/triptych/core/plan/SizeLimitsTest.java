@@ -69,7 +69,10 @@ class SizeLimitsTest {
 
   @Test
   void gossipRefusesWeightsThatFitNoMessageOrNoResult() {
-    assertThatThrownBy(Scenario.manyRatings(Method.Family.GRADIENT_TRACKING)::plan)
+    assertThat(Scenario.manyRatings(Method.Family.GRADIENT_TRACKING).plan().replicas()).isNotNull();
+    assertThatThrownBy(
+            Scenario.manyRatings(Method.Family.GRADIENT_TRACKING).with(s -> s.replicas = null)
+                ::plan)
         .isInstanceOf(InvalidInputException.class)
         .hasMessageContaining("at most 67,108,864 weights, got 130,000,000; choose async");
     assertThatThrownBy(

@@ -103,6 +103,11 @@ public final class PackedRows implements AutoCloseable {
     return cached.getNumPartitions();
   }
 
+  /** Returns the size of the cache. */
+  public long numBytes() {
+    return index.numBytes();
+  }
+
   /** Asks the planner how to assign these rows to workers. */
   public Layout layout(
       Request request,

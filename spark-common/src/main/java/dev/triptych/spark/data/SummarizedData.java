@@ -44,7 +44,8 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
             new Choice<>(data.numWorkers(), layout.workers().reason()),
             layout.inPlace(),
             layout.replicas(),
-            layout.shufflesInMemory());
+            layout.shufflesInMemory(),
+            layout.cacheBytes());
     return new SummarizedData(
         data,
         new DataSummary(

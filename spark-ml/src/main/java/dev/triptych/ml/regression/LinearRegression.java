@@ -23,6 +23,7 @@ import dev.triptych.ml.Trainable;
 import dev.triptych.ml.ValidationColumn;
 import dev.triptych.ml.WarmStart;
 import dev.triptych.ml.training.Residuals;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.apache.spark.ml.linalg.Vectors;
@@ -104,7 +105,10 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     int numFeatures = isDirect ? DatasetStatistics.numFeatures(dataset, getFeaturesCol()) : 0;
     Decision direct = Fallback.ofLeastSquares(isDirect, false, () -> numFeatures);
     if (direct != null && numFeatures > 0) {
-      return Solver.direct(this, direct, () -> solveDirectly(dataset, rows));
+      return Solver.direct(
+          this,
+          rows.memoryOfLeastSquares().addTo(List.of(direct)),
+          () -> solveDirectly(dataset, rows));
     } else if (direct != null || (isDirect && getSolver().equals("normal"))) {
       return Solver.mllib(
           this, "the normal equations need 1 to 4096 features", () -> super.train(dataset));

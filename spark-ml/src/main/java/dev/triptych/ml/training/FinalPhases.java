@@ -8,7 +8,6 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Finish;
-import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.ValidationPlan;
@@ -219,7 +218,7 @@ record FinalPhases(
               CostModel.MAX_COLLECTED_WEIGHTS));
     } else if (validated != null || plan.safeguards().skipsValidation()) {
       return; // A lower objective could mean a worse model.
-    } else if (hasConvexReplicas() && !plan.finish().checksByLbfgs()) {
+    } else if (plan.hasConvexReplicas() && !plan.finish().checksByLbfgs()) {
       warnings.accept(
           new SettingMessage(
               "convergence was not checked: replicas can level off above the optimum, and the driver cannot run L-BFGS on so many weights; use mode sync for the optimum"));
@@ -242,13 +241,9 @@ record FinalPhases(
     }
   }
 
-  private boolean hasConvexReplicas() {
-    return plan.replicas() != null && plan.family().has(ModelFamily.Trait.CONVEX);
-  }
-
   private void warn(TrainingRun run, String evidence, double decrease, double before) {
     // The result of replicas depends on the cluster, so a smaller gap is worth knowing.
-    if (!isLarge(decrease, hasConvexReplicas() ? Finish.MIN_GAIN : WARN_ABOVE, run)) {
+    if (!isLarge(decrease, plan.hasConvexReplicas() ? Finish.MIN_GAIN : WARN_ABOVE, run)) {
       return;
     }
     boolean isFar = isLarge(decrease, WARN_ABOVE, run);
@@ -276,6 +271,7 @@ record FinalPhases(
           case BINARY, CLASS -> NEGLIGIBLE_FOR_CLASSES;
           case REAL, COUNT -> NEGLIGIBLE_FOR_NUMBERS;
         };
+    negligible *= plan.hasConvexReplicas() ? share / WARN_ABOVE : 1;
     return decrease > share * Math.abs(run.finalObjective())
         && decrease > negligible * Math.abs(run.trace().get(0).objective());
   }

@@ -9,6 +9,7 @@ import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
@@ -113,6 +114,28 @@ record ModeRunner(
             ServerPlan.of(
                 plan, work, resources, savedShards, settings.durability().automaticBackups()))
         : plan;
+  }
+
+  /** Estimates the memory of a {@linkplain #placed placed} plan. */
+  MemoryPlan memory(Plan plan, Resources resources, RunSettings run) {
+    if (plan.servers() != null || !(method instanceof TrainingMethod.Async async)) {
+      return MemoryPlan.of(plan, resources);
+    }
+    AsyncSettings settings =
+        async.settings().apply(withPlaceholderSteps(run, plan.request().steps()));
+    ShardPlacement placement = settings.placement();
+    if (placement.deployment() == Deployment.STANDALONE) {
+      return MemoryPlan.of(plan, resources);
+    }
+    boolean areOnExecutors = placement.deployment() == Deployment.EXECUTORS;
+    boolean hasBackups =
+        areOnExecutors
+            && resources.numExecutors() > 1
+            && (settings.durability().replicas() > 1 || settings.durability().automaticBackups());
+    return MemoryPlan.of(
+        plan.with(
+            ServerPlan.given(plan, areOnExecutors, placement.shards(), hasBackups, resources)),
+        resources);
   }
 
   /** Runs the warm start, if any, and the main run. */

@@ -41,13 +41,13 @@ public record ModelFootprint(int onDriver, int perTask, int perWorker) {
           0,
           STEP_VECTORS + CostModel.LBFGS_VECTORS / plan.data().layout().workers().value());
     } else if (plan.replicas() != null) {
-      // The gradients, the weights, the state and the messages, over all shares.
+      // The gradients, the weights, the sums of squares and the change, over all shares.
       Replicas replicas = plan.replicas().replicas();
       int gradients =
           ModelReplica.numFullGradients(
               replicas.cores().value(), plan.replicas().isSparse(), replicas.costs().width());
       return new ModelFootprint(
-          STEP_VECTORS, 0, (gradients + 7) * replicas.count().value() / replicas.workers().value());
+          STEP_VECTORS, 0, (gradients + 3) * replicas.count().value() / replicas.workers().value());
     } else if (plan.sparseMessages() != null) {
       return new ModelFootprint(collectsWeights ? 1 : 0, 0, 0);
     } else if (plan.aggregation() == null) {

@@ -8,6 +8,7 @@ import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.Finish;
+import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Planner;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 /** A plan with its prepared data, ready to run its phases. Valid while its session is open. */
 public final class PlannedRun implements Training {
   private final Plan plan;
+  private final MemoryPlan memory;
   private final TrainingData data;
   private final @Nullable ValidationRows validationRows;
   private final @Nullable ValidationRows testRows;
@@ -51,6 +53,7 @@ public final class PlannedRun implements Training {
 
   PlannedRun(
       Plan plan,
+      MemoryPlan memory,
       TrainingData data,
       @Nullable ValidationRows validationRows,
       @Nullable ValidationRows testRows,
@@ -60,6 +63,7 @@ public final class PlannedRun implements Training {
       List<Decision> earlier) {
     this.earlier = earlier;
     this.plan = plan;
+    this.memory = memory;
     this.data = data;
     this.validationRows = validationRows;
     this.testRows = testRows;
@@ -75,7 +79,7 @@ public final class PlannedRun implements Training {
 
   @Override
   public List<Decision> decisions() {
-    List<Decision> lines = ListUtils.union(earlier, plan.decisions());
+    List<Decision> lines = memory.addTo(ListUtils.union(earlier, plan.decisions()));
     return plan.transform().hasTrainedStart()
         ? ListUtils.union(lines, List.of(Planner.TRAINED_START))
         : lines;

@@ -220,8 +220,10 @@ public final class TrainingSession implements AutoCloseable {
             validation == null ? null : validation.size());
     // Long-running synchronous tasks leave no slot to evaluate rows elsewhere.
     boolean isTraced = test != null && test.size().fitsDriver() && test.size().numRows() > 0;
+    Plan placed = mode.placed(plan, problem.work, resources, settings, saved.numShards());
     return new PlannedRun(
-        mode.placed(plan, problem.work, resources, settings, saved.numShards()),
+        placed,
+        mode.memory(placed, resources, settings),
         problem.data,
         validation,
         isTraced ? test : null,

@@ -1,0 +1,90 @@
+package dev.triptych.core.plan;
+
+import dev.triptych.core.training.Decision;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The heaps that a fit needs. In local mode there is only one, and both sizes are its size.
+ *
+ * @param executorBytes without the rows
+ * @param rowBytes the further heap that keeps an executor's rows in memory
+ */
+public record MemoryPlan(
+    double driverBytes, double executorBytes, double rowBytes, Resources resources) {
+  /** What Spark itself needs of a heap. */
+  static final double SPARK_BYTES = 5e8;
+
+  /** Spark caches in 60% of the heap, part of which the input takes until it is shuffled. */
+  static final double CACHE_SHARE = 0.4;
+
+  /** An index and a double, which is the most that a cached value takes. */
+  static final int BYTES_PER_VALUE = Integer.BYTES + Double.BYTES;
+
+  /** Large arrays fragment the heap, and some collectors keep a third of it for new objects. */
+  private static final double HEAP_PER_LIVE_BYTE = 1.5;
+
+  /** A task's buffers while it shuffles and streams rows that spill. */
+  private static final double STREAMING_BYTES = 1.5e8;
+
+  /** Spark does not start unless the collector leaves it 450. */
+  private static final long MIN_MEGABYTES = 600;
+
+  private static final double MIB = 1 << 20;
+
+  /** Estimates the memory of all phases of a plan. */
+  public static MemoryPlan of(Plan plan, Resources resources) {
+    return new TrainerMemory(plan, resources).estimate();
+  }
+
+  /** Estimates the memory of a direct solver, whose tasks each sum and serialize a Gram matrix. */
+  public static MemoryPlan ofLeastSquares(int numFeatures, long cacheBytes, Resources resources) {
+    double matrix = Double.BYTES * (double) numFeatures * numFeatures;
+    return of(
+        4 * matrix,
+        2 * matrix * resources.slotsPerExecutor(),
+        (double) cacheBytes / resources.numExecutors(),
+        resources);
+  }
+
+  /** Sizes the heaps for the peak live bytes of each process, and for one executor's cache. */
+  static MemoryPlan of(double onDriver, double onExecutor, double cache, Resources resources) {
+    double both = onDriver + onExecutor;
+    return new MemoryPlan(
+        SPARK_BYTES + HEAP_PER_LIVE_BYTE * (resources.isLocal() ? both : onDriver),
+        SPARK_BYTES + HEAP_PER_LIVE_BYTE * (resources.isLocal() ? both : onExecutor),
+        cache / CACHE_SHARE,
+        resources);
+  }
+
+  /** Raises the heaps to these sizes, below which the planner would decide otherwise. */
+  MemoryPlan atLeast(double driver, double executor) {
+    double both = Math.max(driver, executor);
+    return new MemoryPlan(
+        Math.max(driverBytes, resources.isLocal() ? both : driver),
+        Math.max(executorBytes, resources.isLocal() ? both : executor),
+        rowBytes,
+        resources);
+  }
+
+  /** Returns the lines of a plan, followed by this one. */
+  public List<Decision> addTo(List<Decision> lines) {
+    return Stream.concat(lines.stream(), Stream.of(line())).toList();
+  }
+
+  Decision line() {
+    String cached = size(executorBytes + rowBytes);
+    String spilled =
+        size(executorBytes + Math.min(rowBytes, STREAMING_BYTES * resources.slotsPerExecutor()));
+    return new Decision(
+        "Memory",
+        "driver " + (resources.isLocal() ? "" : size(driverBytes) + ", each executor ") + cached,
+        spilled.equals(cached) ? "" : spilled + " if the rows spill to disk");
+  }
+
+  /** Rounds up to a value for {@code spark.driver.memory} or {@code spark.executor.memory}. */
+  private static String size(double bytes) {
+    long megabytes = Math.max(MIN_MEGABYTES, 100 * (long) Math.ceil(bytes / MIB / 100));
+    return megabytes < 4000 ? megabytes + "m" : (long) Math.ceil(bytes / MIB / 1024) + "g";
+  }
+}
