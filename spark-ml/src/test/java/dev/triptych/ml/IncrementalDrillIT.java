@@ -65,7 +65,7 @@ class IncrementalDrillIT {
   @Tag("cluster")
   void aDriverThatIsKilledThreeTimesLearnsEachBatchOnce(String mode) throws Exception {
     for (int file = 0; file < NUM_FILES; file++) {
-      Batches.clicks(300 + file, 1 << 17, 3000, 1, file)
+      Batches.clicks(300 + file, 1 << 20, 3000, 1, file)
           .write()
           .mode("append")
           .parquet(folder + "/in");

@@ -42,7 +42,8 @@ public interface RowCombination {
    * their last digits.
    */
   static RowCombination fastest() {
-    return ModuleLayer.boot().findModule("jdk.incubator.vector").isPresent() && Fma.IS_FAST
+    return ModuleLayer.boot().findModule("jdk.incubator.vector").isPresent()
+            && Fma.IS_FAST_ON_VECTORS
         ? Vectorised.INSTANCE
         : PlainRowCombination.INSTANCE;
   }

@@ -12,31 +12,36 @@ import java.lang.reflect.Method;
  */
 public final class Fma {
   /** False also if the JVM does not tell. */
-  public static final boolean IS_FAST = isFast();
+  public static final boolean IS_FAST = option("UseFMA").equals("true");
+
+  /** Only the optimizing compiler turns the Vector API into instructions; the other allocates. */
+  public static final boolean IS_FAST_ON_VECTORS =
+      IS_FAST && option("TieredStopAtLevel").equals("4");
 
   private static final BLAS FAST_BLAS = chooseBlas();
 
   private Fma() {}
 
-  private static boolean isFast() {
+  /** Returns an empty text if the JVM does not tell. */
+  private static String option(String name) {
     try {
-      return Boolean.parseBoolean(
-          ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
-              .getVMOption("UseFMA")
-              .getValue());
+      return ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+          .getVMOption(name)
+          .getValue();
     } catch (RuntimeException | LinkageError e) { // Not HotSpot, or without jdk.management.
-      return false;
+      return "";
     }
   }
 
-  /** Returns netlib's default, unless that is Java code with a slow FMA. */
+  /** Returns netlib's default, unless that is Java code with slow FMA or vectors. */
   public static BLAS blas() {
     return FAST_BLAS;
   }
 
   private static BLAS chooseBlas() {
     BLAS usual = BLAS.getInstance();
-    if (IS_FAST || !(usual instanceof JavaBLAS)) {
+    boolean usesVectors = usual.getClass().getSimpleName().equals("VectorBLAS");
+    if ((usesVectors ? IS_FAST_ON_VECTORS : IS_FAST) || !(usual instanceof JavaBLAS)) {
       return usual;
     }
     try { // Only netlib's loops for Java 8 do without FMA, and their class is not public.

@@ -11,7 +11,7 @@ public final class Kernels {
 
   static final boolean HAS_VECTORS =
       ModuleLayer.boot().findModule("jdk.incubator.vector").isPresent()
-          && Fma.IS_FAST
+          && Fma.IS_FAST_ON_VECTORS
           && BLOCK % VectorKernels.LANES == 0;
 
   /** Beyond this, the logistic function is within 5e-18 of 0 or 1. */

@@ -10,19 +10,24 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class FmaTest {
-  /** The JDK emulates FMA with BigDecimal, so the log of loaded classes shows any use of it. */
-  @Test
-  void withoutTheInstructionNothingEmulatesIt(@TempDir Path folder)
+  /** The JDK emulates FMA with BigDecimal, and vectors with lambdas, as its loaded classes show. */
+  @ParameterizedTest
+  @CsvSource({
+    "-XX:-UseFMA, ' java.math.BigDecimal '",
+    "-XX:TieredStopAtLevel=1, VectorSupport$LoadOperation"
+  })
+  void withoutTheInstructionNothingEmulatesIt(String option, String emulation, @TempDir Path folder)
       throws IOException, InterruptedException {
     Path log = folder.resolve("log");
     Process jvm =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:-UseFMA",
+                option,
                 "-verbose:class",
                 "--add-modules=jdk.incubator.vector",
                 "-Ddev.ludovic.netlib.blas.allowNative=false",
@@ -35,8 +40,8 @@ class FmaTest {
 
     assertThat(jvm.waitFor(60, TimeUnit.SECONDS)).isTrue();
     assertThat(Files.readAllLines(log))
-        .filteredOn(line -> !line.startsWith("[") || line.contains(" java.math.BigDecimal "))
-        .noneMatch(line -> line.contains("BigDecimal"))
+        .filteredOn(line -> !line.startsWith("[") || line.contains(emulation))
+        .noneMatch(line -> line.contains(emulation))
         .endsWith("64.0 4.0 4.0 64.0 " + errors(true));
   }
 
