@@ -4,10 +4,9 @@ import static dev.triptych.core.Arguments.check;
 
 import java.nio.IntBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
@@ -18,6 +17,7 @@ import java.util.stream.IntStream;
  */
 public final class BatchStream {
   private static final int MIN_SORTED_ROWS = 256;
+  private static final int[] NO_ROWS = {};
   private static final ExampleBlock NONE = ExampleBlock.empty(0);
 
   private final BlockSource source;
@@ -27,7 +27,7 @@ public final class BatchStream {
   private final long seed;
   private final int worker;
   private final int[] blockOrder;
-  private final Map<Integer, int[]> shuffledAhead = new ConcurrentHashMap<>();
+  private final int[][] shuffledAhead;
   private long epoch = -1;
 
   // The window: a block whose shuffled rows are the positions start..end of the epoch.
@@ -52,6 +52,7 @@ public final class BatchStream {
     this.seed = seed;
     this.worker = worker;
     this.blockOrder = new int[source.rowsPerBlock().length];
+    this.shuffledAhead = new int[blockOrder.length][];
   }
 
   public long batchSize() {
@@ -113,9 +114,9 @@ public final class BatchStream {
         break;
       }
       boolean isWindow = first == start && next == end;
-      if (next > position && !isWindow && !shuffledAhead.containsKey(index)) {
+      if (next > position && !isWindow && shuffledAhead[index].length == 0) {
         int size = (int) sizes[index];
-        jobs.add(() -> shuffledAhead.put(index, shuffled(index, first, size)));
+        jobs.add(() -> shuffledAhead[index] = shuffled(index, first, size));
       }
     }
     return jobs;
@@ -163,7 +164,7 @@ public final class BatchStream {
       inEpoch = step % batchesPerEpoch;
       BatchSampler.shuffle(blockOrder, ~seed, worker, epoch);
       end = 0;
-      shuffledAhead.clear();
+      Arrays.fill(shuffledAhead, NO_ROWS);
     }
     return inEpoch * batchSize;
   }
@@ -189,7 +190,8 @@ public final class BatchStream {
           block.numRows());
     }
     end = start + block.numRows();
-    int[] ready = shuffledAhead.remove(loaded);
-    rows = ready != null ? ready : shuffled(loaded, start, block.numRows());
+    int[] ready = shuffledAhead[loaded];
+    shuffledAhead[loaded] = NO_ROWS;
+    rows = ready.length > 0 ? ready : shuffled(loaded, start, block.numRows());
   }
 }

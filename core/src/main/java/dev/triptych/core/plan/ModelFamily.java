@@ -127,4 +127,9 @@ public interface ModelFamily {
   default Map<String, String> fingerprint() {
     return Map.of();
   }
+
+  /** Returns the memory of a whole fit, given that of its trainers. */
+  default MemoryPlan memory(Plan plan, MemoryPlan training) {
+    return training;
+  }
 }

@@ -119,4 +119,20 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
         loss.decay().ofFactors(),
         loss.priorRatings());
   }
+
+  /** A fit ends by solving for all users. */
+  @Override
+  public MemoryPlan memory(Plan plan, MemoryPlan training) {
+    Resources resources = training.resources();
+    int numUsers = Math.toIntExact(plan.data().numRows());
+    int numItems = model.numFeatures();
+    boolean keepsUsers =
+        RatingsPlan.keepsUsers(
+                numUsers, numItems, model.rank(), plan.transform().hasTrainedStart(), resources)
+            .value();
+    MemoryPlan last =
+        RatingsPlan.memory(
+            plan.data().numStored(), numUsers, numItems, model.rank(), keepsUsers, resources);
+    return training.atLeast(last.driverBytes(), last.executorBytes());
+  }
 }

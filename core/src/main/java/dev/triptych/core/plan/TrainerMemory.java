@@ -1,6 +1,5 @@
 package dev.triptych.core.plan;
 
-import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
 
 /**
@@ -47,20 +46,7 @@ record TrainerMemory(Plan plan, Resources resources) {
         MemoryPlan.of(onDriver, onExecutor, cacheBytes() / numExecutors(), resources)
             .atLeast(areSpread ? 0 : serverHeap, areSpread ? serverHeap : 0)
             .atLeast(endsWithLbfgs() ? Finish.minDriverBytes(model().numParameters()) : 0, 0);
-    return model() instanceof ItemFactors items ? withUsers(memory, items) : memory;
-  }
-
-  private MemoryPlan withUsers(MemoryPlan memory, ItemFactors items) {
-    int numUsers = Math.toIntExact(plan.data().numRows());
-    int numItems = items.numFeatures();
-    boolean keepsUsers =
-        RatingsPlan.keepsUsers(
-                numUsers, numItems, items.rank(), plan.transform().hasTrainedStart(), resources)
-            .value();
-    MemoryPlan last =
-        RatingsPlan.memory(
-            plan.data().numStored(), numUsers, numItems, items.rank(), keepsUsers, resources);
-    return memory.atLeast(last.driverBytes(), last.executorBytes());
+    return plan.family().memory(plan, memory);
   }
 
   private double mainDriverBytes() {
