@@ -4,25 +4,17 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.experiment.Mode;
 import dev.triptych.ml.training.ReplicaTraining;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
+import dev.triptych.experiment.Arguments;
 import picocli.CommandLine.Option;
 
 /** Finds out whether the options and the checkpoint leave room for model replicas. */
 final class ReplicaOptions {
-
-  /** These refer to workers that exchange every gradient. */
-  private static final List<String> OF_WORKERS =
-      List.of(
-          ("--workers --batch --optimizer --schedule --partition --slow-worker --pace --compute-delay --local-steps --wire"
-                  + " --sync-algorithm --aggregation --parallelism --backup-workers"
-                  + " --consistency --staleness --delay-rule --transport --compression --sparsify --kkt-filter --push-every --record-order --replay-order"
-                  + " --gossip-algorithm --topology --mixing --global-average-every --allow-disconnected --exchange-precision")
-              .split(" "));
 
   @Option(
       names = "--model-replicas",
@@ -39,14 +31,10 @@ final class ReplicaOptions {
    *
    * @param obstacle null, or what else rules out replicas
    */
-  @Nullable ReplicaRequest request(CommandLine command, @Nullable String obstacle) {
-    String other =
-        OF_WORKERS.stream()
-            // Once there are replicas, a straggler is one of them.
-            .filter(option -> count == null || !option.equals("--slow-worker"))
-            .filter(option -> CommandText.isSet(command, option))
-            .findFirst()
-            .orElse(obstacle);
+  @Nullable ReplicaRequest request(
+      Arguments arguments, List<Mode> modes, @Nullable String obstacle) {
+    String conflict = arguments.conflictWithReplicas(modes);
+    String other = conflict != null ? conflict : obstacle;
     ReplicaRequest request = other == null ? ReplicaTraining.request(count, manifest) : null;
     require(
         count == null || (count >= 1 && count <= RunSettings.MAX_WORKERS),

@@ -187,12 +187,13 @@ final class TrainingOptions {
             .noneMatch(option -> CommandText.isSet(spec.commandLine(), option))) {
       run.workers = Request.FrontEnd.RACE.minWorkers;
     }
+    CommandText text = new CommandText(spec, conf);
+    Arguments arguments = new Arguments(text.command(), text.options(data));
     ReplicaRequest asked =
-        replicas.request(spec.commandLine(), obstacleToReplicas(simulated != null));
+        replicas.request(arguments, modes, obstacleToReplicas(simulated != null));
     if (replicas.count != null && (simulated != null || isSet("--slow-worker"))) {
       run.workers = replicas.count;
     }
-    CommandText text = new CommandText(spec, conf);
     Experiment experiment =
         new Experiment(
             modes,
@@ -205,7 +206,7 @@ final class TrainingOptions {
             repetitions,
             savesModels,
             simulated,
-            new Arguments(text.command(), text.options(data)),
+            arguments,
             estimator);
     checkValidation(experiment);
     return experiment;

@@ -1,8 +1,13 @@
 package dev.triptych.experiment;
 
+import dev.triptych.core.plan.WorkerSettings;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import org.apache.commons.lang3.StringUtils;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The user's options as shell text, with secrets hidden.
@@ -14,5 +19,15 @@ import java.util.Map;
 public record Arguments(String command, Map<String, String> options) {
   public Arguments {
     options = Collections.unmodifiableMap(new LinkedHashMap<>(options));
+  }
+
+  /** Returns the first option that rules out replicas in one of the modes, or null. */
+  public @Nullable String conflictWithReplicas(List<Mode> modes) {
+    Map<String, String> values = new HashMap<>();
+    options.forEach((name, text) -> values.put(name, StringUtils.substringAfter(text, " ")));
+    if (options.containsKey("--model-replicas")) {
+      values.remove("--slow-worker"); // The straggler is one of the replicas.
+    }
+    return WorkerSettings.conflict(modes.stream().map(Mode::optionName).toList(), values);
   }
 }

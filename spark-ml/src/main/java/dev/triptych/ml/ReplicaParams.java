@@ -3,31 +3,19 @@ package dev.triptych.ml;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Planner;
 import dev.triptych.core.plan.ReplicaRequest;
+import dev.triptych.core.plan.WorkerSettings;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.ml.training.ReplicaTraining;
 import dev.triptych.spark.checkpoint.Checkpoints;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
+import org.apache.spark.ml.param.Param;
 import org.jspecify.annotations.Nullable;
 
 /** Finds out whether an estimator's params and checkpoint leave room for replicas. */
 final class ReplicaParams {
-
-  /** These refer to workers that exchange every gradient. */
-  private static final List<String> OF_WORKERS =
-      List.of("numWorkers", "batchSize", "optimizer", "schedule");
-
-  private static final Map<String, List<String>> OF_ALGORITHM =
-      Map.of(
-          "sync",
-          List.of("syncAlgorithm", "aggregation"),
-          "async",
-          List.of("consistency"),
-          "gossip",
-          List.of("gossipAlgorithm", "topology", "mixing"));
 
   /** For tests only, whose data is too small for the planner to choose several cores. */
   private static final String TEST_CORES = "spark.triptych.testing.replicaCores";
@@ -39,14 +27,16 @@ final class ReplicaParams {
     if (params.isModelParallel()) {
       return null;
     }
-    Optional<String> conflict =
-        Stream.concat(
-                OF_WORKERS.stream(),
-                OF_ALGORITHM.getOrDefault(params.getMode(), List.of()).stream())
-            .filter(name -> params.isSet(params.getParam(name)))
-            .findFirst();
-    if (conflict.isPresent()) {
-      return ReplicaRequest.ruledOutBy(conflict.get());
+    Map<String, String> explicit = new HashMap<>();
+    for (Param<?> param : params.params()) {
+      if (params.isSet(param)) {
+        Object value = params.getOrDefault(param);
+        explicit.put(param.name(), value instanceof String text ? text : "");
+      }
+    }
+    String conflict = WorkerSettings.conflict(List.of(params.getMode()), explicit);
+    if (conflict != null) {
+      return ReplicaRequest.ruledOutBy(conflict);
     }
     ReplicaRequest request =
         ReplicaTraining.request(

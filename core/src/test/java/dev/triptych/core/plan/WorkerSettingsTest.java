@@ -1,0 +1,30 @@
+package dev.triptych.core.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class WorkerSettingsTest {
+  @ParameterizedTest
+  @CsvSource({
+    "async, consistency, asp, false",
+    "async, --consistency, asp, false",
+    "async, consistency, bsp, true",
+    "async, --push-every, 1, false",
+    "async, --push-every, 2, true",
+    "async, --kkt-filter, '', true",
+    "async, --compression, topk, false",
+    "sync, --partition, iid, false",
+    "sync, --topology, ring, false",
+    "gossip, topology, ring, true",
+    "gossip, gossipAlgorithm, gradient-tracking, true"
+  })
+  void onlyWhatReplicasCannotHonorRulesThemOut(
+      String mode, String name, String value, boolean conflicts) {
+    assertThat(WorkerSettings.conflict(List.of(mode), Map.of(name, value)))
+        .isEqualTo(conflicts ? name : null);
+  }
+}
