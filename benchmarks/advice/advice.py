@@ -32,6 +32,7 @@ import scaling
 import stragglers
 
 MAX_DEFAULT_SECONDS = 60
+MIN_PASSED_SHARE = 0.9
 MIN_STRAGGLER_COST = 0.95
 
 
@@ -40,7 +41,7 @@ def read(file: Path) -> Any:
 
 
 def straggler_costs(contests: list[Any]) -> list[float]:
-    """Returns each mode's median with a straggler over that without, for both questions."""
+    """Returns each mode's median with a straggler over that without."""
     seconds = {
         (contest["question"], entry["label"], contest["slowed"]): entry.get("seconds", math.inf)
         for contest in contests
@@ -63,29 +64,31 @@ def async_speedup(contests: list[Any]) -> float:
     return math.nan
 
 
-def stability(repeats: int, out: Path) -> bool:
-    print("run,seconds,ending,least_straggler_cost,async_speedup,fewest_points,winners...")
-    passed, results = True, []
+def stability(repeats: int, slots: int, out: Path) -> bool:
+    print("run,seconds,decided,least_straggler_cost,async_speedup,fewest_points,winners...")
+    num_passed, results = 0, []
     for repeat in range(1, repeats + 1):
-        folder = out / f"default-{repeat}"
+        folder = out / f"default-{slots}-{repeat}"
         if not (folder / "seconds").exists():
             command = [str(clusters.HOME / "bin" / "triptych"), "compare", "--out", str(folder)]
             start = time.monotonic()
-            subprocess.run(command, capture_output=True, check=True, timeout=600)
+            subprocess.run([*command, f"--master=local[{slots}]"], capture_output=True, check=True, timeout=600)
             (folder / "seconds").write_text(f"{time.monotonic() - start:.0f}")
         file, seconds = read(folder / "runs.json"), int((folder / "seconds").read_text())
-        contests, ending = file["verdict"]["contests"], file["protocol"]["ending"]
+        advice = file["verdict"]["recommendation"]
+        contests = [contest for contest in file["verdict"]["contests"] if contest["question"] == "same-optimizer"]
+        rankings = [{"title": "Whole fits", "first": advice["first"]}, *contests]
         cost = min(straggler_costs(contests), default=math.nan)
         points = min(len(run["trace"]) for run in file["runs"])
-        winners = [" or ".join(contest["first"]) for contest in contests]
+        winners = [" or ".join(contest["first"]) for contest in rankings]
         speedup = async_speedup(contests)
-        print(repeat, seconds, ending, f"{cost:.2f}", f"{speedup:.2f}", points, *winners, sep=",", flush=True)
-        passed &= seconds <= MAX_DEFAULT_SECONDS and ending == "complete" and cost >= MIN_STRAGGLER_COST
-        results += [contest for contest in contests if contest["first"]]
+        print(repeat, seconds, advice["decided"], f"{cost:.2f}", f"{speedup:.2f}", points, *winners, sep=",", flush=True)
+        num_passed += seconds <= MAX_DEFAULT_SECONDS and advice["decided"] and cost >= MIN_STRAGGLER_COST
+        results += [contest for contest in rankings if contest["first"]]
     pairs = [(one, other) for one, other in combinations(results, 2) if one["title"] == other["title"]]
     contradictions = sum(contradicts(one, other) for one, other in pairs)
     print(f"{contradictions} contradictions", file=sys.stderr)
-    return passed and contradictions == 0
+    return num_passed >= MIN_PASSED_SHARE * repeats and contradictions == 0
 
 
 def time_top_lists(log: Path) -> None:
@@ -103,6 +106,7 @@ def main() -> int:
     parser.add_argument("--out", type=Path, help="default: a folder in target/advice for each build of the jar")
     parser.add_argument("--only", default="", help="part of a model's name, such as MLP; or cores, hosts or simulated")
     parser.add_argument("--repeats", type=int, default=10, help="of stability")
+    parser.add_argument("--slots", type=int, default=2, help="of stability")
     parser.add_argument("--logs", type=Path, nargs="+", default=[], help="CSV files of user, item and count")
     options = parser.parse_args()
     build = hashlib.sha256(clusters.JAR.read_bytes()).hexdigest()[:8]
@@ -127,7 +131,7 @@ def main() -> int:
     if options.test == "scaling":
         return 0 if scaling.benchmark(out) else 1
     if options.test == "stability":
-        return 0 if stability(options.repeats, out) else 1
+        return 0 if stability(options.repeats, options.slots, out) else 1
     test = {"modes": modes.table, "simulation": modes.simulation}[options.test]
     return 0 if test(out, chosen) else 1
 

@@ -62,7 +62,7 @@ def _compare(out: Path, problems: list[str]) -> None:
         steps = {
             _folder(out, problem, condition, SEED): [
                 *("compare", *_options(out, problem, condition)),
-                *("--best-effort-only", "--no-weights", "--budget", BUDGET),
+                *("--best-effort-only", "--no-whole-fits", "--no-weights", "--budget", BUDGET),
             ]
             for problem, condition in product(problems, conditions)
         }

@@ -49,7 +49,7 @@ def _factor(one: float, other: float) -> float:
 
 
 def _options(problem: str, hosts: int) -> list[str]:
-    once = "--seeds 1 --no-control --best-effort-only --no-weights"
+    once = "--seeds 1 --no-control --best-effort-only --no-whole-fits --no-weights"
     return f"{PROBLEMS[problem]} --model-replicas {hosts} {once}".split()
 
 

@@ -60,7 +60,7 @@ def test_a_comparison_is_logged_to_mlflow(found, tmp_path, monkeypatch):
 
 @classic_only
 def test_a_wrong_option_is_refused_in_one_line(data):
-    with pytest.raises(IllegalArgumentException, match="^--workers: expected at least 1, got 0$"):
+    with pytest.raises(IllegalArgumentException, match="^workers: expected at least 1, got 0$"):
         triptych.compare(data, workers=0)
 
 

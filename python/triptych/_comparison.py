@@ -35,7 +35,7 @@ class Comparison:
 
     @property
     def best_estimator(self) -> Any:
-        """A copy of the compared estimator, as Triptych's class, with the params of the fastest mode."""
+        """A copy of the compared estimator, as Triptych's class, with the params of the recommended fit."""
         if self._estimator is None:
             raise ValueError("best_estimator: this comparison has no estimator; pass estimator= to compare")
         return self._estimator.copy().setParams(**dict(self._done.bestParams()))
@@ -85,7 +85,7 @@ class Comparison:
             for name, run in zip(self.runs["run"], runs):
                 with mlflow.start_run(run_name=name, nested=True) as logged:
                     mlflow.log_params({name: run[name] for name in ("mode", "algorithm")} | run["settings"])
-                    mlflow.log_metrics({name: run[name] for name in ("finalObjective", "trainSeconds")})
+                    mlflow.log_metrics({name: run[name] for name in ("finalObjective", "trainSeconds") if name in run})
                     start = logged.info.start_time
                     trace = [
                         Metric("objective", at["objective"], start + round(1000 * at["seconds"]), at["updates"])
@@ -129,7 +129,7 @@ def _ours(estimator: Any) -> Any:
 def _words(options: dict[str, Any]) -> list[str]:
     words = []
     for name, value in options.items():
-        words.append("--" + name.replace("_", "-"))
+        words.append("--" + name.rstrip("_").replace("_", "-"))
         if isinstance(value, (list, tuple)):
             words.append(",".join(map(str, value)))
         elif value is not True:
@@ -152,15 +152,15 @@ def compare(data: Union[DataFrame, str], estimator: Optional[Any] = None, **opti
             raise TypeError(f"data: expected a DataFrame with an estimator, got {type(data).__name__}")
         estimator = _ours(estimator)
         estimator._transfer_params_to_java()
-        done = java.run(data._jdf, estimator._java_obj, _words(options))
+        done = java.fromPython(spark._jsparkSession, data._jdf, estimator._java_obj, _words(options))
     elif isinstance(data, DataFrame):
         data.createOrReplaceTempView(_VIEW)
         try:
-            done = java.run(spark._jsparkSession, _words(options | {"data": "table:" + _VIEW}))
+            done = java.fromPython(spark._jsparkSession, None, None, _words(options | {"data": "table:" + _VIEW}))
         finally:
             spark.catalog.dropTempView(_VIEW)
     else:
-        done = java.run(spark._jsparkSession, _words(options | {"data": data}))
+        done = java.fromPython(spark._jsparkSession, None, None, _words(options | {"data": data}))
     if done.inputSummary():
         print(done.inputSummary())
     return Comparison(spark, done, estimator)

@@ -8,6 +8,7 @@ import dev.triptych.cli.output.Location;
 import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.cli.progress.ConsoleProgress;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.experiment.ComparedEstimator;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
@@ -17,6 +18,7 @@ import dev.triptych.experiment.TimeBudget;
 import dev.triptych.report.Contest;
 import dev.triptych.report.Question;
 import dev.triptych.report.Recipe;
+import dev.triptych.report.Recommendation;
 import dev.triptych.report.ReportFiles;
 import dev.triptych.report.ReportHtml;
 import dev.triptych.report.Runs;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.commons.collections4.ListUtils;
@@ -88,6 +91,7 @@ public final class Comparison {
 
   private final String inputSummary;
   private final boolean isAdaptive;
+  private final UnaryOperator<String> spelling;
   private final @Nullable ComparedEstimator estimator;
 
   private Comparison(
@@ -95,7 +99,9 @@ public final class Comparison {
       RunsFile runs,
       List<String> hosts,
       String inputSummary,
-      Experiment experiment) {
+      Experiment experiment,
+      UnaryOperator<String> spelling) {
+    this.spelling = spelling;
     this.isAdaptive = experiment.isAdaptive();
     this.estimator = experiment.estimator();
     this.inputSummary = inputSummary;
@@ -124,7 +130,7 @@ public final class Comparison {
 
   /** As {@link #run(SparkSession, String)}, for values with white space in them. */
   public static Comparison run(SparkSession spark, List<String> options) {
-    return run(spark, parse(options));
+    return run(spark, parse(options), UnaryOperator.identity());
   }
 
   /**
@@ -134,6 +140,30 @@ public final class Comparison {
    * @param options of the comparison itself, such as {@code --budget}
    */
   public static Comparison run(Dataset<?> rows, Estimator<?> estimator, List<String> options) {
+    return run(rows, estimator, options, UnaryOperator.identity());
+  }
+
+  /** Internal. Runs a comparison whose messages name the arguments of Python's {@code compare}. */
+  public static Comparison fromPython(
+      SparkSession spark,
+      @Nullable Dataset<?> rows,
+      @Nullable Estimator<?> estimator,
+      List<String> options) {
+    PythonNames names = new PythonNames(estimator != null);
+    try {
+      return rows == null || estimator == null
+          ? run(spark, parse(options), names)
+          : run(rows, estimator, options, names);
+    } catch (InvalidInputException | RunStoppedException e) {
+      throw new InvalidInputException(names.apply(Triptych.reason(e)), e);
+    }
+  }
+
+  private static Comparison run(
+      Dataset<?> rows,
+      Estimator<?> estimator,
+      List<String> options,
+      UnaryOperator<String> spelling) {
     ComparedEstimator compared = new ComparedEstimator(estimator, rows);
     Set<String> given =
         parse(options).spec.commandLine().getParseResult().matchedOptions().stream()
@@ -141,7 +171,7 @@ public final class Comparison {
             .collect(Collectors.toSet());
     TrainingOptions all = parse(ListUtils.union(compared.options(given), options));
     all.estimator = compared;
-    return rows.sparkSession().withActive(() -> run(rows.sparkSession(), all));
+    return rows.sparkSession().withActive(() -> run(rows.sparkSession(), all, spelling));
   }
 
   private static TrainingOptions parse(List<String> options) {
@@ -164,14 +194,15 @@ public final class Comparison {
     return ((CompareCommand) parsed.commandSpec().userObject()).options;
   }
 
-  private static Comparison run(SparkSession spark, TrainingOptions options) {
+  private static Comparison run(
+      SparkSession spark, TrainingOptions options, UnaryOperator<String> spelling) {
     Experiment experiment = options.experiment(null, false, spark.sparkContext().getConf());
     TimeBudget budget = new TimeBudget(experiment.budget());
     ExperimentRunner runner = new ExperimentRunner(spark, budget, new ConsoleProgress(budget));
     LoadedProblem loaded = ConsoleProgress.load(runner, experiment);
     try {
       List<String> hosts = NetworkProbe.hosts(loaded.data().blocks());
-      String summary = summary(loaded);
+      String summary = summary(loaded, spelling);
       return new Comparison(
           spark,
           runner.run(
@@ -180,21 +211,22 @@ public final class Comparison {
               new ResultSink() {
                 @Override
                 public String tolerate(Exception failure) {
-                  return Triptych.reason(failure);
+                  return spelling.apply(Triptych.reason(failure));
                 }
               }),
           hosts,
           summary,
-          experiment);
+          experiment,
+          spelling);
     } finally {
       loaded.close();
     }
   }
 
-  private static String summary(LoadedProblem loaded) {
+  private static String summary(LoadedProblem loaded, UnaryOperator<String> spelling) {
     List<String> summary = new ArrayList<>(loaded.notes().lines());
     for (String warning : loaded.notes().warnings()) {
-      String text = UrlPasswords.hidden(warning);
+      String text = spelling.apply(UrlPasswords.hidden(warning));
       LoggerFactory.getLogger(Comparison.class).warn(text);
       summary.add("Warning: " + text);
     }
@@ -215,17 +247,17 @@ public final class Comparison {
   @Override
   public String toString() {
     Verdict verdict = Verdict.of(runs);
-    return Stream.concat(verdict.lines().stream(), verdict.commandLines().stream())
+    return Stream.concat(verdict.lines().stream().map(spelling), verdict.commandLines().stream())
         .collect(Collectors.joining("\n"));
   }
 
   /** Which mode to use, in a sentence. */
   public String headline() {
-    return Verdict.of(runs).headline();
+    return spelling.apply(Verdict.of(runs).headline());
   }
 
   /**
-   * Returns a copy of the compared estimator with the params of the fastest mode. It is one of
+   * Returns a copy of the compared estimator with the params of the recommended fit. It is one of
    * Triptych's classes, which extend MLlib's.
    *
    * @throws IllegalStateException if no estimator was compared, or no mode reached the level
@@ -269,12 +301,32 @@ public final class Comparison {
    * there was a {@code straggler}, {@code mode} (its label in the report), {@code optimizer}, the
    * median {@code seconds} and {@code passes} until the level (null if it was not reached), whether
    * it is the {@code fastest} or ties with it, and {@code conditions}, which describes the workers.
-   * No mode is the fastest if the time limit stopped another too early to tell.
+   * No mode is the fastest if the time limit stopped another too early to tell. Where whole fits
+   * were timed, best effort has their seconds and passes.
    */
   public Dataset<Row> ranking() {
     List<Row> rows = new ArrayList<>();
-    for (Contest contest : Verdict.of(runs).contests()) {
+    Verdict verdict = Verdict.of(runs);
+    Recommendation advice = verdict.recommendation();
+    if (advice != null) {
+      for (Recommendation.Entry fit : advice.entries()) {
+        rows.add(
+            RowFactory.create(
+                Question.BEST_EFFORT.optionName(),
+                false,
+                fit.label(),
+                fit.method(),
+                fit.seconds(),
+                fit.passes(),
+                advice.first().contains(fit.label()),
+                "homogeneous workers"));
+      }
+    }
+    for (Contest contest : verdict.contests()) {
       Question question = contest.question();
+      if (advice != null && question != Question.SAME_OPTIMIZER) {
+        continue;
+      }
       for (Contest.Entry entry : contest.entries()) {
         rows.add(
             RowFactory.create(

@@ -4,13 +4,13 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.experiment.Arguments;
 import dev.triptych.experiment.Mode;
 import dev.triptych.ml.training.ReplicaTraining;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import dev.triptych.experiment.Arguments;
 import picocli.CommandLine.Option;
 
 /** Finds out whether the options and the checkpoint leave room for model replicas. */

@@ -67,6 +67,13 @@ final class TrainingOptions {
           "Compare only the modes' default plans, without the runs that share one optimizer.")
   boolean bestEffortOnly;
 
+  @Option(
+      names = "--no-whole-fits",
+      fallbackValue = "true",
+      description =
+          "Rank by the training time to 1%% relative suboptimality or a held-out loss, instead of by whole fits.")
+  boolean noWholeFits;
+
   @Mixin final ProblemOptions problem = new ProblemOptions();
 
   @Mixin final RunOptions run = new RunOptions();
@@ -168,12 +175,14 @@ final class TrainingOptions {
                 null,
                 Objects.requireNonNullElse(run.budget, defaultBudget),
                 !noControl,
-                bestEffortOnly)
+                bestEffortOnly,
+                !noWholeFits)
             : new Repetitions(
                 Objects.requireNonNullElse(run.seeds, 1),
                 run.budget,
                 compares && !noControl,
-                bestEffortOnly);
+                bestEffortOnly,
+                !noWholeFits);
     boolean followsSlots =
         simulated == null
             && !async.hasCheckpoint

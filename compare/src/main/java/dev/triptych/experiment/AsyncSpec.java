@@ -45,4 +45,16 @@ public record AsyncSpec(
                 .withTransport(transport);
     return progressInterval == null ? settings : settings.withProgressInterval(progressInterval);
   }
+
+  AsyncSpec with(Transport only) {
+    return new AsyncSpec(
+        List.of(only),
+        placement,
+        consistency,
+        delayRule,
+        traffic,
+        durability,
+        pinsRows,
+        progressInterval);
+  }
 }

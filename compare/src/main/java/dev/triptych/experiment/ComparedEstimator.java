@@ -3,6 +3,7 @@ package dev.triptych.experiment;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.OptionName;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Choice;
@@ -22,7 +23,9 @@ import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.InputSchema;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -32,6 +35,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.apache.commons.collections4.MapUtils;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.PipelineStage;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassifier;
@@ -43,6 +47,7 @@ import org.apache.spark.ml.regression.GeneralizedLinearRegression;
 import org.apache.spark.ml.regression.LinearRegression;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.jspecify.annotations.Nullable;
 
 /** An estimator whose modes are compared on a dataset. Not thread-safe. */
 public final class ComparedEstimator {
@@ -85,6 +90,7 @@ public final class ComparedEstimator {
           "--compute-delay",
           "--no-control",
           "--best-effort-only",
+          "--no-whole-fits",
           "--snapshots",
           "--max-wait");
 
@@ -94,6 +100,7 @@ public final class ComparedEstimator {
 
   // What makes sync mode use a trainer where a direct solver is the default.
   private final Map<String, Object> ofSync = new LinkedHashMap<>();
+  private final Map<Mode, List<Decision>> directPlans = new EnumMap<>(Mode.class);
   private final Map<String, Map<String, Object>> paramsByCall = new HashMap<>();
 
   /** Copies one of Triptych's estimators, or the params of its MLlib namesake. */
@@ -129,6 +136,11 @@ public final class ComparedEstimator {
         "--max-wait",
         set.containsKey("maxWait") ? (long) Math.ceil(1000 * given.getMaxWait()) + "ms" : null);
     options.remove("--deployment", "auto");
+    if (Collections.disjoint(
+        userOptions,
+        List.of("--no-whole-fits", "--target", "--slow-worker", "--pace", "--compute-delay"))) {
+      options.remove("--epochs"); // Whole fits keep the param, and the option would replace them.
+    }
     options.values().removeIf(Objects::isNull);
     options.keySet().removeAll(userOptions);
     return options.entrySet().stream().map(each -> each.getKey() + "=" + each.getValue()).toList();
@@ -153,7 +165,7 @@ public final class ComparedEstimator {
     RawTable all = RawTable.of("DataFrame", table);
     RawTable sample =
         new RowLimit(limit.maxValues() / costPerValue(), limit.maxScan(), limit.seed())
-            .apply(all, notes::sampled);
+            .apply(all, notes.ofSample());
     Dataset<Row> rows =
         notes.sample() == null ? table : sample.rows().drop(RawTable.STATUS).toDF(table.columns());
     ModeParams<?> own = (ModeParams<?>) given.copy(ParamMap.empty());
@@ -163,13 +175,45 @@ public final class ComparedEstimator {
     if (own instanceof ALS als && experiment.run().epochs() != null) {
       als.setMaxIter((int) Math.ceil(experiment.run().epochs()));
     }
-    Fitting<?> fitting = ((Trainable<?>) own).open(rows);
+    boolean caches = experiment.timesWholeFits() && !rows.storageLevel().isValid();
+    Runnable uncache =
+        () -> {
+          if (caches) {
+            rows.unpersist(false);
+          }
+        };
+    Fitting<?> fitting = null;
     try {
-      return loaded(experiment, problem(experiment, own, fitting, notes), fitting, notes, workers);
+      fitting = ((Trainable<?>) own).open(caches ? rows.cache() : rows);
+      LoadedProblem loaded =
+          loaded(experiment, problem(experiment, own, fitting, notes), fitting, notes, workers);
+      return loaded.with(
+          () -> {
+            loaded.close();
+            uncache.run();
+          },
+          new EstimatorFitter(this, experiment, rows));
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      fitting.close();
+      if (fitting != null) {
+        fitting.close();
+      }
+      uncache.run();
       throw e;
     }
+  }
+
+  Mode mode() {
+    return OptionName.parse(Mode.class, given.getMode());
+  }
+
+  /** Returns the plan of a mode that fits without a trainer, or no lines. */
+  List<Decision> directPlan(Mode mode) {
+    return directPlans.getOrDefault(mode, List.of());
+  }
+
+  /** Returns the param that stands for an option, or null if comparisons take the option itself. */
+  public static @Nullable String paramOf(String option) {
+    return OF_COMPARISON.contains(option) ? null : MapUtils.invertMap(OPTIONS).get(option);
   }
 
   /** Factors and hidden units make a value more expensive, as in {@link ModelSpec}. */
@@ -192,6 +236,9 @@ public final class ComparedEstimator {
       own.setMode(mode.optionName());
       try {
         Solver<?> solver = fitting.solver().get();
+        if (solver.problem() == null) {
+          directPlans.put(mode, solver.plan().get());
+        }
         Solver<?> timed =
             solver.problem() == null && mode == Mode.SYNC ? ownSolver(own, fitting) : solver;
         TrainingProblem problem = timed.problem() == null ? null : timed.problem().get();
@@ -203,7 +250,7 @@ public final class ComparedEstimator {
               "explicit steps make the other modes train another model; clear them");
         } else {
           shared = problem;
-          if (solver.problem() == null) {
+          if (solver.problem() == null && !experiment.timesWholeFits()) {
             notes.add("Sync", "timed with L-BFGS, where fit would use " + nameOf(solver));
           }
         }
@@ -302,7 +349,7 @@ public final class ComparedEstimator {
   /** Returns the constructor call of the estimator with a variant's params, and remembers them. */
   String call(Mode mode, Map<String, Object> params, Experiment experiment) {
     Map<String, Object> all = new LinkedHashMap<>(params);
-    all.putAll(mode == Mode.SYNC ? ofSync : Map.of());
+    all.putAll(mode == Mode.SYNC && !experiment.timesWholeFits() ? ofSync : Map.of());
     if (experiment.run().seed() != given.getSeed()) {
       all.put("seed", experiment.run().seed());
     }

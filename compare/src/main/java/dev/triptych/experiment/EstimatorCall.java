@@ -48,6 +48,22 @@ record EstimatorCall(
     return WITHOUT_PARAM.stream().filter(options::contains).toList();
   }
 
+  /** Returns true if repeating the run takes an option of workers. A whole fit planned its own. */
+  boolean names(String option) {
+    return !run.hasReplicas()
+        && (experiment.compares() || experiment.arguments().options().containsKey(option));
+  }
+
+  /** Returns the number of replicas that repeating the run must ask for, or null. */
+  @Nullable Integer numReplicas() {
+    if (!run.hasReplicas()) {
+      return null;
+    }
+    return experiment.compares()
+        ? (Integer) experiment.run().workers()
+        : experiment.run().numReplicas();
+  }
+
   /** Returns the call, or null if no estimator trains this way. */
   @Nullable String text() {
     if (experiment.estimator() != null) {
@@ -78,11 +94,8 @@ record EstimatorCall(
     Map<String, @Nullable Object> params = new LinkedHashMap<>();
     params.put("weightCol", experiment.problem().columns().weight());
     params.put("mode", variant.mode().optionName());
-    if (run.hasReplicas()) {
-      params.put("numReplicas", experiment.run().numReplicas());
-    } else {
-      params.put("numWorkers", problem.data().numWorkers());
-    }
+    params.put("numReplicas", numReplicas());
+    params.put("numWorkers", names("--workers") ? (Integer) problem.data().numWorkers() : null);
     params.put("validationFraction", experiment.problem().validationShare());
     Double epochs = experiment.run().epochs();
     Request.StepSettings steps = experiment.run().steps();
@@ -151,7 +164,7 @@ record EstimatorCall(
               ? null
               : async.placement().deployment().optionName());
     } else {
-      params.put("gossipAlgorithm", run.hasReplicas() ? null : variant.way());
+      params.put("gossipAlgorithm", names("--gossip-algorithm") ? variant.way() : null);
       params.put("topology", given.contains("--topology") ? experiment.gossip().topology() : null);
       params.put("mixing", experiment.gossip().mixing());
     }

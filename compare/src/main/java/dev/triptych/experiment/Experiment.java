@@ -6,9 +6,12 @@ import dev.triptych.async.train.Durability;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.ml.training.TrainingSession;
+import dev.triptych.sync.Parallelism;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -66,6 +69,50 @@ public record Experiment(
         && saved.resumeFrom() == null;
   }
 
+  /**
+   * Returns true if whole fits decide between the modes. With a target, fixed epochs or artificial
+   * delays, the user has asked about the training steps instead.
+   */
+  boolean timesWholeFits() {
+    return isPlannedRace()
+        && simulated == null
+        && repetitions.recommends()
+        && !run.hasTarget()
+        && run.stragglers().isNone()
+        && (estimator != null || modes.stream().filter(mode -> mode != Mode.MLLIB).count() > 1);
+  }
+
+  /**
+   * Returns the {@code train} command of one variant of this comparison.
+   *
+   * @param numReplicas null to leave them to the options and the planner
+   */
+  Experiment training(Variant variant, @Nullable Choice<Integer> numReplicas) {
+    Mode mode = variant.mode();
+    String conflict = arguments.conflictWithReplicas(List.of(mode));
+    ReplicaRequest replicas =
+        conflict != null
+            ? ReplicaRequest.ruledOutBy(conflict)
+            : new ReplicaRequest(
+                numReplicas != null || run.replicas() == null
+                    ? numReplicas
+                    : run.replicas().count(),
+                null);
+    return new Experiment(
+        List.of(mode),
+        problem,
+        run.ofTraining(replicas),
+        sync.with(variant.isModelParallel() ? Parallelism.MODEL : Parallelism.DATA),
+        mode == Mode.ASYNC ? async.with(variant.transport()) : async,
+        mode == Mode.GOSSIP ? gossip.withOnly(variant.way()) : gossip,
+        false,
+        new Repetitions(1, null, false, true),
+        savesModels,
+        null,
+        arguments,
+        estimator);
+  }
+
   /** Returns true for a simulation without replicas. */
   boolean simulatesWorkers() {
     return simulated != null && run.numReplicas() == null;
@@ -108,7 +155,11 @@ public record Experiment(
     return with(
         run.withStragglers(run.stragglers().withSlowWorkers(factors)),
         new Repetitions(
-            repetitions.seeds(), repetitions.budget(), false, repetitions.isBestEffortOnly()),
+            repetitions.seeds(),
+            repetitions.budget(),
+            false,
+            repetitions.isBestEffortOnly(),
+            false),
         simulated);
   }
 
@@ -127,7 +178,11 @@ public record Experiment(
         gossip,
         compares,
         new Repetitions(
-            repetitions.seeds(), budget == null ? null : budget.dividedBy(count), false, true),
+            repetitions.seeds(),
+            budget == null ? null : budget.dividedBy(count),
+            false,
+            true,
+            false),
         false,
         simulated,
         arguments,
@@ -157,7 +212,7 @@ public record Experiment(
         async,
         gossip.withDefaultGraph(),
         true,
-        new Repetitions(isRace() ? null : (Integer) 1, limit, false, true),
+        new Repetitions(isRace() ? null : (Integer) 1, limit, false, true, false),
         false,
         null,
         new Arguments(arguments.command(), options),

@@ -13,6 +13,7 @@ import dev.triptych.spark.worker.TaskSlots;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,11 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
 
   /** Share of the budget for one scan of the raw input. */
   private static final double SCAN_SHARE = 0.08;
+
+  private static final double MAX_SECONDS_FOR_CANCELLED_TASKS = 5;
+
+  /** Enough to tell the architectures apart. More would leave each worker few rows. */
+  private static final int MAX_LOCAL_RACERS = 4;
 
   /**
    * Waits for an executor, loads the problem and checks what depends on its size.
@@ -54,15 +60,37 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
    * @throws RunStoppedException if the budget ends before any run has finished
    */
   public RunsFile run(Experiment experiment, LoadedProblem loaded, ResultSink sink) {
+    if (loaded.fitter() != null && experiment.timesWholeFits()) {
+      return new FitTrials(this, experiment, loaded, loaded.fitter(), sink).run();
+    }
     boolean isSimulated = experiment.simulated() != null;
     LoadedProblem problem = isSimulated ? loaded.gathered(experiment) : loaded;
     Experiment resolved = experiment.withWorkers(problem.layout().numTrainers());
     try (TrainingSession session = problem.newSession(resolved)) {
-      return new Trials(this, resolved, problem, session, sink).run();
+      return new Trials(this, resolved, problem, session, sink, null).run();
     } finally {
       if (isSimulated) {
         problem.close();
       }
+    }
+  }
+
+  /**
+   * Runs work for at most these seconds of the budget.
+   *
+   * @throws TimeBudget.Expired once its cancelled tasks have freed their slots
+   */
+  <T extends @Nullable Object> T within(Experiment experiment, double seconds, Supplier<T> work) {
+    SparkContext context = spark.sparkContext();
+    try {
+      return budget.within(Math.min(seconds, budget.trainingSecondsLeft()), context, work::get);
+    } catch (TimeBudget.Expired e) {
+      // This wait expires in the same way.
+      budget.within(
+          Math.min(MAX_SECONDS_FOR_CANCELLED_TASKS, budget.trainingSecondsLeft()),
+          context,
+          () -> TaskSlots.awaitFree(context, TaskSlots.now(context), experiment.run().maxWait()));
+      throw e;
     }
   }
 
@@ -97,8 +125,14 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
       checkServers(experiment.async());
     }
     ComparedEstimator estimator = experiment.estimator();
+    boolean isLocal = spark.sparkContext().isLocal();
+    int cores = isLocal ? Math.min(slots, Runtime.getRuntime().availableProcessors()) : slots;
+    RowLimit limit = rowLimit(experiment, cores);
+    if (isLocal && experiment.timesWholeFits()) {
+      // Each worker of the race stands for a machine, so it needs a core. Whole fits get all slots.
+      slots = Math.min(cores, MAX_LOCAL_RACERS);
+    }
     Choice<Integer> workers = fixedWorkers(experiment, slots);
-    RowLimit limit = rowLimit(experiment, slots);
     LoadedProblem loaded =
         estimator != null
             ? estimator.load(experiment, ProblemLoader.workers(experiment, workers, slots), limit)
@@ -119,7 +153,7 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
   }
 
   /** Returns the number of workers unless the planner may choose it. */
-  private static @Nullable Choice<Integer> fixedWorkers(Experiment experiment, int slots) {
+  static @Nullable Choice<Integer> fixedWorkers(Experiment experiment, int slots) {
     int given = experiment.run().workers();
     if (!experiment.run().followsSlots()) {
       boolean isSet = experiment.arguments().options().containsKey("--workers");

@@ -67,4 +67,14 @@ public record GossipSpec(
         durability.checkpoints(),
         durability.resumeFrom());
   }
+
+  GossipSpec withOnly(String algorithmName) {
+    return new GossipSpec(
+        List.of(algorithm(algorithmName)),
+        topology,
+        mixing,
+        localSteps,
+        globalAverageEvery,
+        allowDisconnected);
+  }
 }

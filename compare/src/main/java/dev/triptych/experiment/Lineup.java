@@ -9,7 +9,9 @@ import dev.triptych.report.Question;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Adds the variants with one optimizer in all modes to those with each mode's own plan. */
@@ -19,15 +21,7 @@ final class Lineup {
   /** Returns all variants. One whose own plan has the shared steps answers both questions. */
   static List<Variant> of(
       Experiment experiment, List<Variant> own, Function<Variant, @Nullable Plan> plans) {
-    List<String> labels =
-        experiment.modes().stream()
-            .flatMap(
-                mode ->
-                    own.stream()
-                        .filter(each -> each.mode() == mode && canShareSteps(experiment, each))
-                        .limit(1))
-            .map(Variant::label)
-            .toList();
+    List<String> labels = sharing(experiment, own);
     if (!experiment.isPlannedRace()
         || experiment.simulated() != null
         || experiment.repetitions().isBestEffortOnly()
@@ -49,6 +43,35 @@ final class Lineup {
     }
     all.addAll(extra);
     return all;
+  }
+
+  /** Returns only the variants with one optimizer, of those modes that can train. */
+  static List<Variant> withSameOptimizer(Experiment experiment, Predicate<Variant> canTrain) {
+    Set<String> refused =
+        experiment.estimator() == null ? Set.of() : experiment.estimator().refusals().keySet();
+    List<Variant> own =
+        Variant.all(experiment).stream()
+            .filter(canTrain)
+            .filter(each -> !refused.contains(each.label()))
+            .toList();
+    List<String> labels = sharing(experiment, own);
+    return experiment.repetitions().isBestEffortOnly() || labels.size() < 2
+        ? List.of()
+        : own.stream()
+            .filter(each -> labels.contains(each.label()))
+            .map(each -> each.answering(Question.SAME_OPTIMIZER))
+            .toList();
+  }
+
+  private static List<String> sharing(Experiment experiment, List<Variant> own) {
+    return experiment.modes().stream()
+        .flatMap(
+            mode ->
+                own.stream()
+                    .filter(each -> each.mode() == mode && canShareSteps(experiment, each))
+                    .limit(1))
+        .map(Variant::label)
+        .toList();
   }
 
   private static boolean canShareSteps(Experiment experiment, Variant variant) {

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param facts the data's facts for {@code runs.json}
  * @param log the tables of {@code --problem mf}, or null
  * @param release frees the caches
+ * @param fitter null unless whole fits are timed
  */
 public record LoadedProblem(
     TrainingProblem training,
@@ -47,7 +48,24 @@ public record LoadedProblem(
     RunsFile.Problem problem,
     RunsFile.Data facts,
     @Nullable LoadedRatings log,
-    Runnable release) {
+    Runnable release,
+    @Nullable Fitter fitter) {
+
+  public LoadedProblem(
+      TrainingProblem training,
+      LoadedInput input,
+      InputNotes notes,
+      RunsFile.Problem problem,
+      RunsFile.Data facts,
+      @Nullable LoadedRatings log,
+      Runnable release) {
+    this(training, input, notes, problem, facts, log, release, null);
+  }
+
+  LoadedProblem with(Runnable otherRelease, @Nullable Fitter other) {
+    return new LoadedProblem(training, input, notes, problem, facts, log, otherRelease, other);
+  }
+
   /** Describes data for {@code runs.json}. The rows of ratings by user are counted as ratings. */
   static RunsFile.Data facts(
       String name,

@@ -18,7 +18,7 @@ final class ModeFailures {
 
   ModeFailures(Experiment experiment, ResultSink sink) {
     this.sink = sink;
-    if (experiment.estimator() != null) {
+    if (experiment.estimator() != null && !experiment.timesWholeFits()) {
       reasons.putAll(experiment.estimator().refusals());
     }
   }
@@ -33,8 +33,8 @@ final class ModeFailures {
   }
 
   /** Records a failure, or throws it if the sink does not tolerate it. */
-  void add(Variant variant, Exception failure) {
-    reasons.put(variant.label(), sink.tolerate(failure));
+  void add(String label, Exception failure) {
+    reasons.put(label, sink.tolerate(failure));
     first = first == null ? failure : first;
   }
 

@@ -13,6 +13,7 @@ import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.report.RunsFile;
+import dev.triptych.spark.data.CachedInput;
 import dev.triptych.spark.data.ClassWeights;
 import dev.triptych.spark.data.DataDistribution;
 import dev.triptych.spark.data.InputLoader;
@@ -27,10 +28,12 @@ import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.InputSchema;
+import dev.triptych.spark.worker.TaskSlots;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
@@ -83,11 +86,57 @@ record ProblemLoader(
                 problem.model().weightsPerFeature(),
                 numSlots,
                 !run.stragglers().isNone(),
-                limit));
+                limit,
+                experiment.timesWholeFits() ? new CachedInput() : null));
     ProblemLoader load = new ProblemLoader(experiment, loader, named, scaling, request);
-    return isRatings
-        ? new RatingsProblemLoader(load, workers(experiment, workers, numSlots)).problem()
-        : load.examples();
+    try {
+      return isRatings ? new RatingsProblemLoader(load).problem() : load.examples();
+    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
+      Optional.ofNullable(loader.plan().cache()).ifPresent(CachedInput::close);
+      throw e;
+    }
+  }
+
+  /** Returns the loader that a training on the same input would have. */
+  ProblemLoader of(Experiment training) {
+    int numSlots = Math.max(1, TaskSlots.now(loader.spark().sparkContext()));
+    Choice<Integer> fixed = ExperimentRunner.fixedWorkers(training, numSlots);
+    Request own = new Requests(training).ofLayout(fixed);
+    LoadOptions read = loader.options();
+    LoadOptions options =
+        new LoadOptions(
+            workers(training, fixed, numSlots).value(),
+            read.distribution(),
+            read.seed(),
+            read.numFeatures(),
+            read.scale(),
+            read.labels(),
+            read.labelColumn());
+    LoadPlan plan =
+        new LoadPlan(own, loader.plan().weightsPerFeature(), numSlots, false, RowLimit.NONE);
+    return new ProblemLoader(
+        training,
+        new InputLoader(
+            loader.spark(),
+            options,
+            loader.reading(),
+            loader.columns(),
+            loader.holdout(),
+            new InputNotes(),
+            plan),
+        named,
+        scaling,
+        own);
+  }
+
+  /** Lets a comparison time whole fits of a problem, if it does that. */
+  LoadedProblem withFitter(LoadedProblem problem, CommandFitter.Reload reload) {
+    CachedInput cache = loader.plan().cache();
+    if (cache == null) {
+      return problem;
+    }
+    CommandFitter fitter = new CommandFitter(this, problem, cache, reload);
+    return problem.with(fitter::close, fitter);
   }
 
   /** Returns the workers of data that is assigned before the planner sees its size. */
@@ -102,9 +151,28 @@ record ProblemLoader(
   }
 
   private LoadedProblem examples() {
+    LoadedInput read =
+        named.load(loader, experiment.problem().test(), experiment.problem().validationData());
+    return withFitter(
+        examples(read),
+        (training, rows) -> {
+          SummarizedData data = rows.load(training.loader.plan(), read.data().test());
+          LoadedProblem own =
+              training.examples(
+                  new LoadedInput(data, read.schema(), read.scaling(), null, read.validation()));
+          // The test set outlives this fit.
+          return own.with(
+              () -> {
+                own.data().blocks().unpersist(false);
+                own.data().compact().unpersist(false);
+              },
+              null);
+        });
+  }
+
+  private LoadedProblem examples(LoadedInput input) {
     ProblemSpec problem = experiment.problem();
     ModelSpec spec = problem.model();
-    LoadedInput input = named.load(loader, problem.test(), problem.validationData());
     if (problem.numClasses() != null && spec.name().equals(ModelSpec.SOFTMAX)) {
       input = withClasses(input, problem.numClasses());
     }
@@ -177,18 +245,7 @@ record ProblemLoader(
             earlier,
             false,
             null);
-    return problem(
-        training,
-        input,
-        optimum,
-        found,
-        ratings,
-        () -> {
-          input.data().unpersist();
-          if (ratings != null) {
-            ratings.close();
-          }
-        });
+    return problem(training, input, optimum, found, ratings, input.data()::unpersist);
   }
 
   LoadedProblem problem(

@@ -23,12 +23,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.apache.spark.SparkContext;
 import org.apache.spark.ml.recommendation.ALS;
 import org.jspecify.annotations.Nullable;
 
 /** Loads {@code --problem mf} for the solver that the planner chooses. */
-record RatingsProblemLoader(ProblemLoader load, Choice<Integer> workers) {
+record RatingsProblemLoader(ProblemLoader load) {
   private static final double HELD_OUT = 0.2;
 
   /** Options that mean something only to the solver that steps on single ratings. */
@@ -60,9 +61,20 @@ record RatingsProblemLoader(ProblemLoader load, Choice<Integer> workers) {
     try {
       Choice<RatingsPlan.Solver> solver =
           ratings.isImplicit() ? implicitSolver(ratings) : explicitSolver(ratings, feedback);
-      return solver.value() == RatingsPlan.Solver.BY_RATING
-          ? byRating(source, ratings, share, solver)
-          : grouped(source, ratings, feedback);
+      Function<RatingsProblemLoader, LoadedProblem> layOut =
+          loader ->
+              solver.value() == RatingsPlan.Solver.BY_RATING
+                  ? loader.byRating(source, ratings, share, solver)
+                  : loader.grouped(source, ratings, feedback);
+      LoadedProblem loaded = layOut.apply(this);
+      return load.withFitter(
+          loaded.with(
+              () -> {
+                loaded.close();
+                ratings.close();
+              },
+              null),
+          (training, unused) -> layOut.apply(new RatingsProblemLoader(training)));
     } catch (InvalidInputException e) {
       ratings.close();
       throw e;
@@ -149,6 +161,9 @@ record RatingsProblemLoader(ProblemLoader load, Choice<Integer> workers) {
     if (experiment.run().epochs() != null) {
       als.setMaxIter((int) Math.ceil(experiment.run().epochs()));
     }
+    Choice<Integer> workers =
+        ProblemLoader.workers(
+            experiment, load.request().workers(), load.loader().plan().numSlots());
     RatingProblem ratings =
         new RatingProblem(
                 als, table, RatingsPlan.workers(workers, 0, table.numUsers()), load.request())
@@ -160,10 +175,7 @@ record RatingsProblemLoader(ProblemLoader load, Choice<Integer> workers) {
         null,
         facts,
         loaded,
-        () -> {
-          ratings.close();
-          loaded.close();
-        });
+        ratings::close);
   }
 
   private @Nullable String settingOfSingleRatings(Set<String> except) {

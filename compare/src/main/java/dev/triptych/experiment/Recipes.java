@@ -6,6 +6,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.report.Recipe;
+import dev.triptych.spark.data.DataSource;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,6 +18,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.spark.sql.AnalysisException;
+import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +32,7 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
       names("out config checkpoint-dir checkpoint-every resume");
   private static final Set<String> ONLY_FOR_COMPARING =
       names(
-          "modes seeds best-effort-only budget no-control slow-worker pace compute-delay snapshots no-weights workers"
+          "modes seeds best-effort-only no-whole-fits budget no-control slow-worker pace compute-delay snapshots no-weights workers"
               + " epochs aggregation parallelism transport gossip-algorithm costs network sweep compression sparsify record-order replay-order");
   private static final Set<String> SYNC =
       names("sync-algorithm backup-workers tolerance local-steps local-passes");
@@ -52,11 +55,29 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
         .collect(Collectors.toUnmodifiableSet());
   }
 
+  /** A separate command cannot read a DataFrame or a temporary view. */
+  static Recipes of(Experiment experiment, LoadedProblem problem, SparkSession spark) {
+    return new Recipes(
+        experiment,
+        problem,
+        experiment.estimator() == null && !isTemporary(experiment.problem().data(), spark));
+  }
+
+  private static boolean isTemporary(String data, SparkSession spark) {
+    try {
+      return data.startsWith(DataSource.TABLE)
+          && spark.catalog().getTable(data.substring(DataSource.TABLE.length())).isTemporary();
+    } catch (AnalysisException e) {
+      return false; // A path in SQL syntax, which the catalog does not list.
+    }
+  }
+
   /** Returns how to train a complete model with the plan of a run. */
   Recipe of(Variant variant, TrainingRun run) {
     Map<String, String> options = optionsOf(variant);
-    if (run.hasReplicas()) {
-      options.replace("--model-replicas", "--model-replicas " + experiment.run().workers());
+    EstimatorCall estimator = new EstimatorCall(experiment, problem, variant, run);
+    if (estimator.numReplicas() != null) {
+      options.put("--model-replicas", "--model-replicas " + estimator.numReplicas());
     } else {
       options.remove("--model-replicas");
     }
@@ -83,16 +104,17 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
                       + variant.way());
       case ASYNC ->
           words.add(variant.transport() == Transport.SOCKET ? "" : "--transport " + variant.way());
-      case GOSSIP -> words.add(run.hasReplicas() ? "" : "--gossip-algorithm " + variant.way());
+      case GOSSIP ->
+          words.add(
+              !estimator.names("--gossip-algorithm") ? "" : "--gossip-algorithm " + variant.way());
       case MLLIB -> {}
     }
-    words.add(run.hasReplicas() ? "" : "--workers " + problem.data().numWorkers());
+    words.add(!estimator.names("--workers") ? "" : "--workers " + problem.data().numWorkers());
     Double epochs = experiment.run().epochs();
     if (epochs != null || (experiment.run().hasTarget() && !alternates)) {
       words.add("--epochs " + plain(Objects.requireNonNullElse(epochs, RunLimits.MAX_EPOCHS)));
     }
     words.removeIf(String::isEmpty);
-    EstimatorCall estimator = new EstimatorCall(experiment, problem, variant, run);
     return new Recipe(
         hasSharedData ? String.join(" ", words) : null,
         estimator.text(),

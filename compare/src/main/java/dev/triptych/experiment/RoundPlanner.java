@@ -52,6 +52,8 @@ final class RoundPlanner {
   private final List<Variant> extra;
   private final List<Variant> whatIf;
   private final boolean hasLevels;
+  // False after whole fits, when the straggler matters more than a settled ranking.
+  private final boolean recommends;
   private final Map<Variant, Double> wallSeconds = new HashMap<>();
   private final Map<Variant, Double> deepWallSeconds = new HashMap<>();
   private int rounds;
@@ -63,8 +65,9 @@ final class RoundPlanner {
     boolean hasControl =
         variants.stream().anyMatch(each -> !each.slowed() && each.mode() != Mode.MLLIB);
     List<Variant> ranked = only(variants, each -> !hasControl || !each.slowed());
-    this.main = only(ranked, each -> !each.isExtra());
-    this.extra = only(ranked, Variant::isExtra);
+    this.recommends = !variants.stream().allMatch(Variant::isExtra);
+    this.main = only(ranked, each -> !recommends || !each.isExtra());
+    this.extra = only(ranked, each -> !main.contains(each));
     this.whatIf = only(variants, each -> hasControl && each.slowed());
     this.hasLevels = hasLevels;
   }
@@ -92,7 +95,7 @@ final class RoundPlanner {
     }
     List<Variant> ofMain = needed(main, ranks);
     List<Variant> contenders = contenders(ofMain, ranks);
-    double reserve = cost(contenders, false) * Math.max(0, FULL_ROUNDS - rounds);
+    double reserve = !recommends ? 0 : cost(contenders, false) * Math.max(0, FULL_ROUNDS - rounds);
     // A group that was skipped for lack of time is reconsidered before every round.
     List<Variant> slowed =
         only(whatIf, each -> each.isExtra() || ranks.containsKey(each.withoutStraggler()));
@@ -216,7 +219,7 @@ final class RoundPlanner {
     } else if (whatIf.contains(variant)) {
       return UNTIMED_COST * cost(variant.withoutStraggler());
     }
-    return variant.isExtra() ? UNTIMED_COST * cost(main, false) / main.size() : 0;
+    return extra.contains(variant) ? UNTIMED_COST * cost(main, false) / main.size() : 0;
   }
 
   private static Rank rank(Variant variant, Map<Variant, Rank> ranks) {

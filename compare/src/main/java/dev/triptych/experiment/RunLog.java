@@ -1,17 +1,12 @@
 package dev.triptych.experiment;
 
-import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
-import dev.triptych.ml.RatingProblem;
 import dev.triptych.ml.training.ReplicaTraining;
-import dev.triptych.peer.MllibEvaluation;
 import dev.triptych.report.Contest;
 import dev.triptych.report.GraphPicture;
 import dev.triptych.report.HeldOut;
@@ -22,8 +17,6 @@ import dev.triptych.report.Runs;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.Slowdown;
 import dev.triptych.report.Verdict;
-import dev.triptych.spark.data.Ratings;
-import dev.triptych.spark.evaluate.TestMetric;
 import dev.triptych.spark.worker.TaskSlots;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -34,11 +27,9 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.spark.SparkContext;
-import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 
 /** The finished runs of an experiment, in the form of {@code runs.json}. Not thread-safe. */
@@ -112,16 +103,21 @@ final class RunLog {
     return Runs.of(
         withTerms(variant, run),
         experiment.run().target(),
-        testMetrics(run, trained),
-        variant.mode() == Mode.GOSSIP
-            ? GraphPicture.of(
-                (run.hasReplicas()
-                        ? ReplicaTraining.graph(experiment.run().workers())
-                        : experiment.gossip().graph(experiment.run().workers(), variant.way()))
-                    .mixing())
-            : null,
+        TestMetrics.of(problem, run, trained),
+        graph(experiment, variant, run, experiment.run().workers()),
         slowdown,
         experiment.compares() && !variant.isExtra() ? recipes.of(variant, run) : null);
+  }
+
+  static RunsFile.@Nullable Graph graph(
+      Experiment experiment, Variant variant, TrainingRun run, int numNodes) {
+    return variant.mode() != Mode.GOSSIP
+        ? null
+        : GraphPicture.of(
+            (run.hasReplicas()
+                    ? ReplicaTraining.graph(numNodes)
+                    : experiment.gossip().graph(numNodes, variant.way()))
+                .mixing());
   }
 
   /** Adds the settings from which a verdict learns what to compare. */
@@ -190,7 +186,7 @@ final class RunLog {
     return new RunsFile(
         RunsFile.SCHEMA,
         experiment.estimator() == null ? experiment.arguments().command() : null,
-        environment(),
+        environment(experiment, problem),
         facts,
         problem.facts(),
         experiment.compares() ? protocol(ending) : null,
@@ -214,7 +210,7 @@ final class RunLog {
         new LinkedHashMap<>(failures));
   }
 
-  private RunsFile.Environment environment() {
+  static RunsFile.Environment environment(Experiment experiment, LoadedProblem problem) {
     Costs costs = experiment.simulated();
     if (costs != null) {
       Costs.Network network = costs.network();
@@ -228,49 +224,5 @@ final class RunLog {
     }
     SparkContext spark = problem.data().blocks().context();
     return new RunsFile.Environment(spark.master(), Math.max(1, TaskSlots.now(spark)));
-  }
-
-  /** Without the trained model, only the metric of the trace is known. */
-  private Map<String, Double> testMetrics(TrainingRun run, @Nullable Model trained) {
-    boolean withAll = trained != null;
-    double[] weights = run.weights();
-    Double metric = run.trace().get(run.trace().size() - 1).testMetric();
-    LoadedRatings log = problem.log();
-    RatingProblem grouped = problem.training().ratings();
-    if (trained != null
-        && grouped != null
-        && log != null
-        && log.test() != null
-        && weights != null
-        && DivergenceRule.isFinite(weights)) {
-      Map<String, Double> metrics = new LinkedHashMap<>();
-      log.metrics(grouped, trained, weights, log.test())
-          .forEach((name, value) -> metrics.put(name.fieldName, value));
-      return metrics;
-    }
-    if (metric == null) {
-      return Map.of();
-    }
-    Model model = problem.objective().model();
-    Map<String, Double> metrics = new LinkedHashMap<>();
-    metrics.put(TestMetric.of(model.labelKind()).fieldName(), metric);
-    JavaRDD<ExampleBlock> test = problem.data().test();
-    if (withAll
-        && test != null
-        && weights != null
-        && weights.length <= Experiment.MAX_COLLECTED
-        && DivergenceRule.isFinite(weights)) {
-      Ratings ratings = problem.ratings();
-      metrics.putAll(
-          ratings == null
-              ? MllibEvaluation.of(model, weights, test)
-              : MllibEvaluation.ofRatings(model, weights, test, ratings.min(), ratings.max()));
-    }
-    Double rmse = metrics.get(Metric.RMSE.fieldName);
-    if (withAll && rmse != null && model.labelKind() == LabelKind.REAL) {
-      double deviation = Objects.requireNonNull(problem.constantMetrics().get(Metric.RMSE));
-      metrics.put(Metric.R2.fieldName, 1 - Math.pow(rmse / deviation, 2));
-    }
-    return metrics;
   }
 }

@@ -96,4 +96,19 @@ public record RunSpec(
         snapshots,
         replicas);
   }
+
+  RunSpec ofTraining(ReplicaRequest asked) {
+    return new RunSpec(
+        followsSlots ? Request.FrontEnd.TRAIN.minWorkers : workers,
+        followsSlots,
+        epochs,
+        target,
+        qualityTarget,
+        steps,
+        seed,
+        stragglers,
+        maxWait,
+        snapshots,
+        asked);
+  }
 }

@@ -57,4 +57,16 @@ public record SyncSpec(
   SyncSettings.Algorithm algorithm(Variant variant) {
     return variant.isExtra() ? SyncSettings.Algorithm.SGD : algorithm;
   }
+
+  SyncSpec with(Parallelism only) {
+    return new SyncSpec(
+        algorithm,
+        aggregation,
+        backupWorkers,
+        localSteps,
+        tolerance,
+        List.of(only),
+        localPasses,
+        mayRefine);
+  }
 }

@@ -12,9 +12,7 @@ import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.Protocol;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.ProgressListener;
-import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.evaluate.TestMetric;
-import dev.triptych.spark.worker.TaskSlots;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,8 +22,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.apache.spark.SparkContext;
-import org.apache.spark.sql.AnalysisException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,12 +45,7 @@ final class Trials {
   /** Work is cancelled when it takes this many times its share. */
   private static final double MAX_OVERRUN = 2;
 
-  /** AUC on a test set that the user did not ask for must not displace the cost calibration. */
-  private static final double SPARE_SECONDS = 20;
-
-  private static final double SECONDS_AFTER_METRICS = 2;
-  private static final double MAX_SECONDS_FOR_CANCELLED_TASKS = 5;
-  private static final String BEFORE_ANY_RUN = "before any run had finished";
+  static final String BEFORE_ANY_RUN = "before any run had finished";
 
   private static final Logger LOG = LoggerFactory.getLogger(Trials.class);
 
@@ -80,12 +71,14 @@ final class Trials {
   private record Kept(
       int position, TrainingRun run, Model model, @Nullable SparseWeights sparse, boolean isDeep) {}
 
+  /** Prepares the runs of some variants, or with null those of the whole experiment. */
   Trials(
       ExperimentRunner runner,
       Experiment experiment,
       LoadedProblem problem,
       TrainingSession session,
-      ResultSink sink) {
+      ResultSink sink,
+      @Nullable List<Variant> chosen) {
     this.runner = runner;
     this.budget = runner.budget();
     this.experiment = experiment;
@@ -99,17 +92,7 @@ final class Trials {
     RunsFile.Problem facts = problem.problem().withConstant(constant, null);
     this.goal = experiment.compares() && !experiment.run().hasTarget() ? goal(facts) : null;
     this.failures = new ModeFailures(experiment, sink);
-    // Alternating least squares has no aggregation to vary.
-    List<Variant> own =
-        Variant.all(experiment).stream()
-            .filter(each -> !problem.alternates(each) || each.label().equals("sync"))
-            .filter(this::canPlan)
-            .toList();
-    this.variants =
-        Lineup.of(experiment, own, each -> canPlan(each) ? trainer.preview(each).plan() : null)
-            .stream()
-            .filter(this::canPlan)
-            .toList();
+    this.variants = (chosen != null ? chosen : lineup()).stream().filter(this::canPlan).toList();
     if (variants.isEmpty()) {
       throw noResult();
     }
@@ -135,11 +118,24 @@ final class Trials {
             experiment.compares()
                 ? runner.prepare(BEFORE_ANY_RUN, () -> metricOfConstant(heldOut))
                 : null,
-            new Recipes(experiment, problem, hasSharedData()),
+            Recipes.of(experiment, problem, runner.spark()),
             failures.reasons());
     boolean hasLevels =
-        goal != null && !goal.isApproximate() && heldOut != RunLimits.HeldOutUse.RANKING;
+        chosen == null
+            && goal != null
+            && !goal.isApproximate()
+            && heldOut != RunLimits.HeldOutUse.RANKING;
     this.planner = new RoundPlanner(variants, hasLevels);
+  }
+
+  private List<Variant> lineup() {
+    // Alternating least squares has no aggregation to vary.
+    List<Variant> own =
+        Variant.all(experiment).stream()
+            .filter(each -> !problem.alternates(each) || each.label().equals("sync"))
+            .filter(this::canPlan)
+            .toList();
+    return Lineup.of(experiment, own, each -> canPlan(each) ? trainer.preview(each).plan() : null);
   }
 
   /** Plans a variant of a race, which prepares its data. Other experiments plan as they go. */
@@ -153,7 +149,7 @@ final class Trials {
       } catch (TimeBudget.Expired e) {
         throw nothingFinished(budget, BEFORE_ANY_RUN);
       } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-        failures.add(variant, e);
+        failures.add(variant.label(), e);
       }
     }
     return !failures.has(variant);
@@ -215,12 +211,7 @@ final class Trials {
       } finally {
         kept.forEach(this::handOver);
       }
-      ProblemSpec spec = experiment.problem();
-      if (spec.test() != null
-          || spec.holdoutShare() != null
-          || budget.secondsLeft() > SPARE_SECONDS) {
-        kept.values().forEach(this::addTestMetrics);
-      }
+      kept.values().forEach(this::addTestMetrics);
     } else {
       runFixedSeeds();
     }
@@ -340,7 +331,7 @@ final class Trials {
     } catch (TimeBudget.Expired e) {
       LOG.debug("{}: the warm-up was cut short", variant.label());
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      failures.add(variant, e);
+      failures.add(variant.label(), e);
       failures.warn(variant.label(), variants);
     }
   }
@@ -369,7 +360,7 @@ final class Trials {
         isCutShort = true;
         return;
       } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-        failures.add(variant, e);
+        failures.add(variant.label(), e);
         failures.warn(variant.label(), variants);
         return;
       }
@@ -400,16 +391,12 @@ final class Trials {
   }
 
   private void addTestMetrics(Kept model) {
-    try {
-      log.replace(
-          model.position,
-          budget.within(
-              budget.secondsLeft() - SECONDS_AFTER_METRICS,
-              runner.spark().sparkContext(),
-              () -> log.withTestMetrics(model.position, model.run, model.model)));
-    } catch (TimeBudget.Expired e) {
-      LOG.debug("no time for AUC and log loss; the run keeps the metric of its trace");
-    }
+    TestMetrics.ifWanted(
+        runner,
+        experiment,
+        () ->
+            log.replace(
+                model.position, log.withTestMetrics(model.position, model.run, model.model)));
   }
 
   private void handOver(String label, Kept model) {
@@ -420,43 +407,12 @@ final class Trials {
   }
 
   private <T> T within(double seconds, Supplier<T> work) {
-    if (!experiment.compares()) {
-      return work.get();
-    }
-    SparkContext spark = runner.spark().sparkContext();
-    try {
-      return budget.within(Math.min(seconds, budget.trainingSecondsLeft()), spark, work::get);
-    } catch (TimeBudget.Expired e) {
-      // Cancelled tasks would take slots from the next run. This wait expires in the same way.
-      budget.within(
-          Math.min(MAX_SECONDS_FOR_CANCELLED_TASKS, budget.trainingSecondsLeft()),
-          spark,
-          () -> TaskSlots.awaitFree(spark, TaskSlots.now(spark), experiment.run().maxWait()));
-      throw e;
-    }
+    return experiment.compares() ? runner.within(experiment, seconds, work) : work.get();
   }
 
   private String title(Variant variant, Round round) {
     return round.repetition() == 0
         ? variant.title()
         : variant.title() + ", seed " + (experiment.run().seed() + round.repetition());
-  }
-
-  /** Returns false for a temporary view, which a separate command could not read. */
-  private boolean hasSharedData() {
-    String data = experiment.problem().data();
-    if (experiment.estimator() != null) {
-      return false;
-    }
-    try {
-      return !data.startsWith(DataSource.TABLE)
-          || !runner
-              .spark()
-              .catalog()
-              .getTable(data.substring(DataSource.TABLE.length()))
-              .isTemporary();
-    } catch (AnalysisException e) {
-      return true; // A path in SQL syntax, which the catalog does not list.
-    }
   }
 }

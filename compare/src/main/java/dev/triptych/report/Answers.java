@@ -22,7 +22,8 @@ record Answers(
   String of(Contest contest) {
     List<String> sentences = new ArrayList<>();
     Cause cause = cause(contest);
-    if (!contest.equals(main == null ? contests.get(0) : main)) {
+    if (contest.question() == Question.SAME_OPTIMIZER
+        || !contest.equals(main == null ? contests.get(0) : main)) {
       sentences.add(conditions(contest) + ", " + outcome(contest));
     }
     if (cause != null) {

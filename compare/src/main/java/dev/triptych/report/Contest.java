@@ -210,7 +210,7 @@ public record Contest(
         : "not within " + Words.seconds(run.trainSeconds());
   }
 
-  private static String spread(double[] sorted) {
+  static String spread(double[] sorted) {
     int count = sorted.length;
     long reached = Arrays.stream(sorted).filter(Double::isFinite).count();
     if (count == 1) {

@@ -122,10 +122,11 @@ public final class HeldOut {
 
   /** Leaves out stragglers where there are runs without them. */
   private static List<Series> ownPlans(List<Series> all) {
-    List<Series> own =
+    List<Series> planned =
         all.stream()
             .filter(each -> Question.of(each.representative()) != Question.SAME_OPTIMIZER)
             .toList();
+    List<Series> own = planned.isEmpty() ? all : planned;
     List<Series> controls =
         own.stream().filter(each -> !each.representative().slowed().hasStragglers()).toList();
     return controls.isEmpty() ? own : controls;

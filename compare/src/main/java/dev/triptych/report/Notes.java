@@ -21,6 +21,9 @@ final class Notes {
   private static final Set<String> BIASED =
       Set.of("dpsgd", "dpsgd-atc", "push-sum", "choco", "ad-psgd", "quasi-global-momentum");
 
+  private static final String INTERRUPTED =
+      "The comparison did not finish; these are its completed runs.";
+
   private Notes() {}
 
   /** Returns the notes; {@code main} is the contest behind the recommendation, if there is one. */
@@ -99,6 +102,33 @@ final class Notes {
     return notes.stream().distinct().toList();
   }
 
+  /** Adds to the notes on whole fits; {@code shared} are the contests with one optimizer. */
+  static List<String> ofWholeFits(
+      RunsFile file, List<String> own, List<Run> runs, List<Contest> shared) {
+    List<String> notes = new ArrayList<>(own);
+    Protocol protocol = file.protocol();
+    if (protocol != null) {
+      if (protocol.ending().equals(Protocol.INTERRUPTED)) {
+        notes.add(INTERRUPTED);
+      } else if (protocol.unfinished().stream()
+          .anyMatch(label -> label.endsWith(Protocol.SAME_OPTIMIZER_SUFFIX))) {
+        notes.add(
+            "No time was left to run every mode with the same optimizer; a larger --budget allows that.");
+      }
+      addFailures(notes, protocol);
+    }
+    notes.addAll(network(file));
+    addNoise(notes, shared);
+    for (Run run : runs) {
+      addIncidents(notes, run);
+      addBias(notes, file, run);
+    }
+    if (runs.stream().anyMatch(Run::isYardstick)) {
+      notes.add("MLlib is an unranked baseline.");
+    }
+    return notes.stream().distinct().toList();
+  }
+
   /** Returns a note if the runs used no network. */
   static List<String> network(RunsFile file) {
     String master = file.environment() == null ? "" : file.environment().master();
@@ -152,7 +182,7 @@ final class Notes {
               .formatted(protocol.sample()));
     }
     if (protocol.ending().equals(Protocol.INTERRUPTED)) {
-      notes.add("The comparison did not finish; these are its completed runs.");
+      notes.add(INTERRUPTED);
     } else if (protocol.ending().equals(Protocol.OUT_OF_TIME) && protocol.budgetSeconds() != null) {
       boolean isSettled = main != null && main.entries().stream().allMatch(Contest.Entry::settled);
       notes.add(
@@ -161,6 +191,13 @@ final class Notes {
                   : "The time limit of %s ended the comparison before the ranking was settled; a larger --budget allows more runs.")
               .formatted(Words.seconds(protocol.budgetSeconds())));
     }
+    addFailures(notes, protocol);
+    if (!protocol.unfinished().isEmpty()) {
+      notes.add("Not ranked, because no run finished: " + Words.and(protocol.unfinished()) + ".");
+    }
+  }
+
+  private static void addFailures(List<String> notes, Protocol protocol) {
     if (protocol.approximateOptimum()) {
       notes.add("The search for the optimum ran out of time, so the levels are approximate.");
     }
@@ -170,9 +207,6 @@ final class Notes {
             (mode, reason) ->
                 notes.add(
                     "%s could not train: %s.".formatted(mode, reason.replaceFirst("\\.$", ""))));
-    if (!protocol.unfinished().isEmpty()) {
-      notes.add("Not ranked, because no run finished: " + Words.and(protocol.unfinished()) + ".");
-    }
   }
 
   /** Returns text such as {@code 4 workers on 2 cores (local[2], AMD EPYC)}, or an empty string. */

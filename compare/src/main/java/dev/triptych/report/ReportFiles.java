@@ -84,10 +84,15 @@ public final class ReportFiles {
     RunsFile.Problem problem = first.problem();
     RunsFile.Data data = first.data();
     String sample = null;
+    WholeFits fits = new WholeFits(List.of(), null);
     for (Map.Entry<String, Path> labelled : files.entrySet()) {
       Path file = fileOf(labelled.getValue());
       RunsFile other = read(file);
       requireSame(first, other, firstFile, file);
+      fits =
+          fits == null || other.fits() == null
+              ? null
+              : fits.plus(other.fits(), labelled.getKey(), runs.size());
       for (RunsFile.Run run : other.runs()) {
         String within = run.source();
         runs.add(run.from(within == null ? labelled.getKey() : labelled.getKey() + "/" + within));
@@ -125,7 +130,8 @@ public final class ReportFiles {
         sample == null
             ? null
             : new Protocol(Protocol.COMPLETE, null, sample, false, List.of(), null),
-        runs);
+        runs,
+        fits);
   }
 
   private static void requireSame(RunsFile first, RunsFile other, Path firstFile, Path file) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReportHtml {
   /** In the order in which they use each other. */
   private static final String SCRIPTS =
-      "words page curves chart convergence timeline behaviour race summary settings start";
+      "words page curves chart convergence timeline behaviour race summary fits settings start";
 
   /** With the chart library, one megabyte, the page stays below five. */
   private static final int MAX_DATA_CHARACTERS = 3_500_000;

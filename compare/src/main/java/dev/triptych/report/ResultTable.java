@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The one table of a verdict, as finished text: a row for each question and mode. */
 public record ResultTable(String caption, List<String> columns, List<Row> rows) {
-  private static final Cell NONE = new Cell("–", "", false);
+  static final Cell NONE = new Cell("–", "", false);
 
   /**
    * A mode's results.
@@ -118,7 +118,10 @@ public record ResultTable(String caption, List<String> columns, List<Row> rows) 
       }
     }
     return new ResultTable(
-        "Time until a mode " + level.words() + (base.isPlain() ? "" : ", " + base.where()),
+        (base.question() == Question.SAME_OPTIMIZER ? "Same optimizer: training time" : "Time")
+            + " until a mode "
+            + level.words()
+            + (base.isPlain() ? "" : ", " + base.where()),
         columns,
         List.copyOf(rows.values()));
   }
@@ -180,7 +183,7 @@ public record ResultTable(String caption, List<String> columns, List<Row> rows) 
         .orElse(NONE);
   }
 
-  private static Cell plain(String text) {
+  static Cell plain(String text) {
     return new Cell(text, "", false);
   }
 

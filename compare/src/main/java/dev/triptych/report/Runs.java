@@ -165,7 +165,10 @@ public final class Runs {
   }
 
   private static String name(Run run) {
-    return isModelParallel(run) ? run.mode() + " model-parallel" : run.mode();
+    return run.settings()
+        .getOrDefault(
+            WholeFits.CANDIDATE,
+            isModelParallel(run) ? run.mode() + " model-parallel" : run.mode());
   }
 
   static boolean isModelParallel(Run run) {

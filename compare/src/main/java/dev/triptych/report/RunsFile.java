@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param data what it was minimized on
  * @param protocol how the comparison was conducted, if known
  * @param runs at least one
+ * @param fits absent unless the best-effort runs are those of whole fits
  */
 public record RunsFile(
     int schema,
@@ -37,13 +38,29 @@ public record RunsFile(
     Problem problem,
     Data data,
     @Nullable Protocol protocol,
-    List<Run> runs) {
+    List<Run> runs,
+    @Nullable WholeFits fits) {
 
   /** The schema that this version writes; it reads older ones too. */
   public static final int SCHEMA = 3;
 
   public RunsFile {
     require(!runs.isEmpty(), "runs: expected at least one run");
+    if (fits != null) {
+      fits.check(runs.size());
+    }
+  }
+
+  /** Creates a file without whole fits. */
+  public RunsFile(
+      int schema,
+      @Nullable String command,
+      @Nullable Environment environment,
+      Problem problem,
+      Data data,
+      @Nullable Protocol protocol,
+      List<Run> runs) {
+    this(schema, command, environment, problem, data, protocol, runs, null);
   }
 
   /** Creates a file without a protocol. */

@@ -52,6 +52,9 @@ record Series(List<Integer> indices, List<Run> runs, int median) {
   }
 
   private static Object key(Run run) {
+    if (run.settings().containsKey(WholeFits.CANDIDATE)) { // Each seed has its own plan.
+      return Arrays.asList(run.settings().get(WholeFits.CANDIDATE), run.source());
+    }
     Map<String, String> asked = new TreeMap<>(run.settings());
     asked.keySet().removeAll(OUTCOMES);
     return Arrays.asList(run.mode(), run.algorithm(), asked, run.source());

@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param conditions what was throttled or simulated, for every chart; may be empty
  * @param notes what limits the answer
  * @param commands what to run next; the last ones train with the winner
+ * @param recommendation absent unless whole fits were timed; it then decides headline, reason and
+ *     commands, and the level and its tables compare the architectures
  */
 public record Verdict(
     String headline,
@@ -41,13 +43,102 @@ public record Verdict(
     String hardware,
     String conditions,
     List<String> notes,
-    List<Snippet> commands) {
+    List<Snippet> commands,
+    @Nullable Recommendation recommendation) {
+
+  /** Creates a verdict that ranks by the time to a level. */
+  public Verdict(
+      String headline,
+      String reason,
+      String precision,
+      Level.@Nullable Way way,
+      @Nullable Level level,
+      List<Level> levels,
+      List<Contest> contests,
+      List<String> answers,
+      @Nullable ResultTable table,
+      @Nullable TextTable breakdown,
+      String hardware,
+      String conditions,
+      List<String> notes,
+      List<Snippet> commands) {
+    this(
+        headline,
+        reason,
+        precision,
+        way,
+        level,
+        levels,
+        contests,
+        answers,
+        table,
+        breakdown,
+        hardware,
+        conditions,
+        notes,
+        commands,
+        null);
+  }
 
   /** Text to copy, with its purpose. */
   public record Snippet(String title, String text) {}
 
   /** Returns the verdict on some runs. */
   public static Verdict of(RunsFile file) {
+    return file.fits() == null
+        ? ofRace(file)
+        : ofWholeFits(file, new FitRanking(file.fits().candidates()));
+  }
+
+  /** Whole fits choose their own validation rows, so the other runs alone set the level. */
+  private static Verdict ofWholeFits(RunsFile file, FitRanking ranking) {
+    List<Series> all = Series.of(file.runs());
+    List<Run> runs = all.stream().map(Series::representative).toList();
+    List<Run> raced =
+        file.runs().stream().filter(run -> Question.of(run) == Question.SAME_OPTIMIZER).toList();
+    Verdict race =
+        ofRace(
+            new RunsFile(
+                null,
+                file.environment(),
+                file.problem(),
+                file.data(),
+                raced.isEmpty() ? file.runs() : raced));
+    Level level = race.level;
+    List<Contest> contests = level == null ? List.of() : new Contests(file, all).at(level);
+    List<Contest> shared =
+        contests.stream().filter(each -> each.question() == Question.SAME_OPTIMIZER).toList();
+    Contest main = shared.stream().filter(each -> !each.first().isEmpty()).findFirst().orElse(null);
+    Answers answers = level == null ? null : new Answers(file, level, shared, main, runs);
+    Recommendation advice =
+        Recommendation.of(
+            file,
+            all,
+            ranking,
+            level == null || shared.isEmpty() ? null : ResultTable.of(file, all, level, shared));
+    FitText text = new FitText(file, ranking);
+    return new Verdict(
+        text.headline(),
+        text.reason(),
+        "",
+        race.way,
+        level,
+        race.levels,
+        contests,
+        contests.stream()
+            .map(
+                each -> answers != null && shared.contains(each) ? answers.of(each) : text.reason())
+            .toList(),
+        level == null ? null : ResultTable.of(file, all, level, contests),
+        shared.isEmpty() ? null : TextTable.ofBreakdown(shared.get(0), runs),
+        race.hardware,
+        race.conditions,
+        Notes.ofWholeFits(file, text.notes(), runs, shared),
+        commands(advice.advised(), advice.recipe(file)),
+        advice);
+  }
+
+  private static Verdict ofRace(RunsFile file) {
     List<Series> all = Series.of(file.runs());
     List<Run> runs = all.stream().map(Series::representative).toList();
     Contests rankings = new Contests(file, all);
@@ -85,6 +176,9 @@ public record Verdict(
 
   /** Returns the table, the recommendation and its limits, for a terminal. */
   public List<String> lines() {
+    if (recommendation != null) {
+      return linesOfWholeFits(recommendation);
+    }
     List<String> lines = new ArrayList<>(List.of(headline));
     for (int k = 0; k < contests.size(); k++) {
       Contest contest = contests.get(k);
@@ -104,8 +198,25 @@ public record Verdict(
     return lines;
   }
 
+  private List<String> linesOfWholeFits(Recommendation advice) {
+    List<String> lines = new ArrayList<>(advice.table().lines());
+    lines.add((headline + " " + reason).strip());
+    if (advice.sameOptimizer() != null) {
+      lines.add("");
+      lines.addAll(advice.sameOptimizer().lines());
+      lines.add((hardware.isEmpty() ? "" : hardware + ". ") + answers.get(1));
+    }
+    if (!notes.isEmpty()) {
+      lines.addAll(List.of("", String.join(" ", notes)));
+    }
+    return lines;
+  }
+
   /** Returns how to train like the fastest mode of the file that this is about, or null. */
   public @Nullable Recipe recipe(RunsFile file) {
+    if (recommendation != null) {
+      return recommendation.recipe(file);
+    }
     Contest main = Contests.decisive(contests);
     return main == null
         ? null
@@ -170,9 +281,14 @@ public record Verdict(
           new Snippet("Compare the architectures with one optimizer", protocol.likeForLike()));
     }
     Entry winner = Objects.requireNonNull(main.fastest());
-    Recipe recipe = answers.runs().get(winner.series()).recipe();
+    snippets.addAll(commands(winner.label(), answers.runs().get(winner.series()).recipe()));
+    return snippets;
+  }
+
+  private static List<Snippet> commands(String label, @Nullable Recipe recipe) {
+    List<Snippet> snippets = new ArrayList<>();
     if (recipe != null && recipe.command() != null) {
-      snippets.add(new Snippet("Train with " + winner.label(), recipe.command()));
+      snippets.add(new Snippet("Train with " + label, recipe.command()));
     }
     if (recipe != null && recipe.estimator() != null) {
       String missing =

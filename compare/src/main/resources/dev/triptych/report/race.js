@@ -1,6 +1,8 @@
 // The large charts of the first screen: one for each contest, with the run behind each median.
 
 const { way, level: ranking } = verdict;
+/** Whole fits have their own charts. */
+const races = verdict.contests.filter((contest) => !verdict.recommendation || contest.question === "same-optimizer");
 /** The share of the way from the start to the optimum that is left. */
 const left = (objective) => (objective - way.end) / (way.start - way.end);
 
@@ -46,8 +48,8 @@ function raceCurve(entry) {
 }
 
 /** Charts side by side share their axes. */
-const alike = (contest) => verdict.contests.filter((other) => !hasQuestions() || other.workers === contest.workers).flatMap((other) => other.entries);
-const hasQuestions = () => verdict.contests.some((contest) => contest.question !== verdict.contests[0].question);
+const alike = (contest) => races.filter((other) => !hasQuestions() || other.workers === contest.workers).flatMap((other) => other.entries);
+const hasQuestions = () => races.some((contest) => contest.question !== races[0].question);
 
 function raceEnd(entries) {
   const reached = Math.max(0, ...entries.map((entry) => raceAxis.of(entry) ?? 0));
@@ -130,8 +132,8 @@ function drawRaces() {
   if (!raceQuantity) return;
   segments("race-quantity", RACE_QUANTITIES, raceQuantity, (choice) => (raceQuantity = choice));
   segments("race-axis", RACE_AXES, raceAxis, (choice) => (raceAxis = choice));
-  verdict.contests.forEach((contest, k) => {
-    const isFolded = hasQuestions() && contest.workers !== verdict.contests[0].workers;
+  races.forEach((contest, k) => {
+    const isFolded = hasQuestions() && contest.workers !== races[0].workers;
     if (isFolded) byId("stragglers").hidden = false;
     chart("race" + k, byId(isFolded ? "straggler-race" : "race"), {
       title: contest.title,

@@ -1,8 +1,9 @@
 // Draws everything once, and again when the page's looks or size change.
 
 drawVerdict();
+drawFits();
 drawRaces();
-drawScores();
+drawTable("scores", verdict.recommendation ? verdict.recommendation.sameOptimizer : verdict.table);
 drawBreakdown();
 drawNextSteps();
 drawPlans();

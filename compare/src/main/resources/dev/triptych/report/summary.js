@@ -4,7 +4,7 @@
 function drawVerdict() {
   const data = file.data.name || "your data";
   document.title = problem.name + " on " + data + " · Triptych";
-  byId("facts").textContent = [data, count(file.data.rows) + " rows", count(file.data.features) + " features", problem.name, hasWeightDecay() ? "weight decay" : "λ = " + number(problem.lambda), verdict.hardware].filter(Boolean).join("  ·  ");
+  byId("facts").textContent = [data, count(file.data.rows) + " rows", count(file.data.features) + " features", problem.name, hasWeightDecay() ? "weight decay" : "λ = " + number(problem.lambda), verdict.recommendation ? file.environment?.master : verdict.hardware].filter(Boolean).join("  ·  ");
   byId("headline").append(...prose(verdict.headline));
   byId("reason").append(...verdict.answers.filter(Boolean).map((text) => element("p", { class: "reason" }, ...prose(text))));
   byId("precision").append(...prose(verdict.precision));
@@ -16,16 +16,16 @@ function drawVerdict() {
 }
 
 /** A row for each question and mode. */
-function drawScores() {
-  byId("scores").hidden = !verdict.table;
-  if (!verdict.table) return;
-  const { caption, columns, rows } = verdict.table;
+function drawTable(id, table) {
+  byId(id).hidden = !table;
+  if (!table) return;
+  const { caption, columns, rows } = table;
   const questions = [...new Set(rows.map((row) => row.question))];
   const line = (row) => element("tr", {},
     element("th", { scope: "row" }, element("span", { class: "name", "data-mode": series[row.series].mode }, row.label)),
     ...row.cells.map((cell, c) => element("td", { "data-label": columns[c], class: cell.best ? "best" : "", title: cell.detail || undefined }, typeset(cell.text))));
   const heading = (question) => element("tr", { class: "question" }, element("th", { scope: "rowgroup", colspan: columns.length + 1 }, question));
-  byId("scores").append(element("table", {},
+  byId(id).append(element("table", {},
     element("caption", {}, caption),
     element("thead", {}, element("tr", {}, ...["Mode", ...columns].map((title) => element("th", { scope: "col" }, title)))),
     ...questions.map((question) => element("tbody", {}, ...(question ? [heading(question)] : []), ...rows.filter((row) => row.question === question).map(line)))));

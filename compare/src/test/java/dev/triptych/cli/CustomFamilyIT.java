@@ -72,7 +72,7 @@ class CustomFamilyIT {
     CommandLineRun run =
         run("compare --seeds 1 --no-control --best-effort-only", "--out", folder + "/all");
 
-    assertThat(run.out()).contains("reached a held-out loss of");
+    assertThat(run.out()).contains("whole fit took", "Held-out loss");
     assertThat(CommandLineRun.runs(folder.resolve("all")).get("runs"))
         .extracting(each -> each.get("mode").asText())
         .containsExactly("sync", "async", "gossip");

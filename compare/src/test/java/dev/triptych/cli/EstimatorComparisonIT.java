@@ -18,6 +18,7 @@ import dev.triptych.ml.regression.FMRegressor;
 import dev.triptych.ml.regression.GeneralizedLinearRegression;
 import dev.triptych.ml.regression.LinearRegression;
 import dev.triptych.report.RunsFile;
+import dev.triptych.report.WholeFits;
 import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.util.List;
@@ -101,10 +102,22 @@ class EstimatorComparisonIT {
 
   @ParameterizedTest
   @MethodSource("estimators")
-  @Tag("extended")
-  void aRaceRecommendsTheSolverThatItTimed(Estimator<?> estimator) {
-    assertEachModePlansWhatWasTimed(
-        of(estimator).seeds(1).option("no-control", "true").run(SparkSessions.local()));
+  @Sampled(4)
+  void eachAdvisedEstimatorHasThePlanThatWasTimed(Estimator<?> estimator) {
+    Dataset<Row> rows = rows();
+    Comparison done = Comparison.run(rows, estimator, List.of("--seeds=1", "--no-control"));
+
+    assertThat(done.failures()).isEmpty();
+    assertThat(done.bestParams()).containsOnlyKeys("mode");
+    assertThat(rows.storageLevel().isValid()).isFalse();
+    assertThat(done.ranking().count()).isEqualTo(6);
+    for (WholeFits.Candidate candidate : done.file().fits().candidates()) {
+      RunsFile.Run run = done.file().runs().get(candidate.run());
+      assertThat(((Trainable<?>) done.estimator(run.recipe())).open(rows).explain())
+          .isEqualTo(Decision.text(run.plan()));
+      assertThat(candidate.timings()).extracting(WholeFits.Timing::share).containsExactly(0.8, 1.0);
+      assertThat(candidate.quality().value()).isBetween(0.01, 2.0);
+    }
   }
 
   static Stream<Estimator<?>> families() {

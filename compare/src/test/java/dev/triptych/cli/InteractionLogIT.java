@@ -135,7 +135,7 @@ class InteractionLogIT {
         .contains("--init-scale: not supported with implicit feedback");
     String verdict =
         succeed(
-                "compare --feedback implicit --seeds 1 --no-control --best-effort-only --no-weights --out @report"
+                "compare --feedback implicit --seeds 1 --no-control --no-weights --out @report"
                     + data)
             .out();
 

@@ -89,9 +89,7 @@ class RaceIT {
     assertThat(command.out().lines())
         .hasSizeLessThanOrEqualTo(25)
         .noneMatch(line -> line.matches(".*(--target|maxIter|epochs).*"));
-    assertThat(contests)
-        .extracting(contest -> contest.entries().size())
-        .containsExactly(3, 3, 3, 3);
+    assertThat(contests).extracting(contest -> contest.entries().size()).containsExactly(3, 3, 3);
     assertThat(
             contests.get(2).entries().stream()
                 .map(entry -> file.runs().get(entry.run()).settings())
@@ -106,8 +104,11 @@ class RaceIT {
     assertThat(file.runs())
         .filteredOn(run -> run.mode().equals("async"))
         .extracting(Question::of)
-        .containsExactly(Question.BOTH, Question.BOTH);
-    for (Run run : file.runs()) {
+        .containsExactly(Question.BEST_EFFORT, Question.SAME_OPTIMIZER, Question.SAME_OPTIMIZER);
+    assertThat(Verdict.of(file).recommendation().entries())
+        .extracting(fit -> fit.stages().containsKey("refinement"))
+        .containsExactly(false, true, true);
+    for (Run run : file.runs().subList(3, 9)) {
       assertThat(run.trace())
           .allMatch(
               point -> point.validationLoss() != null && !point.phase().equals("best-weights"));
@@ -120,7 +121,7 @@ class RaceIT {
   void aMachineIsRankedByHeldOutLossWithItsDefaultPlan() {
     RunsFile file =
         runs(
-            "compare --seeds 1 --workers 2 --no-control --best-effort-only --modes sync,async --problem fm --data synthetic:interactions,rows=4000,features=40,test=500");
+            "compare --seeds 1 --workers 2 --no-whole-fits --no-control --best-effort-only --modes sync,async --problem fm --data synthetic:interactions,rows=4000,features=40,test=500");
     Verdict verdict = Verdict.of(file);
 
     assertThat(verdict.headline()).contains("reached a held-out loss of");

@@ -74,7 +74,8 @@ class RealCauseIT {
   private String reason(String options) throws IOException {
     SparkSessions.local(); // The command reuses this session.
     Path out = folder.resolve("out");
-    String command = "compare --no-control --no-weights --seeds 1 --out " + out + " " + options;
+    String command =
+        "compare --no-whole-fits --no-control --no-weights --seeds 1 --out " + out + " " + options;
     CommandLineRun run = CommandLineRun.of(command.split(" "));
     assertThat(run.status()).as(run.err()).isZero();
     return CommandLineRun.runs(out).at("/verdict/reason").asText();

@@ -142,6 +142,7 @@ class ReplicaCommandsIT {
       assertThat(run.get("finalObjective").asDouble())
           .isLessThan(1.01 * sync.get("finalObjective").asDouble());
       assertThat(run.get("recipe").toString())
+          .contains("--model-replicas 2", "numReplicas=2")
           .doesNotContainIgnoringCase("workers")
           .doesNotContainIgnoringCase("algorithm");
       assertThat(run.get("bytesSent").asLong())

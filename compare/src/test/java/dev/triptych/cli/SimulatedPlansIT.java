@@ -47,7 +47,7 @@ class SimulatedPlansIT {
   void simulatedReplicasSendAndLearnWhatRealOnesDo() throws IOException {
     String options =
         CLICKS
-            + "--master local[2] --problem fm --model-replicas 2 --seeds 1 --best-effort-only --no-weights";
+            + "--master local[2] --problem fm --model-replicas 2 --no-whole-fits --seeds 1 --best-effort-only --no-weights";
     Path real = run("compare" + options);
     Path simulated = run("simulate --no-calibrate" + options);
 
@@ -78,7 +78,8 @@ class SimulatedPlansIT {
   @Tag("extended")
   @Tag("cluster")
   void simulatedTrafficIsThatBetweenRealExecutors() throws IOException {
-    String options = CLICKS + "--problem fm --model-replicas 2 --seeds 1 --best-effort-only";
+    String options =
+        CLICKS + "--problem fm --model-replicas 2 --no-whole-fits --seeds 1 --best-effort-only";
     Path real = folder.resolve("real");
     try (SparkSession spark =
         SparkSessions.localCluster(Map.of("spark.triptych.linkGbps", "1e-5"))) {

@@ -18,6 +18,7 @@ import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.training.ConvergencePolicy;
+import dev.triptych.ml.training.FitClock;
 import dev.triptych.ml.training.Training;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.Checkpoints;
@@ -175,10 +176,12 @@ final class AlternatingRun implements Training {
   @Override
   public TrainingRun fit(ProgressListener progress, Consumer<SettingMessage> warnings) {
     TrainingRun run =
-        run(
-            settings.budget().withEpochs(Math.max(1, plan.maxIterations())),
-            plan.heldOut().value() > 0,
-            progress);
+        FitClock.timed(
+            () ->
+                run(
+                    settings.budget().withEpochs(Math.max(1, plan.maxIterations())),
+                    plan.heldOut().value() > 0,
+                    progress));
     Validation last = run.trace().get(run.trace().size() - 1).validation();
     return last == null
         ? run

@@ -18,6 +18,7 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.RowFactory;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.types.StructType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The run behind a model: {@code RunSummary.of(model).trace()}. It lives in the driver as long as
@@ -37,17 +38,21 @@ public record RunSummary(TrainingRun run) {
    * @throws IllegalArgumentException if there was none
    */
   public static RunSummary of(Object summary) {
-    // Making a summary serializes the model, for which a small driver may lack the memory.
-    TrainingRun run =
-        summary instanceof HasTrainingSummary<?> model
-                && model.trainingSummary() instanceof LaterSummary<?> later
-            ? later.run
-            : RUNS.get(key(summary));
+    TrainingRun run = find(summary);
     if (run == null) {
       throw new IllegalArgumentException(
           "this model has no Triptych run: it was loaded or learned incrementally, or solved directly, as are least squares in mode sync, constant labels and constant features");
     }
     return new RunSummary(run);
+  }
+
+  /** Internal. Returns the run behind a model or its training summary, or null. */
+  public static @Nullable TrainingRun find(Object summary) {
+    // Making a summary serializes the model, for which a small driver may lack the memory.
+    return summary instanceof HasTrainingSummary<?> model
+            && model.trainingSummary() instanceof LaterSummary<?> later
+        ? later.run
+        : RUNS.get(key(summary));
   }
 
   /** Returns the plan that the run executed, as the estimator's {@code explain} prints it. */

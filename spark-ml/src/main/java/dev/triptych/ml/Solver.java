@@ -1,6 +1,7 @@
 package dev.triptych.ml;
 
 import dev.triptych.core.training.Decision;
+import dev.triptych.ml.training.FitClock;
 import dev.triptych.spark.read.ReadFailure;
 import java.util.List;
 import java.util.function.Function;
@@ -38,6 +39,7 @@ public record Solver<M>(
         () -> {
           log(params, plan);
           IgnoredParams.warnForDirect(params, plan.get(0).value());
+          FitClock.begin(FitClock.Stage.TRAINING);
           return model.get();
         },
         () -> plan,

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.groupingBy;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Calibration.Correction;
@@ -66,8 +67,16 @@ public record Calibrator(RunsFile file, Model model, Costs costs, boolean measur
         && !run.diverged()
         && !run.mode().equals("mllib")
         && run.settings().getOrDefault("transport", "socket").equals("socket")
-        && Question.of(run) != Question.SAME_OPTIMIZER
+        && isOfOwnPlan(run)
         && last(run).updates() > 0;
+  }
+
+  /** A refinement has no timeline, so beside whole fits the same optimizer stands in. */
+  private boolean isOfOwnPlan(Run run) {
+    return Question.of(run) == Question.SAME_OPTIMIZER
+        ? file.fits() != null && !run.mode().equals("sync")
+        : run.trace().stream()
+            .noneMatch(point -> Phase.REFINEMENT.optionName().equals(point.phase()));
   }
 
   private static boolean hasReplicas(Run run) {

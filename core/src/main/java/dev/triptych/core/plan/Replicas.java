@@ -4,6 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Setting;
 import dev.triptych.core.model.ItemFactors;
+import dev.triptych.core.model.Model;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -26,6 +27,25 @@ public record Replicas(
     return of(
         request,
         ReplicaCosts.ofRatings(request.method().family(), model, numUsers, numRatings, resources));
+  }
+
+  /** Returns the replicas of the data that a sample is this share of, or null for workers. */
+  public static @Nullable Replicas ofWhole(
+      Request request, Model model, DataSummary sample, double share, Resources resources) {
+    long numStored = Math.round((double) sample.numStored() / share);
+    if (ModelFamily.of(model).has(ModelFamily.Trait.RATINGS)) {
+      return ofRatings(request, (ItemFactors) model, (int) sample.numRows(), numStored, resources);
+    }
+    Layout.Input whole =
+        new Layout.Input(
+            new long[] {Math.round((double) sample.numRows() / share)},
+            sample.numFeatures(),
+            numStored,
+            model.parametersPerFeature(),
+            false,
+            Math.round((double) sample.layout().cacheBytes() / share),
+            TouchedFeatures.UNKNOWN);
+    return Planner.layout(request, whole, resources).replicas();
   }
 
   /** Returns null if the run keeps one worker per task slot. */

@@ -210,15 +210,7 @@ public final class DataLoader {
     try {
       int width = Objects.requireNonNullElse(requested.numFeatures(), rows.index.numFeatures());
       Layout layout = plan.layout(rows, width, requested);
-      LoadOptions options =
-          new LoadOptions(
-              layout.workers().value(),
-              requested.distribution(),
-              requested.seed(),
-              requested.numFeatures(),
-              requested.scale(),
-              requested.labels(),
-              requested.labelColumn());
+      LoadOptions options = withWorkers(requested, layout);
       int numFeatures = checkedWidth(input.name(), rows.index, options);
       Scaling scaling = scaling(rows, numFeatures, options.scale());
       boolean dense = rows.isDense(numFeatures, scaling.added);
@@ -228,8 +220,27 @@ public final class DataLoader {
               : new Shared<>(input.blocks().context(), scaling.rule, numFeatures);
       BlockTransform transform =
           block -> (rule == null ? block : rule.get().apply(block)).withLayout(numFeatures, dense);
+      Encoding encoding =
+          new Encoding(requested, transform, numFeatures, dense, dense || rule != null);
+      PackedRows source = plan.cache() == null ? rows : plan.cache().keep(rows, encoding);
+      return new Loaded(encoding.assign(source, layout, plan), rows.index, scaling.rule, transform);
+    } catch (Exception e) {
+      rows.close();
+      throw e;
+    }
+  }
+
+  /** How the rows that were read become training rows, in any layout. */
+  record Encoding(
+      LoadOptions options,
+      BlockTransform transform,
+      int numFeatures,
+      boolean isDense,
+      boolean isCostly) {
+    SummarizedData assign(PackedRows rows, Layout layout, LoadPlan plan) {
       PackedRows.Assignment assignment =
-          rows.assign(layout, options, transform, numFeatures, dense, dense || rule != null);
+          rows.assign(
+              layout, withWorkers(options, layout), transform, numFeatures, isDense, isCostly);
       long numBytes = assignment.uncachedBytes();
       WorkerBlocks blocks =
           numBytes == 0 ? assignment.blocks() : assignment.blocks().copy(numBytes);
@@ -239,11 +250,19 @@ public final class DataLoader {
       if (numBytes > 0) {
         rows.close();
       }
-      return new Loaded(data, rows.index, scaling.rule, transform);
-    } catch (Exception e) {
-      rows.close();
-      throw e;
+      return data;
     }
+  }
+
+  private static LoadOptions withWorkers(LoadOptions requested, Layout layout) {
+    return new LoadOptions(
+        layout.workers().value(),
+        requested.distribution(),
+        requested.seed(),
+        requested.numFeatures(),
+        requested.scale(),
+        requested.labels(),
+        requested.labelColumn());
   }
 
   private static int checkedWidth(String name, InputIndex index, LoadOptions options) {

@@ -99,7 +99,7 @@ public record InputLoader(
             return withTestSets(fit(libsvm), testing, validating);
           }
           RawTable table =
-              plan.limit().apply(training.table(columns.expectedNames(), notes), notes::sampled);
+              plan.limit().apply(training.table(columns.expectedNames(), notes), notes.ofSample());
           Function<RawTable, LoadedInput> load = raw -> withTestSets(fit(raw), testing, validating);
           return holdout == null ? load.apply(table) : Holdout.withSnapshot(table, load);
         });
@@ -130,7 +130,7 @@ public record InputLoader(
         columns.positiveClass() == null && holdout == null,
         "--holdout, --positive-class: not for generated data; test=ROWS in the spec sets its test set");
     JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
-    long numRows = plan.limit().apply(generator, allRows, notes::sampled);
+    long numRows = plan.limit().apply(generator, allRows, notes.ofSample());
     long numTestRows = testLimit().apply(generator, allTestRows, this::sampledTestSet);
     return ReadFailure.unwrapped(
         () -> {
@@ -159,7 +159,7 @@ public record InputLoader(
   /** Opens generated rows of a user and an item, and the test rows after them. */
   public RatingSource openRatings(ExampleGenerator generator, long allRows, long allTestRows) {
     JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
-    long numRows = plan.limit().apply(generator, allRows, notes::sampled);
+    long numRows = plan.limit().apply(generator, allRows, notes.ofSample());
     long numTestRows = plan.limit().apply(generator, allTestRows, unused -> {});
     return new RatingSource(
         Input.of(DataLoader.generated(context, generator, 0, numRows)),
@@ -183,14 +183,14 @@ public record InputLoader(
               "--test: expected two tables or two LIBSVM files of ratings, got one of each");
           if (libsvm != null) {
             return new RatingSource(
-                ratings(libsvm, plan.limit(), notes::sampled),
+                ratings(libsvm, plan.limit(), notes.ofSample()),
                 testLibsvm == null ? null : ratings(testLibsvm, testLimit(), this::sampledTestSet),
                 InputSchema.ofRatings(),
                 null);
           }
           RatingsEncoder encoder = new RatingsEncoder(reading, columns, notes);
           RawTable raw =
-              plan.limit().apply(opened.table(encoder.expectedNames(), notes), notes::sampled);
+              plan.limit().apply(opened.table(encoder.expectedNames(), notes), notes.ofSample());
           RawTable testRaw =
               testing == null
                   ? null
@@ -275,7 +275,7 @@ public record InputLoader(
   private Fitted fit(DataFiles libsvm) {
     requireNoColumnOptions("LIBSVM data");
     String name = libsvm.name();
-    Dataset<Row> lines = plan.limit().apply(libsvm.lines(), notes::sampled);
+    Dataset<Row> lines = plan.limit().apply(libsvm.lines(), notes.ofSample());
     LabelRule rule = options.labels();
     int indexBase = Objects.requireNonNullElse(reading.indexBase(), 1);
     InvalidInputException failure = null;

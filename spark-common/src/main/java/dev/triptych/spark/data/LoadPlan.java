@@ -11,15 +11,26 @@ import org.jspecify.annotations.Nullable;
  *
  * @param request lets the planner lay out the rows; null shuffles them to the workers of the {@link
  *     LoadOptions}, which suits every algorithm
+ * @param cache keeps the rows as they were read, unless it is null
  */
 public record LoadPlan(
     @Nullable Request request,
     int weightsPerFeature,
     int numSlots,
     boolean hasStragglers,
-    RowLimit limit) {
+    RowLimit limit,
+    @Nullable CachedInput cache) {
   /** Loads every row for the requested workers, in a form that suits every algorithm. */
   public static final LoadPlan COMPLETE = new LoadPlan(null, 1, 0, false, RowLimit.NONE);
+
+  public LoadPlan(
+      @Nullable Request request,
+      int weightsPerFeature,
+      int numSlots,
+      boolean hasStragglers,
+      RowLimit limit) {
+    this(request, weightsPerFeature, numSlots, hasStragglers, limit, null);
+  }
 
   Layout layout(PackedRows rows, int numFeatures, LoadOptions options) {
     boolean isIid = options.distribution().kind() == DataDistribution.Kind.IID;

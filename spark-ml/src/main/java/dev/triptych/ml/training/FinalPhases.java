@@ -150,6 +150,7 @@ record FinalPhases(
       validated.validator().begin(Phase.REFINEMENT, ValidationPlan.LBFGS_PATIENCE);
     }
     progress.began(Phase.REFINEMENT);
+    FitClock.begin(FitClock.Stage.REFINEMENT);
     TrainingRun more =
         lbfgs(
             objective().startingFrom(run.collectedWeights()),
@@ -157,6 +158,7 @@ record FinalPhases(
             plan.finish().stop(),
             null,
             true);
+    FitClock.begin(FitClock.Stage.FINISHING);
     Progress cost = Phases.last(more).progress();
     boolean hasStepped = more.stopReason() == StopReason.COMPLETED && more.updates() > 0;
     if (hasStepped && !isSmoothed()) {

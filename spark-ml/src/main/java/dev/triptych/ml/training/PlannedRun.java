@@ -192,13 +192,21 @@ public final class PlannedRun implements Training {
             : ValidatedFit.begin(plan, phases, validationRows, mode, resumes);
     ProgressListener listener =
         units.convert(validated == null ? progress : validated.offeredBy(progress));
-    FinalPhases rest = new FinalPhases(plan, phases, run, mode, validated, listener, warnings);
+    FinalPhases rest =
+        new FinalPhases(
+            plan,
+            phases,
+            run,
+            mode,
+            validated,
+            listener,
+            FitClock.isRepetition() ? unused -> {} : warnings);
     TrainingRun result;
     if (resumes) {
       result = rest.resume();
     } else {
       SavedPlan.removeStaleRefinement(mode, HadoopConf.of(data.blocks().context()));
-      result = main(run, listener);
+      result = FitClock.timed(() -> main(run, listener));
       result = validated == null ? result : validated.annotate(result);
       result =
           result.stopReason() == StopReason.COMPLETED ? rest.after(result) : rest.afterStop(result);

@@ -208,6 +208,7 @@ public final class TrainingSession implements AutoCloseable {
             ? load(tracedTest, variables.preparation, "test")
             : null;
     Prepared problem = prepare(request, variables.rows, variables.preparation);
+    FitClock.begin(FitClock.Stage.TUNING);
     Resources resources =
         simulated != null ? simulated : TaskSlots.resources(spark, TaskSlots.now(spark));
     Plan plan =

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
@@ -15,11 +16,34 @@ public final class InputNotes {
   private final List<String> lines = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
   private @Nullable String sample;
+  private @Nullable Double sampleShare;
 
   /** Records that only some of the training rows were loaded, and which. */
   public void sampled(String description) {
     sample = description;
     add("Sample", description);
+  }
+
+  /** Returns a listener for a {@link RowLimit} that records the sample and its share. */
+  public Consumer<String> ofSample() {
+    return new RowLimit.Listener() {
+      @Override
+      public void accept(String description) {
+        sampled(description);
+      }
+
+      @Override
+      public void keeps(double share) {
+        sampleShare = share;
+      }
+    };
+  }
+
+  /**
+   * Returns the sample's share of all rows, or null without a sample or if they were not counted.
+   */
+  public @Nullable Double sampleShare() {
+    return sampleShare;
   }
 
   /** Describes the loaded training rows, or returns null if they are all. */

@@ -43,6 +43,11 @@ public record RowLimit(double maxValues, Duration maxScan, long seed) {
   private static final int MAX_PARTITIONS_PER_SLOT = 1000;
   private static final double MIN_SCAN_SHARE_OF_TASK = 0.25;
 
+  /** Receives the description of a sample and, if it is known, its share of the rows. */
+  interface Listener extends Consumer<String> {
+    void keeps(double share);
+  }
+
   /** Returns a smaller limit, such as for a test set. */
   public RowLimit times(double share) {
     return new RowLimit(
@@ -61,6 +66,9 @@ public record RowLimit(double maxValues, Duration maxScan, long seed) {
     if (kept < numRows) {
       sampled.accept(
           String.format(Locale.ROOT, "the first %,d of %,d generated rows", kept, numRows));
+      if (sampled instanceof Listener listener) {
+        listener.keeps((double) kept / (double) numRows);
+      }
     }
     return kept;
   }
@@ -104,6 +112,15 @@ public record RowLimit(double maxValues, Duration maxScan, long seed) {
       }
     }
     double numKept = Math.min(1, share) * (double) numRows;
+    double perPartition =
+        scans.stream()
+            .filter(scan -> scan.isComplete)
+            .mapToLong(scan -> scan.numRows)
+            .average()
+            .orElse(0);
+    if (perPartition > 0 && sampled instanceof Listener listener) {
+      listener.keeps(numKept / Math.max((double) numRows, perPartition * order.size()));
+    }
     sampled.accept(
         isComplete
             ? String.format(

@@ -1,0 +1,134 @@
+package dev.triptych.experiment;
+
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.training.TrainingSession;
+import dev.triptych.report.FitQuality;
+import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.data.CachedInput;
+import dev.triptych.spark.rdd.Broadcasts;
+import dev.triptych.spark.read.Holdout;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.broadcast.Broadcast;
+import org.jspecify.annotations.Nullable;
+
+/** Runs {@code train} on rows that have been parsed already. Not thread-safe. */
+final class CommandFitter implements Fitter, AutoCloseable {
+  /** Lays out the loaded rows anew. */
+  interface Reload {
+    LoadedProblem apply(ProblemLoader loader, CachedInput rows);
+  }
+
+  private final ProblemLoader loader;
+  private final LoadedProblem problem;
+  private final CachedInput all;
+  private final Reload reload;
+  private final CachedInput ofWarmUp = new CachedInput();
+  private @Nullable JavaRDD<ExampleBlock> heldOut;
+
+  CommandFitter(ProblemLoader loader, LoadedProblem problem, CachedInput all, Reload reload) {
+    this.loader = loader;
+    this.problem = problem;
+    this.all = all;
+    this.reload = reload;
+  }
+
+  @Override
+  public Mode givenMode() {
+    return Mode.SYNC;
+  }
+
+  @Override
+  public boolean hasTestSet() {
+    JavaRDD<ExampleBlock> test = problem.data().test();
+    return test != null
+        && LoadedProblem.hasKnownClasses(test, problem.input(), problem.objective().model());
+  }
+
+  @Override
+  public void splitWarmUp(double share) {
+    heldOut = all.split(new Holdout(1 - share, loader.experiment().run().seed() + 1), ofWarmUp);
+  }
+
+  @Override
+  public Result fit(
+      Setup setup, int repetition, boolean isWarmUp, ResultSink sink, ProgressListener progress) {
+    Variant variant = setup.variant();
+    Experiment training = loader.experiment().training(variant, setup.numReplicas());
+    LoadedProblem own =
+        reload.apply(loader.of(training), isWarmUp && heldOut != null ? ofWarmUp : all);
+    Experiment resolved = training.withWorkers(own.layout().numTrainers());
+    try (TrainingSession session = own.newSession(resolved)) {
+      VariantTrainer trainer = new VariantTrainer(resolved, own, session, sink);
+      Budget budget =
+          new RunLimits(
+                  resolved,
+                  null,
+                  CostModel.isLongPass(own.data().numStored()),
+                  RunLimits.HeldOutUse.NONE)
+              .of(variant, false, Double.POSITIVE_INFINITY);
+      TrainingRun run = trainer.train(variant, repetition, budget, true, progress);
+      Model model = trainer.trainedModel();
+      Experiment advised =
+          setup.setsReplicas() ? training : loader.experiment().training(variant, null);
+      return new Result(
+          run,
+          Recipes.of(advised, own, loader.loader().spark()).of(variant, run),
+          () -> quality(run, model),
+          model,
+          trainer.sparseWeights());
+    } finally {
+      own.close();
+    }
+  }
+
+  private @Nullable FitQuality quality(TrainingRun run, Model model) {
+    if (problem.log() != null) {
+      Metric metric = problem.ranksItems() ? Metric.NDCG : Metric.RMSE;
+      Double value = TestMetrics.of(problem, run, model).get(metric.fieldName);
+      return value == null ? null : new FitQuality(metric.label, value, List.of());
+    }
+    JavaRDD<ExampleBlock> rows = hasTestSet() ? problem.data().test() : heldOut;
+    if (rows == null || run.weights() == null) {
+      return null;
+    }
+    Broadcast<double[]> weights =
+        JavaSparkContext.fromSparkContext(rows.context()).broadcast(run.weights());
+    return Broadcasts.destroyAfter(
+            weights,
+            () ->
+                rows.aggregate(
+                    new FoldedLoss(),
+                    (sums, block) -> add(sums, block, model, weights.value()),
+                    FoldedLoss::merge))
+        .quality("loss", mean -> mean);
+  }
+
+  private static FoldedLoss add(
+      FoldedLoss sums, ExampleBlock block, Model model, double[] weights) {
+    for (int fold = 0; fold < Math.min(FoldedLoss.NUM_FOLDS, block.numRows()); fold++) {
+      int[] rows =
+          IntStream.iterate(fold, r -> r < block.numRows(), r -> r + FoldedLoss.NUM_FOLDS)
+              .toArray();
+      sums.add(
+          model.lossSum(block.pick(rows), weights),
+          Arrays.stream(rows).mapToDouble(block::weight).sum());
+    }
+    return sums;
+  }
+
+  @Override
+  public void close() {
+    ofWarmUp.close();
+    all.close();
+    problem.close();
+  }
+}

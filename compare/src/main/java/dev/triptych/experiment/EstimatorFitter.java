@@ -1,0 +1,114 @@
+package dev.triptych.experiment;
+
+import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.ExecutedPlan;
+import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.RunSummary;
+import dev.triptych.report.Recipe;
+import dev.triptych.spark.ProgressListener;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.apache.spark.ml.Estimator;
+import org.apache.spark.ml.Model;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.functions;
+import org.jspecify.annotations.Nullable;
+
+/** Calls an estimator's {@code fit} on cached rows. Not thread-safe. */
+final class EstimatorFitter implements Fitter {
+  private final ComparedEstimator compared;
+  private final Experiment experiment;
+  private final Dataset<Row> rows;
+  private Dataset<Row> ofWarmUp;
+  private @Nullable Dataset<Row> heldOut;
+
+  EstimatorFitter(ComparedEstimator compared, Experiment experiment, Dataset<Row> rows) {
+    this.compared = compared;
+    this.experiment = experiment;
+    this.rows = rows;
+    this.ofWarmUp = rows;
+  }
+
+  @Override
+  public Mode givenMode() {
+    return compared.mode();
+  }
+
+  @Override
+  public boolean hasTestSet() {
+    return false;
+  }
+
+  @Override
+  public void splitWarmUp(double share) {
+    // The rows may themselves be a sample that was drawn with the same seed.
+    Column draw = functions.rand(new SplittableRandom(experiment.run().seed()).nextLong());
+    ofWarmUp = rows.filter(draw.lt(share));
+    heldOut = rows.filter(draw.geq(Math.max(share, 1 - share)));
+  }
+
+  @Override
+  public Result fit(
+      Setup setup, int repetition, boolean isWarmUp, ResultSink sink, ProgressListener progress) {
+    Mode mode = setup.variant().mode();
+    String call = compared.call(mode, params(setup), experiment);
+    Estimator<?> estimator = compared.estimator(call);
+    ModeParams<?> params = (ModeParams<?>) estimator;
+    params.clear(params.checkpointDir()).clear(params.resumeFrom());
+    params.setSeed(params.getSeed() + repetition);
+    if (setup.numReplicas() != null) {
+      params.setNumReplicas(setup.numReplicas().value());
+    }
+    Model<?> model = estimator.fit(isWarmUp ? ofWarmUp : rows);
+    TrainingRun run = RunSummary.find(model);
+    return new Result(
+        run != null ? run : direct(mode, params.getSeed()),
+        new Recipe(null, call, List.of()),
+        () -> heldOut == null ? null : ModelQuality.of(estimator, model, ofWarmUp, heldOut),
+        null,
+        null);
+  }
+
+  /** Returns what differs from the estimator as given. */
+  private Map<String, Object> params(Setup setup) {
+    Map<String, Object> params =
+        new LinkedHashMap<>(Map.of("mode", setup.variant().mode().optionName()));
+    if (experiment.arguments().options().containsKey("--workers")) {
+      params.put("numWorkers", experiment.run().workers());
+    }
+    Integer numReplicas =
+        setup.setsReplicas()
+            ? Objects.requireNonNull(setup.numReplicas()).value()
+            : experiment.run().numReplicas();
+    if (numReplicas != null) {
+      params.put("numReplicas", numReplicas);
+    }
+    return params;
+  }
+
+  private TrainingRun direct(Mode mode, long seed) {
+    List<Decision> plan = compared.directPlan(mode);
+    return new TrainingRun(
+        new TrainingRun.Description(
+            mode.optionName(),
+            plan.isEmpty() ? "direct" : plan.get(0).value(),
+            Map.of(),
+            seed,
+            Map.of(),
+            new ExecutedPlan(plan, new TreeMap<>())),
+        StopReason.COMPLETED,
+        null,
+        null,
+        List.of(),
+        new TrainingRun.Totals(0, 0, 0, 0, null, Map.of()),
+        new TrainingRun.Participants(List.of(), null, List.of()));
+  }
+}

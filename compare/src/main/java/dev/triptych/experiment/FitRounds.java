@@ -1,0 +1,93 @@
+package dev.triptych.experiment;
+
+import dev.triptych.report.FitRanking;
+import dev.triptych.report.WholeFits.Candidate;
+import dev.triptych.report.WholeFits.Timing;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Chooses the candidates of each round of whole fits after the warm-up. Reads no clock. */
+final class FitRounds {
+  private static final int MIN_ROUNDS = 3;
+  private static final int MAX_ROUNDS = 9;
+
+  /** Noise and JIT compilation can reverse a smaller ratio of two times. */
+  private static final double CONTENDING_RATIO = 1.3;
+
+  private static final double SETTLED_SPEEDUP = 1.1;
+
+  /** The least time of a warm fit, relative to its warm-up. */
+  private static final double WARM_SHARE = 0.5;
+
+  private FitRounds() {}
+
+  /**
+   * Returns the candidates in their order, or none after the last round.
+   *
+   * @param round from 1
+   * @param secondsLeft for fits that can change the advice
+   * @param spareSeconds for fits that only make the times more precise
+   */
+  static List<Candidate> next(
+      FitRanking ranking, int round, double secondsLeft, double spareSeconds) {
+    Candidate advised = ranking.advised();
+    List<Candidate> all =
+        ranking.candidates().stream().filter(each -> isRepeatable(each, round)).toList();
+    if (round > MAX_ROUNDS || !all.contains(advised)) {
+      return List.of();
+    }
+    List<Candidate> close =
+        Stream.concat(
+                Stream.of(advised),
+                ranking.rivals().stream()
+                    .filter(all::contains)
+                    .filter(
+                        each ->
+                            !FitRanking.beats(advised, each)
+                                || (round > 1
+                                    && FitRanking.ratio(each, advised) < CONTENDING_RATIO))
+                    .sorted(Comparator.comparingDouble(Candidate::seconds)))
+            .toList();
+    boolean isNeeded =
+        round == 1
+            || ranking.open().stream().anyMatch(all::contains)
+            || (round <= MIN_ROUNDS && close.size() > 1);
+    boolean isUseful =
+        round <= (close.size() > 1 ? FitRanking.MAX_PAIRS : MIN_ROUNDS) || isSpeedingUp(advised);
+    List<Candidate> chosen = new ArrayList<>();
+    if ((isNeeded || isUseful) && cost(all) <= spareSeconds) {
+      chosen.addAll(all);
+    } else if (isNeeded || isUseful) {
+      chosen.addAll(close);
+      while (!chosen.isEmpty() && cost(chosen) > (isNeeded ? secondsLeft : spareSeconds)) {
+        chosen.remove(chosen.size() - 1);
+      }
+    }
+    Collections.rotate(chosen, 1 - round);
+    return chosen;
+  }
+
+  /** A candidate that has missed a round would be colder than the others. */
+  private static boolean isRepeatable(Candidate candidate, int round) {
+    return candidate.timings().stream()
+        .anyMatch(each -> each.round() == round - 1 && each.finished());
+  }
+
+  private static boolean isSpeedingUp(Candidate candidate) {
+    return SETTLED_SPEEDUP * latest(candidate).seconds() < candidate.seconds();
+  }
+
+  private static double cost(List<Candidate> candidates) {
+    return candidates.stream()
+        .map(FitRounds::latest)
+        .mapToDouble(each -> each.round() == 0 ? WARM_SHARE * each.seconds() : each.seconds())
+        .sum();
+  }
+
+  private static Timing latest(Candidate candidate) {
+    return candidate.timings().get(candidate.timings().size() - 1);
+  }
+}

@@ -1,0 +1,290 @@
+package dev.triptych.experiment;
+
+import dev.triptych.core.training.RunStoppedException;
+import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.training.FitClock;
+import dev.triptych.ml.training.TrainingSession;
+import dev.triptych.report.Protocol;
+import dev.triptych.report.RunsFile;
+import dev.triptych.report.WholeFits;
+import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.worker.NetworkMeasurement;
+import dev.triptych.spark.worker.TaskSlots;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.spark.SparkContext;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A comparison that times whole fits, and spends what is left of its budget on the runs with the
+ * same optimizer. Each candidate warms up on most of the rows and is scored on the rest. Its timed
+ * fits then have all rows and the user's seed, as the user's next fit does.
+ */
+final class FitTrials {
+  private static final Logger LOG = LoggerFactory.getLogger(FitTrials.class);
+
+  private static final double WARM_UP_ROWS = 0.8;
+
+  /** If the first warm-up takes this share of the budget, all start over on fewer rows. */
+  private static final double MAX_FIRST_SHARE = 0.6;
+
+  private static final double FEWER_ROWS = 0.1;
+
+  /** Fewer rows say nothing about a model's quality or time. */
+  private static final int MIN_PART = 20;
+
+  /** Of the budget; fits take from it only while the advice is open. */
+  private static final double RACE_SHARE = 0.5;
+
+  /** How many times as long as the advised candidate a warm-up may take. */
+  private static final double PATIENCE = 10;
+
+  private static final double MIN_PATIENCE_SECONDS = 30;
+
+  private final ExperimentRunner runner;
+  private final TimeBudget budget;
+  private final Experiment experiment;
+  private final LoadedProblem problem;
+  private final Fitter fitter;
+  private final ResultSink sink;
+  private final FitSetups setups;
+  private final FitLog log;
+  private final ModeFailures failures;
+  private double warmUpShare = 1;
+  private @Nullable RunsFile race;
+
+  private record Timed(Fitter.Result result, Map<String, Double> stages) {}
+
+  FitTrials(
+      ExperimentRunner runner,
+      Experiment experiment,
+      LoadedProblem problem,
+      Fitter fitter,
+      ResultSink sink) {
+    this.runner = runner;
+    this.budget = runner.budget();
+    this.experiment = experiment;
+    this.problem = problem;
+    this.fitter = fitter;
+    this.sink = sink;
+    SparkContext spark = runner.spark().sparkContext();
+    this.setups =
+        new FitSetups(experiment, problem, TaskSlots.resources(spark, TaskSlots.now(spark)));
+    this.log = new FitLog(setups, fitter.givenMode());
+    this.failures = new ModeFailures(experiment, sink);
+  }
+
+  RunsFile run() {
+    double left = budget.trainingSecondsLeft();
+    runner
+        .prepare(Trials.BEFORE_ANY_RUN, () -> setups.defaults(fitter.givenMode()))
+        .forEach(log::add);
+    try {
+      warmUp();
+      repeat(raced().isEmpty() || Double.isInfinite(left) ? 0 : RACE_SHARE * left);
+      if (log.isEmpty()) {
+        throw failures.firstOr(Trials.nothingFinished(budget, Trials.BEFORE_ANY_RUN));
+      }
+      race();
+    } finally {
+      log.saveModels(sink);
+    }
+    log.entries()
+        .forEach(
+            entry -> TestMetrics.ifWanted(runner, experiment, () -> log.addTestMetrics(entry)));
+    boolean isComplete =
+        (log.ranking().open().isEmpty() || experiment.budget() == null)
+            && (race == null
+                ? raced().isEmpty()
+                : Objects.requireNonNull(race.protocol()).ending().equals(Protocol.COMPLETE));
+    return file(
+        budget.isStopped()
+            ? Protocol.INTERRUPTED
+            : isComplete ? Protocol.COMPLETE : Protocol.OUT_OF_TIME);
+  }
+
+  private void warmUp() {
+    runner.progress().announce("whole fits: warm-up");
+    if (!runner.prepare(Trials.BEFORE_ANY_RUN, fitter::hasTestSet) && canSplit(1 - WARM_UP_ROWS)) {
+      split(WARM_UP_ROWS);
+    }
+    Deque<FitLog.Entry> waiting = new ArrayDeque<>(log.entries());
+    while (!waiting.isEmpty()) {
+      FitLog.Entry entry = waiting.remove();
+      Fitter.Result result =
+          log.isEmpty() ? firstWarmUp(entry) : fit(entry, 0, secondsForWarmUp(waiting.size() + 1));
+      if (result != null) {
+        setups
+            .onAllExecutors(entry.setup, result.run())
+            .ifPresent(
+                more -> {
+                  log.add(more);
+                  waiting.add(log.entry(more.label()));
+                });
+      }
+    }
+  }
+
+  private Fitter.@Nullable Result firstWarmUp(FitLog.Entry entry) {
+    if (warmUpShare > FEWER_ROWS && canSplit(FEWER_ROWS)) {
+      Fitter.Result result = fit(entry, 0, MAX_FIRST_SHARE * budget.trainingSecondsLeft());
+      if (result != null || !log.entries().contains(entry)) {
+        return result;
+      }
+      split(FEWER_ROWS);
+    }
+    return fit(entry, 0, budget.trainingSecondsLeft());
+  }
+
+  /** Loading has already held out the test ratings of the command line. */
+  private boolean canSplit(double smallerShare) {
+    return problem.log() == null
+        && smallerShare * (double) problem.facts().rows()
+            >= Math.max(MIN_PART, experiment.run().workers());
+  }
+
+  private void split(double share) {
+    warmUpShare =
+        runner.prepare(
+            Trials.BEFORE_ANY_RUN,
+            () -> {
+              fitter.splitWarmUp(share);
+              return share;
+            });
+  }
+
+  /** Leaves time for a warm fit of the leader, and does not cut a rival short of its time. */
+  private double secondsForWarmUp(int numWaiting) {
+    double leader = log.ranking().advised().seconds();
+    double left = budget.trainingSecondsLeft();
+    return Double.isInfinite(left)
+        ? left
+        : Math.min(
+            Math.max(MIN_PATIENCE_SECONDS, PATIENCE * leader),
+            Math.max(leader, (left - leader) / numWaiting));
+  }
+
+  private void repeat(double secondsForRace) {
+    Integer seeds = experiment.repetitions().seeds();
+    for (int round = 1; !log.isEmpty() && (seeds == null || round <= seeds); round++) {
+      double left = budget.trainingSecondsLeft();
+      List<WholeFits.Candidate> next =
+          seeds != null
+              ? log.ranking().candidates().stream().filter(each -> each.run() != null).toList()
+              : FitRounds.next(log.ranking(), round, left, left - secondsForRace);
+      List<String> labels = next.stream().map(WholeFits.Candidate::label).toList();
+      if (labels.isEmpty() || left <= 0) {
+        return;
+      }
+      runner
+          .progress()
+          .announce("whole fits, round %d: %s".formatted(round, String.join(", ", labels)));
+      for (String label : labels) {
+        fit(log.entry(label), round, budget.trainingSecondsLeft());
+      }
+    }
+  }
+
+  /** Times and records one fit. Returns null if it was cancelled or has failed. */
+  private Fitter.@Nullable Result fit(FitLog.Entry entry, int round, double maxSeconds) {
+    double allowed = Math.min(maxSeconds, budget.trainingSecondsLeft());
+    if (allowed <= 0) {
+      return null;
+    }
+    String label = entry.setup.label();
+    int repetition = experiment.isAdaptive() ? 0 : Math.max(0, round - 1);
+    long seed = experiment.run().seed() + repetition;
+    double share = round == 0 ? warmUpShare : 1;
+    Timed timed = null;
+    try (Progress.Step step =
+        runner
+            .progress()
+            .begin(label + (round == 0 ? ", warm-up" : ", whole fit " + round), round > 0)) {
+      timed = runner.within(experiment, allowed, () -> timed(entry.setup, round, repetition, step));
+      step.end(timed.result.run());
+      double seconds = timed.stages.values().stream().mapToDouble(Double::doubleValue).sum();
+      log.record(
+          entry,
+          new WholeFits.Timing(round, seed, share, true, seconds, timed.stages),
+          timed.result);
+      if (round == 0) {
+        entry.scored(runner.within(experiment, Double.POSITIVE_INFINITY, timed.result.quality()));
+      }
+    } catch (TimeBudget.Expired e) {
+      if (timed == null && !budget.isStopped()) {
+        log.record(entry, new WholeFits.Timing(round, seed, share, false, allowed, Map.of()), null);
+      }
+      return null;
+    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
+      failures.add(label, e);
+      log.entries().remove(entry);
+      if (!log.entries().isEmpty()) {
+        LOG.warn("continuing without {}: {}", label, failures.reasons().get(label));
+      }
+      return null;
+    }
+    sink.update(file(Protocol.INTERRUPTED));
+    return timed.result;
+  }
+
+  private Timed timed(Fitter.Setup setup, int round, int repetition, ProgressListener progress) {
+    try (NetworkMeasurement network = NetworkMeasurement.start(runner.spark().sparkContext());
+        FitClock clock = new FitClock(round > 0)) {
+      boolean isSaved = repetition == 0 && !setup.setsReplicas();
+      Fitter.Result result =
+          fitter.fit(setup, repetition, round == 0, isSaved ? sink : ResultSink.NONE, progress);
+      Map<String, Double> stages = clock.stages();
+      TrainingRun run = result.run();
+      if (run.stopReason() == StopReason.DIVERGED) {
+        throw new RunStoppedException(
+            "%s diverged at update %d; try a smaller --step-size"
+                .formatted(setup.label(), run.divergedAtUpdate()));
+      }
+      return new Timed(
+          network == null ? result : result.with(run.withCounters(network.counters())), stages);
+    }
+  }
+
+  private List<Variant> raced() {
+    return Lineup.withSameOptimizer(
+        experiment.withWorkers(problem.layout().numTrainers()), each -> !failures.has(each));
+  }
+
+  private void race() {
+    List<Variant> variants = raced();
+    if (variants.isEmpty()) {
+      return;
+    }
+    ResultSink combined =
+        new ResultSink() {
+          @Override
+          public void update(RunsFile soFar) {
+            race = soFar;
+            sink.update(file(Protocol.INTERRUPTED));
+          }
+
+          @Override
+          public String tolerate(Exception failure) {
+            return sink.tolerate(failure);
+          }
+        };
+    Experiment resolved = experiment.withWorkers(problem.layout().numTrainers());
+    try (TrainingSession session = problem.newSession(resolved)) {
+      race = new Trials(runner, resolved, problem, session, combined, variants).run();
+    } catch (RunStoppedException e) {
+      LOG.debug("no run with the same optimizer finished", e);
+    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
+      variants.forEach(each -> failures.add(each.label(), e));
+    }
+  }
+
+  private RunsFile file(String ending) {
+    return log.file(ending, failures.reasons(), race, raced());
+  }
+}

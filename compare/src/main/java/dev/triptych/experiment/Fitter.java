@@ -1,0 +1,57 @@
+package dev.triptych.experiment;
+
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.training.TrainingRun;
+import dev.triptych.report.FitQuality;
+import dev.triptych.report.Recipe;
+import dev.triptych.spark.ProgressListener;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the fits that a user would run after a comparison, on its cached input. */
+interface Fitter {
+  /**
+   * One way to fit.
+   *
+   * @param numReplicas null to leave them to the planner
+   * @param setsReplicas whether the recipe names that number; otherwise all rows get it anyway
+   */
+  record Setup(Variant variant, @Nullable Choice<Integer> numReplicas, boolean setsReplicas) {
+    String label() {
+      return variant.label() + (setsReplicas ? " on all executors" : "");
+    }
+  }
+
+  /**
+   * A finished fit.
+   *
+   * @param run has no trace if the solver is direct
+   * @param quality evaluates a warm-up on the held-out rows, in Spark jobs
+   * @param model null for an estimator, whose models are not saved
+   */
+  record Result(
+      TrainingRun run,
+      Recipe recipe,
+      Supplier<@Nullable FitQuality> quality,
+      @Nullable Model model,
+      @Nullable SparseWeights sparse) {
+    Result with(TrainingRun other) {
+      return new Result(other, recipe, quality, model, sparse);
+    }
+  }
+
+  /** Returns the mode that runs without advice. */
+  Mode givenMode();
+
+  /** Returns true if a test set can score the fits, so that they need not hold out rows. */
+  boolean hasTestSet();
+
+  /** Restricts the warm-ups to about this share of the rows. */
+  void splitWarmUp(double share);
+
+  /** Fits once; the repetition is added to the seed. */
+  Result fit(
+      Setup setup, int repetition, boolean isWarmUp, ResultSink sink, ProgressListener progress);
+}

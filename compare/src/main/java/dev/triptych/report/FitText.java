@@ -1,0 +1,169 @@
+package dev.triptych.report;
+
+import dev.triptych.report.WholeFits.Candidate;
+import dev.triptych.report.WholeFits.Timing;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Puts a ranking of whole fits into sentences. */
+record FitText(RunsFile file, FitRanking ranking) {
+
+  String headline() {
+    Candidate advised = ranking.advised();
+    Candidate given = ranking.given();
+    boolean isSampled = file.protocol() != null && file.protocol().sample() != null;
+    String time =
+        Words.seconds(advised.seconds())
+            + (typical(advised).share() < 1
+                ? " on part of the rows"
+                : isSampled ? " on a sample" : "");
+    List<Candidate> open = ranking.open();
+    if (!open.isEmpty()) {
+      return "Undecided: use %s for now. Its whole fit took %s, but %s. %s"
+          .formatted(
+              advised.label(),
+              time,
+              Words.and(open.stream().map(FitText::outcome).toList()),
+              remedy());
+    }
+    String start = "Use %s: its whole fit took %s".formatted(advised.label(), time);
+    if (given != null && ranking.isWorse(given)) {
+      return "%s, and the model of %s was worse.".formatted(start, given.label());
+    }
+    Candidate next = runnerUp();
+    if (next == null) {
+      return start + ".";
+    }
+    return FitRanking.beats(advised, next)
+        ? "%s, versus %s for %s.".formatted(start, Words.seconds(next.seconds()), next.label())
+        : start + ", and no fit of that quality was clearly faster.";
+  }
+
+  /** Returns the given candidate if it lost, or else the fastest rival. */
+  private @Nullable Candidate runnerUp() {
+    return ranking.rivals().stream()
+        .filter(each -> each.run() != null)
+        .min(
+            Comparator.comparing((Candidate each) -> !each.asGiven())
+                .thenComparingDouble(Candidate::seconds))
+        .orElse(null);
+  }
+
+  private static String outcome(Candidate candidate) {
+    if (candidate.run() != null) {
+      return candidate.label()
+          + " took "
+          + Words.seconds(candidate.seconds())
+          + (typical(candidate).round() == 0 ? " in its warm-up" : "");
+    }
+    return candidate.label()
+        + (candidate.timings().isEmpty()
+            ? " did not run"
+            : " was stopped after " + Words.seconds(candidate.timings().get(0).seconds()));
+  }
+
+  /** A larger budget would also enlarge a sample. */
+  private String remedy() {
+    Protocol protocol = file.protocol();
+    if (protocol == null || protocol.budgetSeconds() == null || protocol.sample() != null) {
+      return "--seeds %d without a budget should settle it.".formatted(FitRanking.MAX_PAIRS);
+    }
+    double more = FitRanking.MAX_PAIRS * (1 + ranking.open().size()) * ranking.advised().seconds();
+    return "--budget %dm should settle it."
+        .formatted((long) Math.ceil((protocol.budgetSeconds() + more) / 60));
+  }
+
+  /** Names the stage that cost the runner-up most, and the candidates that lost on quality. */
+  String reason() {
+    Candidate advised = ranking.advised();
+    List<String> sentences = new ArrayList<>();
+    Candidate next = runnerUp();
+    if (next != null
+        && FitRanking.beats(advised, next)
+        && typical(next).share() == typical(advised).share()) {
+      Map<String, Double> own = typical(advised).stages();
+      typical(next).stages().entrySet().stream()
+          .max(
+              Comparator.comparingDouble(
+                  stage -> stage.getValue() - own.getOrDefault(stage.getKey(), 0.0)))
+          .ifPresent(
+              stage ->
+                  sentences.add(
+                      "%s lost most time in %s: %s, versus %s."
+                          .formatted(
+                              next.label(),
+                              stage.getKey(),
+                              Words.seconds(stage.getValue()),
+                              own.containsKey(stage.getKey())
+                                  ? Words.seconds(own.get(stage.getKey()))
+                                  : "none")));
+    }
+    FitQuality best = advised.quality();
+    for (Candidate other : ranking.candidates()) {
+      FitQuality quality = other.quality();
+      if (best != null
+          && quality != null
+          && other.seconds() < advised.seconds()
+          && (ranking.isWorse(other) || !FitRanking.mayReplace(other, advised))) {
+        sentences.add(
+            "%s took less time, but its held-out %s was %s, versus %s."
+                .formatted(
+                    other.label(),
+                    quality.metric(),
+                    Words.significant(quality.value(), 4),
+                    Words.significant(best.value(), 4)));
+      }
+    }
+    return String.join(" ", sentences);
+  }
+
+  /** Returns what limits the recommendation. */
+  List<String> notes() {
+    List<String> notes = new ArrayList<>();
+    Candidate advised = ranking.advised();
+    Protocol protocol = file.protocol();
+    if (protocol != null && protocol.sample() != null) {
+      Double share = Objects.requireNonNull(file.fits()).sampleShare();
+      notes.add(
+          "To fit the budget, the fits and their saved models used a sample: %s. "
+                  .formatted(protocol.sample())
+              + (share == null
+                  ? "The number of all rows is unknown, so their plans and times may differ."
+                  : "They had as many replicas as all rows would get. Extrapolated linearly, %s takes %s on all rows."
+                      .formatted(
+                          advised.label(),
+                          Words.seconds(advised.seconds() / typical(advised).share() / share))));
+    }
+    List<Candidate> cold =
+        ranking.candidates().stream()
+            .filter(each -> each.run() != null && typical(each).round() == 0)
+            .toList();
+    if (!cold.isEmpty()) {
+      notes.add(
+          "The times and models of %s are those of a warm-up on %s of the rows, which includes JIT compilation."
+              .formatted(
+                  Words.and(cold.stream().map(Candidate::label).toList()),
+                  Words.percent(typical(cold.get(0)).share())));
+    }
+    ranking.candidates().stream()
+        .filter(each -> each.run() == null && !ranking.open().contains(each))
+        .forEach(each -> notes.add(outcome(each) + "."));
+    List<String> unscored =
+        ranking.candidates().stream()
+            .filter(each -> each.run() != null && each.quality() == null)
+            .map(Candidate::label)
+            .toList();
+    if (!unscored.isEmpty()) {
+      notes.add("The held-out quality of %s was not measured.".formatted(Words.and(unscored)));
+    }
+    return notes;
+  }
+
+  private static Timing typical(Candidate candidate) {
+    return Objects.requireNonNull(candidate.typical());
+  }
+}

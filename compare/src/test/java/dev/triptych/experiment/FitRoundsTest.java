@@ -1,0 +1,52 @@
+package dev.triptych.experiment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.triptych.report.FitRanking;
+import dev.triptych.report.WholeFits.Candidate;
+import dev.triptych.report.WholeFits.Timing;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class FitRoundsTest {
+  private static Candidate candidate(String label, double seconds, int numRounds) {
+    return new Candidate(
+        label,
+        label.equals("a"),
+        0,
+        "",
+        null,
+        IntStream.range(0, numRounds)
+            .mapToObj(round -> new Timing(round, 1, 1, true, seconds, Map.of()))
+            .toList());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1.05, 1, 99, 99, abc",
+    "1.05, 2, 99, 99, bca",
+    "1.05, 2, 99, 0, ba",
+    "1.05, 1, 0.6, 0, a",
+    "1.05, 4, 99, 0, ''",
+    "1.05, 6, 99, 99, ''",
+    "3, 2, 99, 0, ''",
+    "3, 4, 99, 99, ''"
+  })
+  void onlyCloseCandidatesGetTimeThatIsNotSpare(
+      double second, int round, double left, double spare, String expected) {
+    FitRanking ranking =
+        new FitRanking(
+            List.of(
+                candidate("a", 1, round), candidate("b", second, round), candidate("c", 5, round)));
+
+    assertThat(
+            FitRounds.next(ranking, round, left, spare).stream()
+                .map(Candidate::label)
+                .collect(Collectors.joining()))
+        .isEqualTo(expected);
+  }
+}

@@ -1,0 +1,96 @@
+package dev.triptych.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.triptych.core.metrics.Metric;
+import dev.triptych.report.WholeFits.Candidate;
+import dev.triptych.report.WholeFits.Timing;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class FitRankingTest {
+  /** The first time is the warm-up's, and a negative one was cancelled. */
+  private static Candidate candidate(String label, String times, FitQuality quality) {
+    List<Timing> timings = new ArrayList<>();
+    for (String time : times.split(" +")) {
+      double seconds = Double.parseDouble(time);
+      timings.add(new Timing(timings.size(), 1, 1, seconds > 0, Math.abs(seconds), Map.of()));
+    }
+    return new Candidate(
+        label, label.equals("given"), timings.get(0).finished() ? 0 : null, "", quality, timings);
+  }
+
+  private static FitQuality loss(double mean, double noise) {
+    return new FitQuality(
+        "loss", mean, List.of(mean + noise, mean - noise, mean + noise, mean - noise));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          9 1 1 1     | 2 0.95 0.95 0.95      | given | true
+          9 1 1 1     | 2 0.85 0.85 0.85      | rival | true
+          9 1 1 1     | 2 0.85 1.1 0.85       | given | false
+          9 1 1 1 1 1 | 2 0.8 1.1 0.8 0.8 0.8 | rival | true
+          9 1 1 1 1 1 | 2 0.8 1.1 0.8 1.1 0.8 | given | true
+          9 1         | 2 0.8                 | given | false
+          9 1         | 2 0.6                 | rival | true
+          9 1         | 2                     | given | false
+          9 1         | -9                    | given | true
+          9 1         | -3                    | given | false
+          90          | 40                    | rival | true
+          """)
+  void theGivenFitStaysUnlessAnotherIsClearlyFaster(
+      String given, String rival, String advised, boolean isDecided) {
+    FitRanking ranking =
+        new FitRanking(List.of(candidate("given", given, null), candidate("rival", rival, null)));
+
+    assertThat(ranking.advised().label()).isEqualTo(advised);
+    assertThat(ranking.open().isEmpty()).isEqualTo(isDecided);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1 1 1, 1.01, 0, rival",
+    "1 1 1, 1.05, 0, given",
+    "1 1 1, 1.05, 0.5, given",
+    "4 4 4, 0.99, 0, given",
+    "4 4 4, 0.9, 0.01, rival",
+    "4 4 4, 0.9, 0.5, given"
+  })
+  void qualityCountsIfTheDifferenceIsNeitherSmallNorNoise(
+      String times, double loss, double noise, String advised) {
+    FitRanking ranking =
+        new FitRanking(
+            List.of(
+                candidate("given", "2 2 2", loss(1, 0)),
+                candidate("rival", times, loss(loss, noise))));
+
+    assertThat(ranking.advised().label()).isEqualTo(advised);
+  }
+
+  @Test
+  void aHigherNdcgIsBetterAndMllibIsNotAdvised() {
+    FitQuality high = new FitQuality(Metric.NDCG.label, 0.2, List.of());
+    FitQuality low = new FitQuality(Metric.NDCG.label, 0.1, List.of());
+    FitRanking ranking =
+        new FitRanking(
+            List.of(
+                candidate("given", "2 2", low),
+                candidate("rival", "3 3", high),
+                candidate("mllib", "1 1", high)));
+
+    assertThat(ranking.advised().label()).isEqualTo("rival");
+  }
+
+  @Test
+  void theReportedTimeIsTheMedianOfTheLatestThreeWarmFits() {
+    assertThat(candidate("given", "9 5 4 1 3 2 -0.5", null).seconds()).isEqualTo(2);
+  }
+}
