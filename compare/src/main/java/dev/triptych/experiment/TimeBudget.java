@@ -131,6 +131,9 @@ public final class TimeBudget {
   }
 
   private void cancel(SparkContext spark, String tag, Thread thread) throws InterruptedException {
+    KilledTasksFilter.install();
+    // Tasks would fail, and say so, if the work closed their servers before they are killed.
+    spark.cancelJobsWithTag(tag);
     thread.interrupt();
     // The work may submit another job before it notices.
     for (long waited = 0;

@@ -85,12 +85,15 @@ public record FitRanking(List<Candidate> candidates) {
     if (!ratios.isEmpty()) {
       return ratios.size() < MAX_PAIRS && ratio(rival, advised) <= 1 / MIN_RATIO;
     }
-    // Cancelled fits give lower bounds.
+    // A small part of the rows can get another plan. Cancelled fits give lower bounds.
     return rival.timings().stream()
         .noneMatch(
             each -> {
               Timing own = advised.inRound(each.round());
-              return own != null && own.finished() && MIN_RATIO * each.seconds() >= own.seconds();
+              return own != null
+                  && own.finished()
+                  && own.share() > 0.5
+                  && MIN_RATIO * each.seconds() >= own.seconds();
             });
   }
 

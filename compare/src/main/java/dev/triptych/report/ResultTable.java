@@ -99,7 +99,8 @@ public record ResultTable(String caption, List<String> columns, List<Row> rows) 
         if (other >= 0) {
           cells.set(
               4 + links.size() + other,
-              new Cell(entry.result() + cost(controls.get(key), entry), entry.spread(), isBest));
+              new Cell(
+                  entry.result() + cost(file, controls.get(key), entry), entry.spread(), isBest));
           continue;
         }
         controls.put(key, entry);
@@ -154,7 +155,13 @@ public record ResultTable(String caption, List<String> columns, List<Row> rows) 
   }
 
   /** Returns text such as {@code (2.5×)} after a space, if both have reached the level. */
-  private static String cost(@Nullable Entry control, Entry entry) {
+  private static String cost(RunsFile file, @Nullable Entry control, Entry entry) {
+    if (file.fits() != null
+        && control != null
+        && control.seconds() != null
+        && entry.orNever() < control.orNever()) {
+      return " (within noise)";
+    }
     return control == null
             || control.seconds() == null
             || entry.seconds() == null

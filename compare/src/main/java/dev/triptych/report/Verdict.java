@@ -200,7 +200,7 @@ public record Verdict(
 
   private List<String> linesOfWholeFits(Recommendation advice) {
     List<String> lines = new ArrayList<>(advice.table().lines());
-    lines.add((headline + " " + reason).strip());
+    lines.addAll(reason.isEmpty() ? List.of(headline) : List.of(headline, reason));
     if (advice.sameOptimizer() != null) {
       lines.add("");
       lines.addAll(advice.sameOptimizer().lines());

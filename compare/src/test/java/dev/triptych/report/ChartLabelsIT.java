@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks the bounding boxes of all chart labels in a browser. Skipped without Chromium. */
 @Timeout(180)
@@ -76,6 +77,24 @@ class ChartLabelsIT {
 
     assertThat(browser.find("#race").getText()).contains("sync all-reduce", "async", "gossip");
     assertThat((List<?>) browser.script(OVERLAPS)).isEmpty();
+    assertThat(browser.number("return document.documentElement.scrollWidth"))
+        .isLessThanOrEqualTo(width);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {390, 1440})
+  void wholeFitsAndArchitecturesHaveTheirOwnCharts(int width) throws IOException {
+    ReportFiles.write(folder.resolve("fits"), ReportFiles.read(WholeFitsFileTest.SAVED));
+    browser.screen(width, 900);
+    browser.load(folder.resolve("fits").resolve(ReportFiles.REPORT_HTML));
+
+    assertThat(browser.find("#fit-section").getText())
+        .contains("Where the time goes", "Convergence of each fit", "680");
+    assertThat(browser.find("#architecture-section").getText())
+        .contains("Same optimizer")
+        .doesNotContain("Best effort");
+    assertThat((List<?>) browser.script(OVERLAPS.replace("figure.chart", "#fits figure")))
+        .isEmpty();
     assertThat(browser.number("return document.documentElement.scrollWidth"))
         .isLessThanOrEqualTo(width);
   }
