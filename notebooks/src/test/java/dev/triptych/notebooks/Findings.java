@@ -12,6 +12,7 @@ final class Findings {
   private static final List<String> MODES = List.of("sync", "async", "gossip");
   private static final List<String> METHODS = List.of("D-PSGD", "default");
   private static final String[] NORMAL_WORKERS = {"0", "1", "2", "4", "5", "6", "7"};
+  private static final String BY_MODE = "Seconds by mode";
   private static final String SECONDS = "Seconds to 1% suboptimality";
 
   private Findings() {}
@@ -38,20 +39,17 @@ final class Findings {
         inText(
             "shows which is fastest",
             "Fastest mode",
-            text ->
-                assertThat(text)
-                    .matches("(?s)(Use|Undecided:) .*")
-                    .contains("1% relative suboptimality")),
+            text -> assertThat(text).matches("(?s)(Use|Undecided:) .*").contains("whole fit took")),
         inTable(
-            "Every mode reaches the level under both questions",
-            SECONDS,
+            "Every mode has a time under both questions",
+            BY_MODE,
             table -> {
               assertEveryModeArrives(table.where("question", "best-effort"));
               assertEveryModeArrives(table.where("question", "same-optimizer"));
             }),
         inTable(
             "gives every mode async's optimizer",
-            SECONDS,
+            BY_MODE,
             table -> {
               Table same = table.where("question", "same-optimizer");
               String optimizer = same.where("mode", "async").texts("optimizer").get(0);
@@ -66,12 +64,12 @@ final class Findings {
               assertThat(start.range("log10Suboptimality")).isLessThan(1e-9);
             }),
         inTable(
-            "end within 0.01 of each other in test AUC",
-            "Test AUC over time",
+            "end within 0.01 of each other in test accuracy",
+            "Test accuracy over time",
             table -> {
               var last =
                   MODES.stream()
-                      .mapToDouble(mode -> table.where("run", mode).last("auc"))
+                      .mapToDouble(mode -> table.where("run", mode).last("accuracy"))
                       .summaryStatistics();
               assertThat(last.getMax() - last.getMin()).isLessThan(0.01);
             }),
@@ -275,9 +273,7 @@ final class Findings {
             "Objective of async by epoch",
             table ->
                 assertThat(table.last("objective")).isLessThan(table.first("objective") * 2 / 3)),
-        inTable(
-            "Every mode reaches 1% relative suboptimality",
-            SECONDS, Findings::assertEveryModeArrives));
+        inTable("times a whole fit of every mode", BY_MODE, Findings::assertEveryModeArrives));
   }
 
   private static List<Finding> incremental() {
