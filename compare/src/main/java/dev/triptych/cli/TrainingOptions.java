@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
 /** The options that {@code train} and {@code compare} have in common. */
 final class TrainingOptions {
   /** Every mode needs several passes, and L-BFGS enough iterations for a curve. */
-  static final String COMPARISON_DATA = "synthetic:clicklog,rows=30000,features=6000,nonzeros=120";
+  static final String COMPARISON_DATA = "synthetic:clicklog,rows=12000,features=1200,nonzeros=60";
 
   private static final Duration DEFAULT_BUDGET = Duration.ofMinutes(5);
   private static final Duration BUDGET_OF_DEFAULT_DATA = Duration.ofSeconds(60);
