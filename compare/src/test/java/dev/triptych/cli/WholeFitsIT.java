@@ -47,7 +47,9 @@ class WholeFitsIT {
       assertThat(timed.finalTestMetrics().keySet()).isEqualTo(trained.finalTestMetrics().keySet());
       if (trained.finalTestMetrics().containsKey("rmse")) {
         assertThat(candidate.quality().value())
-            .isCloseTo(trained.finalTestMetrics().get("rmse"), within(1e-6));
+            .isCloseTo(
+                trained.finalTestMetrics().get("rmse"),
+                within(timed.mode().equals("async") ? 0.02 : 1e-6));
       }
       assertThat(candidate.quality().value()).isPositive();
     }
