@@ -87,7 +87,7 @@ final class AsyncOptions {
       defaultValue = "float64",
       description =
           "Precision of transmitted values, with error feedback: float64, float32 or int8"
-              + " (async only) (default: ${DEFAULT-VALUE}).")
+              + " (async only) (default: float32 with int8 pushes for replicas, ${DEFAULT-VALUE} for workers).")
   ValueFormat wire = ValueFormat.FLOAT64;
 
   @Option(
@@ -114,7 +114,7 @@ final class AsyncOptions {
       names = "--replicas",
       paramLabel = "R",
       description =
-          "Replicas of each shard, on different servers: 1, or 2 to survive the loss of a server"
+          "Copies of each shard, on different servers: 1, or 2 to survive the loss of a server"
               + " (default: 2 with servers in several executors, otherwise 1).")
   @Nullable Integer replicas;
 

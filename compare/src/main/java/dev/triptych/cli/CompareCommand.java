@@ -18,7 +18,7 @@ final class CompareCommand extends Subcommand {
       names = "--sweep",
       paramLabel = "workers=N,...",
       description =
-          "Plot each mode's measured time against these numbers of workers, such as workers=1,2,4. They share the --budget equally.")
+          "Plot each mode's measured time against these numbers of workers or model replicas, such as workers=1,2,4 or replicas=1,2,4. They share the --budget equally.")
   @Nullable Sweep sweep;
 
   @Override
@@ -29,8 +29,8 @@ final class CompareCommand extends Subcommand {
       return new ExperimentJob(this, options, options.experiment(null)).run();
     }
     require(
-        sweep.axis() == Sweep.Axis.WORKERS,
-        "--sweep: expected workers, got %s; simulate can sweep the others",
+        sweep.axis().isCount(),
+        "--sweep: expected workers or replicas, got %s; simulate can sweep the others",
         sweep.axis().optionName());
     for (String option : List.of("--workers", "--target", "--checkpoint-dir", "--resume")) {
       require(

@@ -27,7 +27,9 @@ final class GossipOptions {
   @Option(
       names = "--topology",
       paramLabel = "NAME|FILE",
-      description = TOPOLOGIES + " (default: ${DEFAULT-VALUE}).")
+      description =
+          TOPOLOGIES
+              + " (default: one-peer-exponential for replicas, ${DEFAULT-VALUE} for workers).")
   String topology = GossipSpec.DEFAULT_TOPOLOGY;
 
   @Option(
@@ -50,7 +52,7 @@ final class GossipOptions {
           "One or more of dpsgd (average, then step), dpsgd-atc (step, then average),"
               + " ad-psgd (asynchronous pairwise averaging), gradient-tracking, extra and d2"
               + " (unbiased on non-IID data), push-sum (directed graphs), choco (compressed"
-              + " messages) or quasi-global-momentum (default: ${DEFAULT-VALUE}).")
+              + " messages) or quasi-global-momentum (default: dpsgd-atc for replicas, ${DEFAULT-VALUE} for workers).")
   List<String> algorithmNames = List.of("gradient-tracking");
 
   @Option(

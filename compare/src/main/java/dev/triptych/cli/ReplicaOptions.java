@@ -20,7 +20,7 @@ final class ReplicaOptions {
       names = "--model-replicas",
       paramLabel = "N",
       description =
-          "Copies of the model that take local steps on several cores each, instead of --workers (default: for mini-batches on a cluster, at most one per executor).")
+          "Copies of the model that take local steps on several cores each, instead of --workers (default: as planned; see train --explain).")
   @Nullable Integer count;
 
   /** Of the checkpoint that is resumed; set by {@link ResumedDefaults}. */

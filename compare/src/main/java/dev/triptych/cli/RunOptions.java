@@ -39,8 +39,7 @@ final class RunOptions {
       names = "--workers",
       paramLabel = "N",
       description =
-          "Logical workers that exchange every gradient, at most 100000 (default: see --model-replicas, or one per task slot and at least"
-              + " ${DEFAULT-VALUE}, or 2 in a comparison without --epochs; with --resume, the checkpoint's).")
+          "Logical workers that exchange every gradient, instead of model replicas; at most 100000. Other options of workers imply one per task slot, and at least 4 in train.")
   int workers = DEFAULT_WORKERS;
 
   @Option(
@@ -56,10 +55,7 @@ final class RunOptions {
       names = "--epochs",
       paramLabel = "E",
       description =
-          "Passes over the data by all workers together; turns off the default early stopping and refinement"
-              + " (default: train runs L-BFGS on a linear model to --tolerance, fm, mf and mlp for up to 100, and anything else for up to 10;"
-              + " a comparison runs to --target or to 1%% and 0.1%% relative suboptimality, for at most ten times"
-              + " the fastest time to --target or 1%%).")
+          "Passes over the data by all workers together. Turns off the default early stopping and refinement (default: as planned; see train --explain).")
   @Nullable Double epochs;
 
   @Option(

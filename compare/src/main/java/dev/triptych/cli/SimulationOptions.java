@@ -54,7 +54,7 @@ final class SimulationOptions {
       names = "--sweep",
       paramLabel = "NAME=FROM..TO",
       description =
-          "Plot training time over a range of worker counts (workers=4..4096), straggler"
+          "Plot training time over a range of worker counts (workers=4..4096), model replicas (replicas=2..32), straggler"
               + " slowdowns (slowness=1,10,100), bandwidth (Mbit/s) or latency (ms).")
   @Nullable Sweep sweep;
 

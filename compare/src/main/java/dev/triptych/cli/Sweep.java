@@ -24,6 +24,8 @@ record Sweep(Axis axis, List<Double> values) {
   enum Axis implements OptionName {
     /** N. */
     WORKERS("workers"),
+    /** Copies of the model that take local steps. */
+    REPLICAS("replicas"),
     /** Times that the last worker is slower. */
     SLOWNESS("straggler slowdown factor"),
     /** Of each host. */
@@ -37,9 +39,14 @@ record Sweep(Axis axis, List<Double> values) {
       this.words = words;
     }
 
+    boolean isCount() {
+      return this == WORKERS || this == REPLICAS;
+    }
+
     private boolean accepts(double value) {
       return switch (this) {
-        case WORKERS -> value >= 1 && value <= RunSettings.MAX_WORKERS && value == Math.rint(value);
+        case WORKERS, REPLICAS ->
+            value >= 1 && value <= RunSettings.MAX_WORKERS && value == Math.rint(value);
         case SLOWNESS -> value >= 1 && value < 1e9;
         case BANDWIDTH, LATENCY -> value > 0 && value < 1e9;
       };
@@ -49,7 +56,7 @@ record Sweep(Axis axis, List<Double> values) {
     Experiment apply(Experiment base, double value) {
       Experiment plain = base.withOnlyStragglers(base.run().stragglers().factors());
       return switch (this) {
-        case WORKERS -> {
+        case WORKERS, REPLICAS -> {
           require(
               plain.run().stragglers().factors().keySet().stream()
                   .allMatch(worker -> worker < value),
@@ -101,7 +108,7 @@ record Sweep(Axis axis, List<Double> values) {
     require(
         !values.isEmpty() && values.stream().allMatch(axis::accepts),
         "expected %s, got \"%s\"",
-        axis == Axis.WORKERS
+        axis.isCount()
             ? "positive integers up to " + RunSettings.MAX_WORKERS
             : "positive numbers (at least 1 for slowness)",
         given);

@@ -33,7 +33,7 @@ record SweepJob(
         ExperimentRunner runner =
             new ExperimentRunner(session.spark(), budget, new ConsoleProgress(budget));
         Experiment experiment = sweep.axis().apply(base, value);
-        if (loaded != null && sweep.axis() == Sweep.Axis.WORKERS) {
+        if (loaded != null && sweep.axis().isCount()) {
           loaded.close();
           loaded = null;
         }
@@ -44,8 +44,7 @@ record SweepJob(
           command.print(loaded.notes());
           base = costs == null ? base : costs.apply(runner, base, loaded);
           experiment = sweep.axis().apply(base, value);
-          String workers =
-              sweep.axis() == Sweep.Axis.WORKERS ? "" : "; " + base.run().workers() + " workers";
+          String workers = sweep.axis().isCount() ? "" : "; " + base.run().workers() + " workers";
           report = new SweepReport(loaded.inWords() + workers, sweep.axis().words);
         }
         try {

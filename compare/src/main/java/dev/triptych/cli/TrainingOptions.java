@@ -198,6 +198,9 @@ final class TrainingOptions {
     }
     CommandText text = new CommandText(spec, conf);
     Arguments arguments = new Arguments(text.command(), text.options(data));
+    if (sweeps(Sweep.Axis.REPLICAS)) {
+      replicas.count = run.workers; // Each value of the sweep replaces it.
+    }
     ReplicaRequest asked =
         replicas.request(arguments, modes, obstacleToReplicas(simulated != null));
     if (replicas.count != null && (simulated != null || isSet("--slow-worker"))) {
@@ -221,12 +224,16 @@ final class TrainingOptions {
     return experiment;
   }
 
+  private boolean sweeps(Sweep.Axis axis) {
+    return isSet("--sweep") && spec.findOption("--sweep").<Sweep>getValue().axis() == axis;
+  }
+
   boolean isSet(String option) {
     return CommandText.isSet(spec.commandLine(), option);
   }
 
   private @Nullable String obstacleToReplicas(boolean isSimulated) {
-    if (isSet("--sweep")) {
+    if (sweeps(Sweep.Axis.WORKERS)) {
       return "--sweep";
     } else if (isSimulated && replicas.count == null) {
       return "a simulation of workers";

@@ -142,7 +142,10 @@ record ProblemLoader(
   /** Returns the workers of data that is assigned before the planner sees its size. */
   static Choice<Integer> workers(
       Experiment experiment, @Nullable Choice<Integer> fixed, int numSlots) {
-    int minimum = experiment.run().workers();
+    int minimum =
+        Math.min(
+            experiment.run().workers(),
+            new Requests(experiment).ofLayout(null).layoutNeeds().minWorkers());
     return fixed != null
         ? fixed
         : numSlots < minimum

@@ -25,7 +25,7 @@ public final class SweepReport {
   private static final double MIN_GAIN = 0.25;
 
   /** The axis that has an ideal speed-up. */
-  private static final String WORKERS = "workers";
+  private static final List<String> COUNTS = List.of("workers", "replicas");
 
   private final String title;
   private final String axis;
@@ -87,14 +87,14 @@ public final class SweepReport {
   /** Returns where more workers stop paying, and what limits the measurement. */
   private List<String> notes() {
     List<String> notes = new ArrayList<>();
-    if (axis.equals(WORKERS)) {
+    if (COUNTS.contains(axis)) {
       seconds().forEach((label, line) -> notes.addAll(scaling(label, line)));
     }
     RunsFile.Environment environment = files.get(0).environment();
     if (environment != null
         && environment.cores() != null
         && Collections.max(values) > environment.cores()) {
-      notes.add("More than %d workers share the task slots.".formatted(environment.cores()));
+      notes.add("More than %d %s share the task slots.".formatted(environment.cores(), axis));
     }
     notes.addAll(Notes.network(files.get(0)));
     List<String> once =
@@ -108,8 +108,8 @@ public final class SweepReport {
             .toList();
     if (!once.isEmpty()) {
       notes.add(
-          "Some times at %s workers are from fewer than three runs, so they are noisy."
-              .formatted(Words.and(once)));
+          "Some times at %s %s are from fewer than three runs, so they are noisy."
+              .formatted(Words.and(once), axis));
     }
     return notes;
   }
@@ -136,12 +136,13 @@ public final class SweepReport {
     }
     if (best == first) {
       return List.of(
-          "%s: more workers than %s do not pay.".formatted(label, number(values.get(first))));
+          "%s: more %s than %s do not pay.".formatted(label, axis, number(values.get(first))));
     }
     return List.of(
-        "%s: adding workers %s at %s, with a speed-up of %s (ideal: %s)."
+        "%s: adding %s %s at %s, with a speed-up of %s (ideal: %s)."
             .formatted(
                 label,
+                axis,
                 best == ascending.get(ascending.size() - 1) ? "still pays" : "stops paying",
                 number(values.get(best)),
                 Words.significant(time.applyAsDouble(first) / time.applyAsDouble(best), 2),
@@ -193,7 +194,7 @@ public final class SweepReport {
             "notes",
             notes(),
             "hasIdeal",
-            axis.equals(WORKERS));
+            COUNTS.contains(axis));
     Files.writeString(page, ReportHtml.page("sweep.html", ReportHtml.json(data)));
     return page;
   }

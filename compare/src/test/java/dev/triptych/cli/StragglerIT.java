@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Work stealing through the command line. */
 class StragglerIT {
@@ -111,13 +112,16 @@ class StragglerIT {
         .isCloseTo(slowed.get("bytesSent").asLong() + moved, withinPercentage(2));
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"workers", "replicas"})
   @Tag("extended")
-  void aSweepMeasuresEachNumberOfWorkers() throws IOException {
+  void aSweepMeasuresEachCount(String axis) throws IOException {
     Path out = folder.resolve("out");
     CommandLineRun run =
         CommandLineRun.of(
-            ("compare --master local[4] --sweep workers=1,2 --seeds 1 --modes async,gossip --out "
+            ("compare --master local[4] --sweep "
+                    + axis
+                    + "=1,2 --seeds 1 --modes async,gossip --out "
                     + out
                     + " "
                     + CLICKS)
@@ -125,7 +129,7 @@ class StragglerIT {
 
     assertThat(run.out())
         .as(run.err())
-        .contains("Seconds to 1% relative suboptimality, by workers", "in one JVM");
+        .contains("Seconds to 1% relative suboptimality, by " + axis, "in one JVM");
     assertThat(out.resolve("sweep.csv"))
         .content()
         .matches("value,mode,seconds\n([12].0,(async|gossip),[0-9.E-]+\n){4}");
@@ -135,7 +139,7 @@ class StragglerIT {
   @CsvSource(
       delimiter = '|',
       value = {
-        "--sweep latency=1,2|--sweep: expected workers, got latency",
+        "--sweep latency=1,2|--sweep: expected workers or replicas, got latency",
         "--sweep workers=1,2 --workers 2|--sweep: cannot be combined with --workers",
         "--sweep workers=1,2 --model-replicas 2|--model-replicas: cannot be combined with --sweep",
         "--slow-worker moving:2x,1:3x|--slow-worker: moving:2x cannot be combined"

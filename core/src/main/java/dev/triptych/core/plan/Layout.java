@@ -1,7 +1,6 @@
 package dev.triptych.core.plan;
 
 import java.util.Arrays;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,14 +113,14 @@ public record Layout(
           new Choice<>(false, "mini-batches need a random sample on each replica"),
           replicas);
     }
-    Choice<Integer> workers = workers(request, input, resources, request.frontEnd().minWorkers);
+    Choice<Integer> workers = workers(request, input, resources, true);
     if (request.workers() == null && Replicas.areWanted(request, resources)) {
       workers =
           new Choice<>(
               workers.value(), workers.reason() + "; " + Replicas.obstacle(request, costs));
     }
     // Full passes gain nothing from more workers than slots.
-    Choice<Integer> inPlace = workers(request, input, resources, 0);
+    Choice<Integer> inPlace = workers(request, input, resources, false);
     String shuffle = reasonToShuffle(request, input, workers.value());
     if (shuffle == null && safeguards.heldOut().value() > 0) {
       shuffle = "the held-out rows then do not depend on the input's partitions";
@@ -156,7 +155,8 @@ public record Layout(
   }
 
   private static Choice<Integer> workers(
-      Request request, Input input, Resources resources, int minimum) {
+      Request request, Input input, Resources resources, boolean isShuffled) {
+    int minimum = isShuffled ? request.layoutNeeds().minWorkers() : 0;
     int slots = (int) Math.min(resources.numSlots(), input.numRows());
     if (request.workers() != null) {
       return request.workers();
@@ -169,15 +169,19 @@ public record Layout(
     if (minimum == 0
         && request.method().family() == Method.Family.LBFGS
         && CostModel.isShortPass(work, resources)) {
+      // The result of a warm start must not depend on the input's partitions.
+      int local =
+          isShuffled && request.maxLocalPasses() > 0
+              ? slots
+              : Math.min(input.rowsPerPartition().length, slots);
       return new Choice<>(
-          resources.isLocal() ? Math.min(input.rowsPerPartition().length, slots) : 1,
-          "a pass takes less time than a Spark job");
+          resources.isLocal() ? local : 1, "a pass takes less time than a Spark job");
     }
     return new Choice<>(slots, "one per task slot");
   }
 
   private static @Nullable String reasonToShuffle(Request request, Input input, int numWorkers) {
-    if (request.frontEnd().isTimed()) {
+    if (request.layoutNeeds().isShared()) {
       return "all modes get the same rows";
     } else if (request.method().family().drawsMiniBatches()) {
       return "mini-batches need a random sample on each worker";
@@ -186,7 +190,7 @@ public record Layout(
     } else if (input.needsExactShares()) {
       return "the settings depend on each worker's share";
     }
-    int passes = Objects.requireNonNullElse(request.localPasses(), request.frontEnd().localPasses);
+    int passes = request.wantedLocalPasses();
     // A target comes from a comparison, which timed the steps after a warm start.
     boolean insists = request.localPasses() != null || request.limits().target() != null;
     long numWeights = (long) input.numFeatures() * input.weightsPerFeature();

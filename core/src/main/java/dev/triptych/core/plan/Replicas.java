@@ -52,9 +52,7 @@ public record Replicas(
   static @Nullable Replicas of(Request request, ReplicaCosts costs) {
     ReplicaRequest asked = request.replicas();
     Resources resources = costs.resources();
-    if (asked == null
-        || !(areWanted(request, resources) || sparesExchanges(request, costs))
-        || obstacle(request, costs) != null) {
+    if (asked == null || !areWanted(request, resources) || obstacle(request, costs) != null) {
       return null;
     }
     Choice<Integer> count = count(request, costs);
@@ -72,7 +70,7 @@ public record Replicas(
     return new Replicas(
         count,
         cores,
-        request.frontEnd().isTimed() && slots > cores.value()
+        request.layoutNeeds().isShared() && slots > cores.value()
             ? new Choice<>(count.value() * (int) slots, "full passes use every task slot")
             : new Choice<>(count.value() * cores.value(), "the cores of the replicas"),
         costs);
@@ -100,27 +98,17 @@ public record Replicas(
   }
 
   /**
-   * Returns true if the run gets replicas unless there is an obstacle. Two workers in one JVM
-   * exchange every gradient for free, and in a local comparison each slot stands for a machine.
+   * Returns true if the run gets replicas unless there is an obstacle. Where modes share a local
+   * layout, each slot stands for a machine.
    */
   static boolean areWanted(Request request, Resources resources) {
     return suit(request)
         && (Objects.requireNonNull(request.replicas()).count() != null
             || !resources.isLocal()
-            || (resources.numSlots() > 2 && !request.frontEnd().isTimed()));
+            || !request.layoutNeeds().isShared());
   }
 
-  /**
-   * Gradient tracking makes ten passes over the weights in every step, which costs even in one JVM.
-   */
-  private static boolean sparesExchanges(Request request, ReplicaCosts costs) {
-    return request.method().family().isAdaptiveGossip()
-        && request.generalization().isFlexible()
-        && !request.frontEnd().isTimed()
-        && CostModel.isLongPass(costs.numStored() * costs.width());
-  }
-
-  /** Returns null, or why the default has no replicas. Only estimators drop unused features. */
+  /** Returns null, or why the default has no replicas. */
   static @Nullable String obstacle(Request request, ReplicaCosts costs) {
     ReplicaRequest asked = Objects.requireNonNull(request.replicas());
     if (asked.conflict() != null) {
@@ -130,7 +118,7 @@ public record Replicas(
     } else if (costs.cores(count(request, costs).value()) == 0) {
       return "a replica would not fit the heap";
     }
-    return request.frontEnd() != Request.FrontEnd.ESTIMATOR
+    return request.layoutNeeds().keepsUnusedFeatures()
             && costs.family().usesServers()
             && (costs.numFeatures() > costs.numStored()
                 || costs.numWeights() > CostModel.MAX_COLLECTED_WEIGHTS)
@@ -144,7 +132,7 @@ public record Replicas(
     Method.Family family = costs.family();
     if (asked != null) {
       return asked;
-    } else if (request.frontEnd().isTimed()) {
+    } else if (request.layoutNeeds().isShared()) {
       return new Choice<>(
           (int) Math.min(costs.numRows(), Math.max(2, resources.numExecutors())),
           "a comparison uses every executor");

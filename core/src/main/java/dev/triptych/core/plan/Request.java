@@ -64,7 +64,7 @@ public record Request(
     SAME_OPTIMIZER(4, 3),
     SIMULATE(4, 3);
 
-    /** The default number of workers is one per task slot, and at least this. */
+    /** The fewest workers of timed runs, and of settings that refer to workers. */
     public final int minWorkers;
 
     /** After three passes, L-BFGS progresses faster than local AdaGrad. */
@@ -133,6 +133,20 @@ public record Request(
         replicas);
   }
 
+  /** Default fits need no number of workers, whoever asks for them. */
+  public LayoutNeeds layoutNeeds() {
+    boolean refersToWorkers = replicas == null || replicas.conflict() != null;
+    return new LayoutNeeds(
+        frontEnd.isTimed() || refersToWorkers ? frontEnd.minWorkers : 0,
+        frontEnd.isTimed(),
+        frontEnd != FrontEnd.ESTIMATOR);
+  }
+
+  /** Returns the explicit or the default passes of the warm start. */
+  int wantedLocalPasses() {
+    return Objects.requireNonNullElse(localPasses, frontEnd.localPasses);
+  }
+
   /** Returns the algorithm for which optimizer, batch size and step size are chosen. */
   Method stepMethod() {
     return frontEnd == FrontEnd.SAME_OPTIMIZER
@@ -142,9 +156,7 @@ public record Request(
 
   /** Returns the passes that the warm start may take. Explicit optimizers do not average. */
   public int maxLocalPasses() {
-    return method.isLbfgs() && steps.optimizer() == null
-        ? Objects.requireNonNullElse(localPasses, frontEnd.localPasses)
-        : 0;
+    return method.isLbfgs() && steps.optimizer() == null ? wantedLocalPasses() : 0;
   }
 
   /** Returns true if planning needs some rows, to tune the step size or to size messages. */

@@ -60,9 +60,9 @@ public record ServerPlan(
       boolean mayBackUp) {
     int numExecutors = resources.numExecutors();
     int state = 1 + plan.trainerSteps().optimizer().numStateVectors();
-    // Servers allocate only the pages that are used, and just estimators drop unused features.
+    // Servers allocate only the pages that are used.
     boolean usesAll =
-        plan.request().frontEnd() == Request.FrontEnd.ESTIMATOR
+        !plan.request().layoutNeeds().keepsUnusedFeatures()
             || !plan.family().has(ModelFamily.Trait.LINEAR);
     double vector = Double.BYTES * (double) work.numWeights();
     double bytes = bytesOfAllShards(plan);
