@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.testing.ProblemLog;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.security.PrivilegedAction;
@@ -13,9 +15,11 @@ import java.util.List;
 import org.apache.hadoop.security.UserGroupInformation;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.api.java.function.VoidFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
 
 @Timeout(120)
 @Tag("slow")
@@ -54,6 +58,37 @@ class TimeBudgetIT {
     assertThat(
             budget.<Long>within(60, spark.sc(), () -> spark.parallelize(List.of(1, 2), 2).count()))
         .isEqualTo(2);
+  }
+
+  @Test
+  void onlyTheErrorsOfCancelledTasksAreHidden() {
+    JavaRDD<Long> sleeps = spark.parallelize(List.of(600_000L), 1);
+    VoidFunction<Long> task =
+        millis -> {
+          try {
+            Thread.sleep(millis);
+          } finally {
+            LoggerFactory.getLogger(TimeBudgetIT.class).error("slept for {}", millis);
+          }
+        };
+    sleeps.count();
+
+    try (ProblemLog log = new ProblemLog()) {
+      assertThatThrownBy(
+              () ->
+                  budget.within(
+                      2,
+                      spark.sc(),
+                      () -> {
+                        sleeps.foreach(task);
+                        return true;
+                      }))
+          .isInstanceOf(TimeBudget.Expired.class);
+      TaskSlots.awaitFree(spark.sc(), 4, Duration.ofSeconds(60));
+      spark.parallelize(List.of(0L), 1).foreach(task);
+
+      assertThat(log.lines()).containsExactly("ERROR slept for 0");
+    }
   }
 
   @Test
