@@ -29,7 +29,8 @@ final class FitRounds {
    *
    * @param round from 1
    * @param secondsLeft for fits that can change the advice
-   * @param spareSeconds for fits that only make the times more precise
+   * @param spareSeconds for fits that only make the times more precise. A leader that is still
+   *     getting faster may also take half of the other seconds.
    */
   static List<Candidate> next(
       FitRanking ranking, int round, double secondsLeft, double spareSeconds) {
@@ -66,6 +67,11 @@ final class FitRounds {
         chosen.remove(chosen.size() - 1);
       }
     }
+    if (chosen.isEmpty()
+        && isSpeedingUp(advised)
+        && cost(List.of(advised)) <= (secondsLeft + spareSeconds) / 2) {
+      chosen.add(advised);
+    }
     Collections.rotate(chosen, 1 - round);
     return chosen;
   }
@@ -76,8 +82,12 @@ final class FitRounds {
         .anyMatch(each -> each.round() == round - 1 && each.finished());
   }
 
+  /** Returns true if one of the latest two fits was clearly the fastest so far. */
   private static boolean isSpeedingUp(Candidate candidate) {
-    return SETTLED_SPEEDUP * latest(candidate).seconds() < candidate.seconds();
+    List<Double> times =
+        candidate.timings().stream().map(each -> each.seconds() / each.share()).toList();
+    int numEarlier = Math.max(1, times.size() - 2);
+    return SETTLED_SPEEDUP * Collections.min(times) < Collections.min(times.subList(0, numEarlier));
   }
 
   private static double cost(List<Candidate> candidates) {

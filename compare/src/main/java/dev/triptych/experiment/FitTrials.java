@@ -39,7 +39,7 @@ final class FitTrials {
   /** Fewer rows say nothing about a model's quality or time. */
   private static final int MIN_PART = 20;
 
-  /** Of the budget; fits take from it only while the advice is open. */
+  /** Of the budget; fits take from it only while the advice or its time is open. */
   private static final double RACE_SHARE = 0.5;
 
   /** How many times as long as the advised candidate a warm-up may take. */

@@ -19,7 +19,7 @@ record FitText(RunsFile file, FitRanking ranking) {
     String time =
         Words.seconds(advised.seconds())
             + (typical(advised).share() < 1
-                ? " on part of the rows"
+                ? " on %s of the rows".formatted(Words.percent(typical(advised).share()))
                 : isSampled ? " on a sample" : "");
     List<Candidate> open = ranking.open();
     if (!open.isEmpty()) {

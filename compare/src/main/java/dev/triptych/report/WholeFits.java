@@ -37,17 +37,23 @@ public record WholeFits(List<Candidate> candidates, @Nullable Double sampleShare
     public @Nullable Timing typical() {
       List<Timing> sorted =
           counted().stream().sorted(Comparator.comparingDouble(Timing::seconds)).toList();
-      return sorted.isEmpty() ? null : sorted.get((sorted.size() - 1) / 2);
+      // Compilation and noise only add to the time of the same work.
+      return sorted.isEmpty()
+          ? null
+          : sorted.get(haveOneSeed(sorted) ? 0 : (sorted.size() - 1) / 2);
+    }
+
+    private static boolean haveOneSeed(List<Timing> fits) {
+      return fits.stream().map(Timing::seed).distinct().count() == 1;
     }
 
     /** Repetitions of one seed keep getting faster, so only the latest three count. */
     List<Timing> counted() {
       List<Timing> finished = timings.stream().filter(Timing::finished).toList();
       List<Timing> warm = finished.stream().filter(each -> each.round > 0).toList();
-      boolean hasOneSeed = warm.stream().map(Timing::seed).distinct().count() == 1;
       return warm.isEmpty()
           ? finished
-          : warm.subList(hasOneSeed ? Math.max(0, warm.size() - 3) : 0, warm.size());
+          : warm.subList(haveOneSeed(warm) ? Math.max(0, warm.size() - 3) : 0, warm.size());
     }
 
     /** Returns the time of the typical fit, or infinity. */

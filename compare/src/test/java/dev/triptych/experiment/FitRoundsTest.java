@@ -26,6 +26,19 @@ class FitRoundsTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"9 4 2, 5, 1", "9 4 2 2.1, 5, 1", "9 4 2 2.1 1.9, 5, 0", "9 4 2, 3, 0"})
+  void theLeaderRepeatsUntilItsTimeIsSteady(String times, double left, int expected) {
+    String[] seconds = times.split(" ");
+    List<Timing> timings =
+        IntStream.range(0, seconds.length)
+            .mapToObj(k -> new Timing(k, 1, 1, true, Double.parseDouble(seconds[k]), Map.of()))
+            .toList();
+    FitRanking ranking = new FitRanking(List.of(new Candidate("a", true, 0, "", null, timings)));
+
+    assertThat(FitRounds.next(ranking, seconds.length, left, 0)).hasSize(expected);
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "1.05, 1, 99, 99, abc",
     "1.05, 2, 99, 99, bca",

@@ -90,7 +90,7 @@ class FitRankingTest {
   }
 
   @Test
-  void theReportedTimeIsTheMedianOfTheLatestThreeWarmFits() {
-    assertThat(candidate("given", "9 5 4 1 3 2 -0.5", null).seconds()).isEqualTo(2);
+  void theReportedTimeIsTheLowestOfTheLatestThreeWarmFits() {
+    assertThat(candidate("given", "9 5 1 4 2 3 -0.5", null).seconds()).isEqualTo(2);
   }
 }
