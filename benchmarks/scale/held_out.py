@@ -16,6 +16,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any, NamedTuple
 
+import following
 import problems
 import report
 import solvers
@@ -62,6 +63,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("--runs", type=int, default=0, help="further rounds of all solvers, whose medians count")
     parser.add_argument("--target", type=float, help="prints the training seconds to this validation loss")
     parser.add_argument("--trace", action="store_true", help="prints the training seconds to each validation loss")
+    parser.add_argument("--compare", metavar="BUDGET", help="compares the modes instead, and follows the advice")
     parser.add_argument("--master", default="local[2]")
     parser.add_argument("--heap", default="4g", help="of the driver and of each executor")
     parser.add_argument("--conf", action="append", default=[], metavar="KEY=VALUE")
@@ -157,6 +159,10 @@ def _measure(name: str, seed: int, options: argparse.Namespace, jar: Path) -> li
             print(f"{name}: expected solvers among {', '.join(known)}", file=sys.stderr)
             raise SystemExit(2)
         for params in _grid(options.param):
+            if options.compare:
+                given, rows = _estimator(problem, "sync", params, seed), spark.read.parquet(folder)
+                following.follow(problem, given, rows, options.compare, lambda: _megabytes_sent(options.switch)[0])
+                continue
             fits: dict[str, list[Fit]] = {solver: [] for solver in chosen}
             for solver in chosen * (1 + options.runs):
                 fits[solver].append(_run(spark, problem, folder, solver, params, seed, options.switch))
@@ -181,5 +187,6 @@ def main(arguments: list[str], jar: Path) -> int:
                 results += process.submit(_measure, name, seed, options, jar).result(solvers.TIMEOUT_SECONDS)
         else:
             results += _measure(name, seed, options, jar)
-    print(report.markdown(results, MODES))
+    if results:
+        print(report.markdown(results, MODES))
     return 0

@@ -10,6 +10,7 @@ import signal
 import struct
 import subprocess
 import tempfile
+import threading
 import time
 from collections.abc import Mapping
 from pathlib import Path
@@ -19,6 +20,7 @@ from network_wire import Wire
 
 MASTER_PORT = 7077
 WORKER_PORTS = range(6000, 7000)
+TIME_SLICE_SECONDS = 0.02
 TUNSETIFF = 0x400454CA
 IFF_TUN_NO_PI = 0x1001
 
@@ -111,6 +113,21 @@ class Cluster:
         """Confines a worker, and the executors that it starts later, to one core."""
         command = ["taskset", "--all-tasks", "--cpu-list", "--pid", str(core), str(self._daemons[host].pid)]
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL, timeout=30)
+
+    def slow_down(self, host: int, factor: float) -> None:
+        """Lets a worker and its executors run for one in `factor` time slices, as a CPU quota would."""
+        group, done = self._daemons[host].pid, threading.Event()
+
+        def throttle() -> None:
+            while not done.wait(TIME_SLICE_SECONDS):
+                os.killpg(group, signal.SIGSTOP)
+                done.wait((factor - 1) * TIME_SLICE_SECONDS)
+                os.killpg(group, signal.SIGCONT)
+
+        thread = threading.Thread(target=throttle, daemon=True)
+        thread.start()
+        self._cleanup.callback(thread.join, 30)
+        self._cleanup.callback(done.set)
 
     def kill(self, host: int) -> None:
         """Kills every process of a host."""
