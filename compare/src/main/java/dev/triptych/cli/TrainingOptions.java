@@ -225,7 +225,9 @@ final class TrainingOptions {
   }
 
   private boolean sweeps(Sweep.Axis axis) {
-    return isSet("--sweep") && spec.findOption("--sweep").<Sweep>getValue().axis() == axis;
+    return isSet("--sweep")
+        && spec.commandLine().getCommandSpec().findOption("--sweep").<Sweep>getValue().axis()
+            == axis;
   }
 
   boolean isSet(String option) {

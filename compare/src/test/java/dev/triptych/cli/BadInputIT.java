@@ -57,7 +57,7 @@ class BadInputIT {
             "--no-weights",
             "--modes",
             "sync,gossip"),
-        "2000000000 features (the largest index): mode sync needs at least 253.4 GiB");
+        "2000000000 features (the largest index): mode sync needs at least 283.2 GiB");
     assertRefused(
         run(folder.resolve("data.libsvm").toString(), "--modes", "async"),
         "expected at most 1073741824 in a saved model");

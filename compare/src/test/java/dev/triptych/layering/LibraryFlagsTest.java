@@ -25,11 +25,11 @@ class LibraryFlagsTest {
           "spark-gossip",
           "spark-ml");
 
-  /** Code that estimators never run: file readers, standalone servers, the simulator and so on. */
+  /** Code that estimators never run, such as file readers, and the table of both spellings. */
   private static final Pattern EXEMPT_FILES =
       Pattern.compile(
           "/spark/(read|table)/|/(LibsvmParser|InputLoader|ListenAddress|ShardFiles"
-              + "|StandaloneServers|Transport|Virtual\\w+)\\.java");
+              + "|StandaloneServers|Transport|Virtual\\w+|WorkerSettings)\\.java");
 
   /** A message that starts with one of these rejects a setting that estimators do not have. */
   private static final Pattern EXEMPT_MESSAGES =

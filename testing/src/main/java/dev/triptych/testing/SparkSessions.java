@@ -47,7 +47,7 @@ public final class SparkSessions {
     return share(FOUR_SLOTS, Map.of());
   }
 
-  /** A shared session for tests that need exactly two slots, where the planner uses no replicas. */
+  /** A shared session for tests that need exactly two slots. */
   public static synchronized SparkSession local2() {
     return sessionOf(local2Context());
   }

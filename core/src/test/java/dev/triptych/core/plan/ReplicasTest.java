@@ -160,11 +160,10 @@ class ReplicasTest {
   }
 
   @Test
-  void twoLocalGossipNodesAreReplicasIfPassesAreLong() {
-    Method.Family gossip = Method.Family.GRADIENT_TRACKING;
-    assertThat(replicas(gossip, 500_000, Scenario.LAPTOP).count()).isEqualTo(2);
-    assertThat(machine(gossip, 5_000, Scenario.LAPTOP).plan().replicas()).isNull();
-    assertThat(Scenario.clicks(gossip).on(Scenario.LAPTOP).plan().replicas()).isNull();
+  void twoLocalSlotsGetReplicasToo() {
+    assertThat(replicas(Method.Family.GRADIENT_TRACKING, 5_000, Scenario.LAPTOP).count())
+        .isEqualTo(2);
+    assertThat(replicas(Method.Family.SERVER, 500_000, Scenario.LAPTOP).count()).isEqualTo(2);
   }
 
   @Test
@@ -213,8 +212,7 @@ class ReplicasTest {
   }
 
   @Test
-  void twoLocalWorkersAndFullPassesNeedNoReplicas() {
-    assertThat(machine(Method.Family.SERVER, 500_000, Scenario.LAPTOP).plan().replicas()).isNull();
+  void fullPassesNeedNoReplicas() {
     assertThat(Scenario.clicks(Method.Family.LBFGS).on(Scenario.TEST_HOSTS).plan().replicas())
         .isNull();
   }
