@@ -81,8 +81,8 @@ def stability(repeats: int, slots: int, out: Path) -> bool:
         cost = min(straggler_costs(contests), default=math.nan)
         points = min(len(run["trace"]) for run in file["runs"])
         winners = [" or ".join(contest["first"]) for contest in rankings]
-        speedup = async_speedup(contests)
-        print(repeat, seconds, advice["decided"], f"{cost:.2f}", f"{speedup:.2f}", points, *winners, sep=",", flush=True)
+        speedup = f"{async_speedup(contests):.2f}"
+        print(repeat, seconds, advice["decided"], f"{cost:.2f}", speedup, points, *winners, sep=",", flush=True)
         num_passed += seconds <= MAX_DEFAULT_SECONDS and advice["decided"] and cost >= MIN_STRAGGLER_COST
         results += [contest for contest in rankings if contest["first"]]
     pairs = [(one, other) for one, other in combinations(results, 2) if one["title"] == other["title"]]

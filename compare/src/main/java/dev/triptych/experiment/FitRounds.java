@@ -76,6 +76,14 @@ final class FitRounds {
     return chosen;
   }
 
+  /** Returns true if one more warm-up leaves time for two warm fits of each candidate so far. */
+  static boolean affordsAnother(FitRanking ranking, double secondsLeft) {
+    List<Candidate> warm =
+        ranking.candidates().stream().filter(each -> isRepeatable(each, 1)).toList();
+    double warmUp = warm.stream().mapToDouble(Candidate::seconds).min().orElse(0);
+    return warmUp + 2 * cost(warm) <= secondsLeft;
+  }
+
   /** A candidate that has missed a round would be colder than the others. */
   private static boolean isRepeatable(Candidate candidate, int round) {
     return candidate.timings().stream()

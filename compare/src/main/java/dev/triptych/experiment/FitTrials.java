@@ -117,6 +117,10 @@ final class FitTrials {
     Deque<FitLog.Entry> waiting = new ArrayDeque<>(log.entries());
     while (!waiting.isEmpty()) {
       FitLog.Entry entry = waiting.remove();
+      if (entry.setup.setsReplicas()
+          && !FitRounds.affordsAnother(log.ranking(), budget.trainingSecondsLeft())) {
+        continue;
+      }
       Fitter.Result result =
           log.isEmpty() ? firstWarmUp(entry) : fit(entry, 0, secondsForWarmUp(waiting.size() + 1));
       if (result != null) {

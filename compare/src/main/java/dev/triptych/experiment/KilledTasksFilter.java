@@ -27,17 +27,19 @@ final class KilledTasksFilter extends AbstractFilter {
 
   private final SparkContext spark;
   private final String tag;
+  private final long submitter;
 
-  private KilledTasksFilter(SparkContext spark, String tag) {
+  private KilledTasksFilter(SparkContext spark, String tag, long submitter) {
+    this.submitter = submitter;
     this.spark = spark;
     this.tag = tag;
   }
 
-  /** Applies to the jobs with this tag, for a few seconds. */
-  static void install(SparkContext spark, String tag) {
+  /** Applies to the jobs with this tag and to their interrupted thread, for a few seconds. */
+  static void install(SparkContext spark, String tag, Thread submitter) {
     if (LogManager.getContext(false) instanceof LoggerContext context) {
       LoggerConfig logger = context.getConfiguration().getRootLogger();
-      KilledTasksFilter filter = new KilledTasksFilter(spark, tag);
+      KilledTasksFilter filter = new KilledTasksFilter(spark, tag, submitter.getId());
       logger.addFilter(filter);
       CompletableFuture.delayedExecutor(SECONDS, TimeUnit.SECONDS)
           .execute(() -> logger.removeFilter(filter));
@@ -51,7 +53,8 @@ final class KilledTasksFilter extends AbstractFilter {
     }
     String text = event.getThreadName() + " " + event.getMessage().getFormattedMessage();
     Matcher stage = STAGE.matcher(text);
-    return text.contains("TaskKilled")
+    return event.getThreadId() == submitter
+            || text.contains("TaskKilled")
             || (stage.find() && isCancelled(Integer.parseInt(stage.group(1))))
         ? Result.DENY
         : Result.NEUTRAL;

@@ -131,7 +131,7 @@ public final class TimeBudget {
   }
 
   private void cancel(SparkContext spark, String tag, Thread thread) throws InterruptedException {
-    KilledTasksFilter.install(spark, tag);
+    KilledTasksFilter.install(spark, tag, thread);
     // Tasks would fail, and say so, if the work closed their servers before they are killed.
     spark.cancelJobsWithTag(tag);
     thread.interrupt();

@@ -23,8 +23,8 @@ public record FitRanking(List<Candidate> candidates) {
   private static final double MIN_RATIO = 1.1;
   private static final double MIN_RATIO_OF_TWO_PAIRS = 1.25;
 
-  /** What JIT compilation can add to a first fit. */
-  private static final double COLD_SECONDS = 15;
+  /** What JIT compilation can add to a first fit, on new executors with busy cores. */
+  private static final double COLD_SECONDS = 60;
 
   /** Returns the candidate to use. */
   public Candidate advised() {

@@ -39,7 +39,11 @@ record FitText(RunsFile file, FitRanking ranking) {
       return start + ".";
     }
     return FitRanking.beats(advised, next)
-        ? "%s, versus %s for %s.".formatted(start, Words.seconds(next.seconds()), next.label())
+        ? "%s, versus %s for %s."
+            .formatted(
+                start,
+                Words.seconds(next.seconds()),
+                (typical(next).round() == 0 ? "the warm-up of " : "") + next.label())
         : start + ", and no fit of that quality was clearly faster.";
   }
 

@@ -26,6 +26,14 @@ class FitRoundsTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"90, false", "110, true"})
+  void warmFitsComeBeforeFurtherCandidates(double left, boolean expected) {
+    FitRanking ranking = new FitRanking(List.of(candidate("a", 60, 1), candidate("b", 20, 1)));
+
+    assertThat(FitRounds.affordsAnother(ranking, left)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
   @CsvSource({"9 4 2, 5, 1", "9 4 2 2.1, 5, 1", "9 4 2 2.1 1.9, 5, 0", "9 4 2, 3, 0"})
   void theLeaderRepeatsUntilItsTimeIsSteady(String times, double left, int expected) {
     String[] seconds = times.split(" ");

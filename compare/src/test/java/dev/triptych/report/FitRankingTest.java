@@ -44,7 +44,8 @@ class FitRankingTest {
           9 1         | 2                     | given | false
           9 1         | -9                    | given | true
           9 1         | -3                    | given | false
-          90          | 40                    | rival | true
+          61          | 22                    | given | false
+          900         | 400                   | rival | true
           """)
   void theGivenFitStaysUnlessAnotherIsClearlyFaster(
       String given, String rival, String advised, boolean isDecided) {
