@@ -47,10 +47,13 @@ final class FitRounds {
                     .filter(all::contains)
                     .filter(
                         each ->
-                            !FitRanking.beats(advised, each)
+                            each.asGiven()
+                                || !FitRanking.beats(advised, each)
                                 || (round > 1
                                     && FitRanking.ratio(each, advised) < CONTENDING_RATIO))
-                    .sorted(Comparator.comparingDouble(Candidate::seconds)))
+                    .sorted(
+                        Comparator.comparing((Candidate each) -> !each.asGiven())
+                            .thenComparingDouble(Candidate::seconds)))
             .toList();
     boolean isNeeded =
         round == 1

@@ -87,7 +87,10 @@ final class FitTrials {
         .forEach(log::add);
     try {
       warmUp();
-      repeat(raced().isEmpty() || Double.isInfinite(left) ? 0 : RACE_SHARE * left);
+      boolean isShort =
+          !log.isEmpty()
+              && log.ranking().open().stream().anyMatch(each -> each.timings().isEmpty());
+      repeat(isShort || raced().isEmpty() || Double.isInfinite(left) ? 0 : RACE_SHARE * left);
       if (log.isEmpty()) {
         throw failures.firstOr(Trials.nothingFinished(budget, Trials.BEFORE_ANY_RUN));
       }

@@ -76,7 +76,13 @@ record FitText(RunsFile file, FitRanking ranking) {
     if (protocol == null || protocol.budgetSeconds() == null || protocol.sample() != null) {
       return "--seeds %d without a budget should settle it.".formatted(FitRanking.MAX_PAIRS);
     }
-    double more = FitRanking.MAX_PAIRS * (1 + ranking.open().size()) * ranking.advised().seconds();
+    double slowest =
+        ranking.candidates().stream()
+            .mapToDouble(Candidate::seconds)
+            .filter(Double::isFinite)
+            .max()
+            .orElseThrow();
+    double more = FitRanking.MAX_PAIRS * (1 + ranking.open().size()) * slowest;
     return "--budget %dm should settle it."
         .formatted((long) Math.ceil((protocol.budgetSeconds() + more) / 60));
   }

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,10 +38,12 @@ public record WholeFits(List<Candidate> candidates, @Nullable Double sampleShare
     public @Nullable Timing typical() {
       List<Timing> sorted =
           counted().stream().sorted(Comparator.comparingDouble(Timing::seconds)).toList();
-      // Compilation and noise only add to the time of the same work.
-      return sorted.isEmpty()
-          ? null
-          : sorted.get(haveOneSeed(sorted) ? 0 : (sorted.size() - 1) / 2);
+      // If each repetition was faster than the one before, the latest predicts the next best.
+      boolean isWarmingUp =
+          haveOneSeed(sorted)
+              && IntStream.range(1, sorted.size())
+                  .allMatch(k -> sorted.get(k).round < sorted.get(k - 1).round);
+      return sorted.isEmpty() ? null : sorted.get(isWarmingUp ? 0 : (sorted.size() - 1) / 2);
     }
 
     private static boolean haveOneSeed(List<Timing> fits) {

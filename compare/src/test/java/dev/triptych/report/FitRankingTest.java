@@ -91,7 +91,8 @@ class FitRankingTest {
   }
 
   @Test
-  void theReportedTimeIsTheLowestOfTheLatestThreeWarmFits() {
-    assertThat(candidate("given", "9 5 1 4 2 3 -0.5", null).seconds()).isEqualTo(2);
+  void theReportedTimeIsTheMedianOfTheLatestThreeUnlessTheyKeepFalling() {
+    assertThat(candidate("given", "9 5 4 21 6 18 -0.5", null).seconds()).isEqualTo(18);
+    assertThat(candidate("given", "9 5 4 3 2", null).seconds()).isEqualTo(2);
   }
 }
