@@ -103,7 +103,7 @@ def _winner(contest: Any) -> str:
 
 
 def table(out: Path, problems: list[str]) -> bool:
-    """Prints the table of docs/internals/benchmarks.md."""
+    """Prints the training times that the simulator is tested against."""
     _compare(out, problems)
     names = " | ".join(MODES)
     print(f"| Model | Condition | Winner | Seconds: {names} | Sent: {names} |")

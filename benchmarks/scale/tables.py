@@ -37,6 +37,7 @@ SECTIONS = {
         f"{HOSTS} {problem} sync mllib --slots 2 --driver-memory 640m --seeds 51"
         for problem in ("many-plays", "many-ratings --param maxIter=3")
     ],
+    "advice": [f"{HOSTS} {case} --slots 2 --seeds 41 --compare 7m" for case in ("ratings", "movielens --slow-host 5")],
     "modes": ["benchmark-advice modes"],
     "simulation": ["benchmark-advice scaling", "benchmark-advice simulation"],
     "slow-host": ["benchmark-advice stragglers"],
@@ -46,7 +47,7 @@ SECTIONS = {
     "estimators": ["benchmark Estimators 1 phishing mushrooms a9a"],
     "logs": ["benchmark-advice logs --logs lastfm.csv steam.csv movielens.csv"],
     "top-lists": ["benchmark-advice top-lists"],
-    "stability": ["benchmark-advice stability"],
+    "stability": [f"benchmark-advice stability --slots {slots}" for slots in (2, 10)],
     "traffic": ["benchmark TrafficComparison"],
 }
 
