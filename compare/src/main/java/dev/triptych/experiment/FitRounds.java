@@ -58,7 +58,7 @@ final class FitRounds {
     boolean isNeeded =
         round == 1
             || ranking.open().stream().anyMatch(all::contains)
-            || (round <= MIN_ROUNDS && close.size() > 1);
+            || (round <= MIN_ROUNDS && close.size() > 1 && !advised.asGiven());
     boolean isUseful =
         round <= (close.size() > 1 ? FitRanking.MAX_PAIRS : MIN_ROUNDS) || isSpeedingUp(advised);
     List<Candidate> chosen = new ArrayList<>();

@@ -50,7 +50,9 @@ class FitRoundsTest {
   @CsvSource({
     "1.05, 1, 99, 99, abc",
     "1.05, 2, 99, 99, bca",
-    "1.05, 2, 99, 0, ba",
+    "1.05, 2, 99, 3, ba",
+    "1.05, 2, 99, 0, ''",
+    "0.8, 2, 99, 0, ba",
     "1.05, 1, 0.6, 0, a",
     "1.05, 4, 99, 0, ''",
     "1.05, 6, 99, 99, ''",
@@ -58,7 +60,7 @@ class FitRoundsTest {
     "3, 2, 99, 0, ''",
     "3, 4, 99, 99, ''"
   })
-  void onlyCloseCandidatesGetTimeThatIsNotSpare(
+  void onlyAChallengeToTheGivenFitGetsTimeThatIsNotSpare(
       double second, int round, double left, double spare, String expected) {
     FitRanking ranking =
         new FitRanking(
