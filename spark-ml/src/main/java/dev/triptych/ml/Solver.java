@@ -3,6 +3,7 @@ package dev.triptych.ml;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.training.FitClock;
 import dev.triptych.spark.read.ReadFailure;
+import dev.triptych.spark.worker.ReplicaPlacement;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -57,7 +58,8 @@ public record Solver<M>(
 
   /** Makes the dataset's session the active one, so that its credentials reach the checkpoints. */
   static <R extends AutoCloseable, T> T with(Dataset<?> dataset, R rows, Function<R, T> action) {
-    try (rows) {
+    try (rows;
+        var unused = new ReplicaPlacement()) {
       return dataset
           .sparkSession()
           .withActive(() -> ReadFailure.unwrapped(() -> action.apply(rows)));

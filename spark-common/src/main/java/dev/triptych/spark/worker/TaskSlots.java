@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.apache.commons.lang3.math.NumberUtils;
@@ -30,9 +29,6 @@ public final class TaskSlots {
   private static final long PATIENCE = 30 * SECOND;
 
   static final String LINK_SPEED = "spark.triptych.linkGbps";
-
-  /** Concurrent fits with few replicas each start on different executors. */
-  private static final AtomicLong NEXT_EXECUTOR = new AtomicLong();
 
   private TaskSlots() {}
 
@@ -175,18 +171,18 @@ public final class TaskSlots {
    */
   public static <T> JavaRDD<T> placed(JavaRDD<T> rdd, @Nullable Replicas replicas) {
     List<String> executors =
-        replicas == null ? List.of() : executors(rdd.context()).values().stream().sorted().toList();
+        replicas == null
+            ? List.of()
+            : ReplicaPlacement.choose(executors(rdd.context()).values(), replicas.count().value());
     if (replicas == null || executors.isEmpty()) {
       return rdd;
     }
     int count = replicas.count().value();
-    long first = NEXT_EXECUTOR.getAndAdd(count);
     int length = rdd.getNumPartitions();
     return Placement.preferring(
         rdd,
         IntStream.range(0, length)
-            .mapToObj(
-                p -> executors.get((int) ((first + (long) p * count / length) % executors.size())))
+            .mapToObj(p -> executors.get((int) (((long) p * count / length) % executors.size())))
             .toList());
   }
 }

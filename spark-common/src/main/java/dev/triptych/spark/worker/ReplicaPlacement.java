@@ -1,0 +1,55 @@
+package dev.triptych.spark.worker;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The executors of the fit on this thread. Concurrent fits spread over the cluster. Successive fits
+ * return to the same executors, whose code is already compiled, so one's time predicts the next.
+ */
+public final class ReplicaPlacement implements AutoCloseable {
+  private static final Map<Thread, List<String>> RUNNING = new HashMap<>();
+
+  private final boolean isOutermost;
+
+  /** Reserves this thread's next choice until {@link #close}. */
+  public ReplicaPlacement() {
+    synchronized (RUNNING) {
+      isOutermost = RUNNING.putIfAbsent(Thread.currentThread(), new ArrayList<>()) == null;
+    }
+  }
+
+  /** Returns at most {@code count} executors: those that this fit has, then the least used. */
+  static List<String> choose(Collection<String> executors, int count) {
+    synchronized (RUNNING) {
+      List<String> own = RUNNING.getOrDefault(Thread.currentThread(), new ArrayList<>());
+      Map<String, Integer> numFits = new HashMap<>();
+      RUNNING
+          .values()
+          .forEach(taken -> taken.forEach(each -> numFits.merge(each, 1, Integer::sum)));
+      own.retainAll(executors);
+      own.addAll(
+          executors.stream()
+              .filter(each -> !own.contains(each))
+              .sorted(
+                  Comparator.comparing((String each) -> numFits.getOrDefault(each, 0))
+                      .thenComparing(Comparator.naturalOrder()))
+              .limit(Math.max(0, count - own.size()))
+              .toList());
+      return own.stream().limit(count).toList();
+    }
+  }
+
+  @Override
+  public void close() {
+    synchronized (RUNNING) {
+      if (isOutermost) {
+        RUNNING.remove(Thread.currentThread());
+      }
+    }
+  }
+}
