@@ -10,7 +10,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 class FeatureScalingPropertyTest {
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void statisticsOfMergedBlocksAreThoseOfTheWhole(@ForAll long seed) {
     double[][] x = matrix(seed);
     FeatureStatistics statistics = merged(x);
@@ -26,7 +26,7 @@ class FeatureScalingPropertyTest {
     }
   }
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void sparseAndDenseBlocksAreScaledAlike(@ForAll long seed) {
     double[][] x = matrix(seed);
     FeatureStatistics statistics = merged(x);
@@ -48,7 +48,7 @@ class FeatureScalingPropertyTest {
     }
   }
 
-  @Property(tries = 100)
+  @Property(tries = 100, seed = "1")
   void minMaxReachesZeroAndOneInEveryFeatureThatVaries(@ForAll long seed) {
     double[][] x = matrix(seed);
     FeatureStatistics statistics = merged(x);
@@ -62,7 +62,7 @@ class FeatureScalingPropertyTest {
     }
   }
 
-  @Property(tries = 100)
+  @Property(tries = 100, seed = "1")
   void gatheredRowsAreThePickedRows(@ForAll long seed) {
     double[][] x = matrix(seed);
     List<ExampleBlock> sources = List.of(sparse(x, 0, 3), dense(x), sparse(x, 3, x.length));

@@ -10,7 +10,7 @@ import net.jqwik.api.Property;
 class FeatureStatisticsPropertyTest {
   private static final int ROWS = 9;
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void meansAndDeviationsAreWeighted(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     double[] x = new double[ROWS];

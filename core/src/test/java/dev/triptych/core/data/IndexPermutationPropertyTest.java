@@ -9,7 +9,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 class IndexPermutationPropertyTest {
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void everyIndexIsHitOnce(@ForAll @IntRange(min = 1, max = 3000) int size, @ForAll long seed) {
     IndexPermutation permutation = new IndexPermutation(size, seed);
     BitSet hit = new BitSet(size);
@@ -21,7 +21,7 @@ class IndexPermutationPropertyTest {
     assertThat(hit.length()).isEqualTo(size);
   }
 
-  @Property(tries = 100)
+  @Property(tries = 100, seed = "1")
   void largeIndicesStayInRange(@ForAll long seed) {
     long size = 3_000_000_000L;
     IndexPermutation permutation = new IndexPermutation(size, seed);

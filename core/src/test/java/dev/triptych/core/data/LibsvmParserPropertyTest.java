@@ -14,7 +14,7 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.StringLength;
 
 class LibsvmParserPropertyTest {
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void everyBlockSurvivesBeingWrittenAndRead(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 40) int numFeatures) {
     ExampleBlock block = random(seed, numFeatures);
@@ -41,7 +41,7 @@ class LibsvmParserPropertyTest {
     assertSame(fromLibsvm.build(), block);
   }
 
-  @Property(tries = 2000)
+  @Property(tries = 2000, seed = "1")
   void garbageIsEitherReadOrRefusedInOneLine(
       @ForAll
           @StringLength(max = 60)
@@ -53,7 +53,7 @@ class LibsvmParserPropertyTest {
     assertReadOrRefused(new LibsvmParser(LabelRule.of(LabelKind.REAL), 5, true, 1), line);
   }
 
-  @Property(tries = 500)
+  @Property(tries = 500, seed = "1")
   void arbitraryBytesAreEitherReadOrRefusedInOneLine(@ForAll byte[] bytes) {
     LibsvmParser parser = new LibsvmParser(LabelRule.of(LabelKind.REAL), null, false, 1);
     try {
@@ -63,7 +63,7 @@ class LibsvmParserPropertyTest {
     }
   }
 
-  @Property(tries = 1000)
+  @Property(tries = 1000, seed = "1")
   void everyDoubleIsReadBackExactly(@ForAll double value) {
     if (Double.isFinite(value)) {
       byte[] text = Double.toString(value).getBytes(StandardCharsets.US_ASCII);

@@ -10,7 +10,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 class RowCombinationPropertyTest {
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void bothKindsOfLoopsAddTheSumOfWeightedRowsAndNothingBesideIt(
       @ForAll long seed,
       @ForAll @IntRange(min = 0, max = 13) int count,

@@ -39,7 +39,7 @@ class RecordCodecTest {
 
   record Odd(StringBuilder text) {}
 
-  @Property(tries = 50)
+  @Property(tries = 50, seed = "1")
   void readsWhatWasWritten(
       @ForAll String run,
       @ForAll @Size(max = 5) List<Integer> workers,

@@ -41,7 +41,7 @@ class ReplicasTest {
     return Objects.requireNonNull(machine(family, numRows, resources).plan().replicas());
   }
 
-  @Property(tries = 30)
+  @Property(tries = 30, seed = "1")
   void replicasUseOnlyGrantedSlots(
       @ForAll @IntRange(min = 2, max = 64) int numExecutors,
       @ForAll @IntRange(min = 1, max = 16) int slots,

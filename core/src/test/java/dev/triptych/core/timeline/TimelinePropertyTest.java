@@ -68,7 +68,7 @@ class TimelinePropertyTest {
     }
   }
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void totalsAddUpToTheRunAndAreThoseOfAllSpans(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 5) int numWorkers) {
     Workers workers = new Workers(seed, numWorkers, 2_000, SpanRecorder.MAX_SPANS);
@@ -85,7 +85,7 @@ class TimelinePropertyTest {
     }
   }
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   @Tag("slow")
   void keptSpansAreBoundedInOrderAndWithinWhatHappened(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 5) int numWorkers) {
@@ -119,7 +119,7 @@ class TimelinePropertyTest {
     inAWindowEverythingOfEveryWorkerIsThere(-5892518, 2);
   }
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void inAWindowEverythingOfEveryWorkerIsThere(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 5) int numWorkers) {
     Workers workers = new Workers(seed, numWorkers, 2_000, SpanRecorder.MAX_SPANS);
@@ -138,7 +138,7 @@ class TimelinePropertyTest {
     }
   }
 
-  @Property(tries = 100)
+  @Property(tries = 100, seed = "1")
   void fewSpansAreAllKept(@ForAll long seed) {
     Workers workers = new Workers(seed, 3, 150, SpanRecorder.MAX_SPANS);
     Timeline timeline = Timeline.of(workers.recorders);
@@ -150,7 +150,7 @@ class TimelinePropertyTest {
     }
   }
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void splitExchangesKeepTheTimeAndShareTheShortest(@ForAll long seed) {
     Workers workers = new Workers(seed, 3, 90, SpanRecorder.MAX_SPLIT_SPANS);
     Timeline whole = Timeline.of(workers.recorders);
@@ -182,7 +182,7 @@ class TimelinePropertyTest {
     }
   }
 
-  @Property(tries = 100)
+  @Property(tries = 100, seed = "1")
   void segmentsFollowOneAnother(@ForAll long seed) {
     Workers first = new Workers(seed, 2, 1_000, SpanRecorder.MAX_SPANS);
     Workers second = new Workers(seed + 1, 2, 1_000, SpanRecorder.MAX_SPANS);

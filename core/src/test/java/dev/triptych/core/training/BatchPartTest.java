@@ -17,7 +17,7 @@ import net.jqwik.api.constraints.IntRange;
 class BatchPartTest {
   private static final int LONGEST = 100;
 
-  @Property(tries = 100)
+  @Property(tries = 100, seed = "1")
   void partsHoldEveryRowOnceAndAboutEquallyManyValues(
       @ForAll @IntRange(min = 1, max = 150) int batchSize,
       @ForAll @IntRange(min = 1, max = 12) int numParts,

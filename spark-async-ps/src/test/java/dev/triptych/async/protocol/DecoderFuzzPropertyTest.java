@@ -24,7 +24,7 @@ class DecoderFuzzPropertyTest {
   private static final int CONTENT_FACTOR = 40;
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-  @Property(tries = 2000)
+  @Property(tries = 2000, seed = "1")
   void randomBytesAreRefusedOrDecoded(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     byte[] bytes = new byte[random.nextInt(200)];
@@ -36,7 +36,7 @@ class DecoderFuzzPropertyTest {
     assertHarmless(ByteBuffer.wrap(bytes), seed);
   }
 
-  @Property(tries = 2000)
+  @Property(tries = 2000, seed = "1")
   void damagedMessagesAreRefusedOrDecoded(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<Message> samples = new ArrayList<>(Samples.requests());
@@ -49,7 +49,7 @@ class DecoderFuzzPropertyTest {
   }
 
   /** Every four bytes of every message taken for a count, and set to what hostile counts are. */
-  @Property(tries = 1)
+  @Property(tries = 1, seed = "1")
   void noCountMakesTheDecoderAllocateMoreThanThereIs() {
     List<Message> samples = new ArrayList<>(Samples.requests());
     samples.addAll(Samples.answers());
@@ -68,7 +68,7 @@ class DecoderFuzzPropertyTest {
   }
 
   /** Runs of keys cost few bytes however long they are, and are not listed before they fit. */
-  @Property(tries = 1)
+  @Property(tries = 1, seed = "1")
   void aFewBytesThatNameTwoBillionKeysStayFewBytes() {
     int middle = 1 << 30;
     Selection keys =

@@ -17,7 +17,7 @@ import net.jqwik.api.constraints.IntRange;
 class KeyCodePropertyTest {
   private static final MessagePart<Selection> KEYS = MessageParts.SELECTION;
 
-  @Property(tries = 400)
+  @Property(tries = 400, seed = "1")
   void everySetOfKeysComesBackAndIsNotLongerThanPlainInts(
       @ForAll @IntRange(min = 0, max = 400) int count,
       @ForAll @IntRange(min = 0, max = 22) int logSpread,

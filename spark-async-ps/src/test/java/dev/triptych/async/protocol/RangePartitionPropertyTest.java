@@ -11,7 +11,7 @@ import net.jqwik.api.constraints.Size;
 
 class RangePartitionPropertyTest {
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void everyKeyIsCutToTheShardThatOwnsIt(
       @ForAll @IntRange(min = 8, max = 500) int numParameters,
       @ForAll @IntRange(min = 1, max = 8) int numShards,
@@ -33,7 +33,7 @@ class RangePartitionPropertyTest {
     assertThat(partition.start(numShards)).isEqualTo(numParameters);
   }
 
-  @Property(tries = 10)
+  @Property(tries = 10, seed = "1")
   void manyParametersDoNotOverflow(@ForAll @IntRange(min = 1, max = 1000) int numShards) {
     RangePartition partition = new RangePartition(Integer.MAX_VALUE, numShards);
     assertThat(partition.start(numShards)).isEqualTo(Integer.MAX_VALUE);

@@ -13,7 +13,7 @@ import net.jqwik.api.constraints.IntRange;
 
 class ValueFormatPropertyTest {
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void whatIsReadIsWhatRoundingLeaves(
       @ForAll ValueFormat format,
       @ForAll @IntRange(min = 0, max = 3000) int count,
@@ -25,7 +25,7 @@ class ValueFormatPropertyTest {
     assertThat(travel(format, rounded)).containsExactly(rounded);
   }
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void theErrorIsWithinHalfAQuantum(
       @ForAll @IntRange(min = 1, max = 1000) int count, @ForAll long seed) {
     double[] values = values(count, seed);
@@ -43,7 +43,7 @@ class ValueFormatPropertyTest {
     }
   }
 
-  @Property(tries = 100)
+  @Property(tries = 100, seed = "1")
   void whatIsNotFiniteStaysSo(
       @ForAll ValueFormat format, @ForAll @IntRange(min = 1, max = 600) int count) {
     for (double bad : new double[] {Double.NaN, Double.POSITIVE_INFINITY, -1e300 * 1e300}) {

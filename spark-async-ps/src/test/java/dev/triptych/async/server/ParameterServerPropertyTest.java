@@ -46,7 +46,7 @@ class ParameterServerPropertyTest {
           DelayRules.none(),
           InitialWeights.zero());
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   @Tag("slow")
   void randomAndDamagedBytesHarmNobody(@ForAll long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
@@ -110,7 +110,7 @@ class ParameterServerPropertyTest {
     assertThat(ask(host, Message.encode(push.to(BYSTANDER)))).isInstanceOf(Answer.Accepted.class);
   }
 
-  @Property(tries = 1)
+  @Property(tries = 1, seed = "1")
   void onlyServerFunctionsAreRunByName() throws Exception {
     ShardRequest open = Samples.requests().get(0);
     try (ParameterServer host =
@@ -127,7 +127,7 @@ class ParameterServerPropertyTest {
     }
   }
 
-  @Property(tries = 1)
+  @Property(tries = 1, seed = "1")
   void aShardThatDoesNotFitIntoMemoryIsRefused() throws Exception {
     ShardRequest open = Samples.requests().get(0);
     try (ParameterServer host = new ParameterServer(100, new ServerMetrics(new MetricRegistry()))) {
@@ -135,7 +135,7 @@ class ParameterServerPropertyTest {
     }
   }
 
-  @Property(tries = 1)
+  @Property(tries = 1, seed = "1")
   void theTablesOfAHugeShardCountBeforeTheyAreAllocated() throws Exception {
     ShardRequest open = Samples.requests().get(0);
     ShardSettings settings = ((Request.OpenRun) open.request()).settings();

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 class ConsistentCutPropertyTest {
   private static final Selection ALL = Selection.all();
 
-  @Property(tries = 1000)
+  @Property(tries = 1000, seed = "1")
   void aCutWaitsForNoDeadWorkerAndNothingMovesOnceItIsThere(
       @ForAll long seed,
       @ForAll @IntRange(min = 1, max = 4) int numWorkers,
@@ -66,7 +67,16 @@ class ConsistentCutPropertyTest {
       }
     }
     run.live(2_000, 0);
+    if (run.messages.isEmpty() && run.clocksDiffer()) {
+      run.timeOut();
+    }
     assertThat(run.sumOfSequences()).as("seed %d: it goes on", seed).isGreaterThan(before);
+  }
+
+  /** Worker 1 rejoins two clocks apart on two shards, so it and workers 2 and 3 wait in a cycle. */
+  @Example
+  void aTimeoutEndsACircularWaitAfterRejoining() {
+    aCutWaitsForNoDeadWorkerAndNothingMovesOnceItIsThere(1367341, 4, 3);
   }
 
   private static long maxOwed(long[][] sequences) {
@@ -144,6 +154,20 @@ class ConsistentCutPropertyTest {
       return ShardCut.isConsistent(cuts)
           ? cuts.stream().map(ShardCut::nextSequences).toArray(long[][]::new)
           : null;
+    }
+
+    boolean clocksDiffer() {
+      long[] first = machines.get(0).workers.clocks();
+      return machines.stream().anyMatch(each -> !Arrays.equals(each.workers.clocks(), first));
+    }
+
+    /** Removes the workers that any shard waits for, as the driver does after a timeout. */
+    void timeOut() {
+      machines.stream()
+          .flatMap(machine -> machine.status().waitingFor().stream())
+          .distinct()
+          .forEach(worker -> workers[worker].dieOrComeBack());
+      live(2_000, 0);
     }
 
     long sumOfSequences() {

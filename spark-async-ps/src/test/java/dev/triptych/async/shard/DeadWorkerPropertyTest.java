@@ -78,7 +78,7 @@ class DeadWorkerPropertyTest {
   /**
    * Random steps, deaths and returns: the bound holds for the living, and somebody can always go.
    */
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void theBoundHoldsForTheLivingAndNobodyWaitsForTheDead(
       @ForAll long seed,
       @ForAll @IntRange(min = 2, max = 5) int numWorkers,

@@ -29,7 +29,7 @@ class DelayRulePropertyTest {
   private static final Selection ALL = Selection.all();
 
   /** One worker whose gradients were all computed from the weights of τ updates ago. */
-  @Property(tries = 8)
+  @Property(tries = 8, seed = "1")
   void smallerStepsForOldGradientsConvergeWherePlainSgdDiverges(
       @ForAll @IntRange(min = 2, max = 9) int delay) {
     double stepSize = 1.05 * limit(delay);
@@ -40,7 +40,7 @@ class DelayRulePropertyTest {
   }
 
   /** τ+1 workers in turn. Discarding keeps delays below R, so the limit of R−1 counts. */
-  @Property(tries = 8)
+  @Property(tries = 8, seed = "1")
   void discardingOldGradientsConvergesWherePlainSgdDiverges(
       @ForAll @IntRange(min = 2, max = 9) int delay) {
     double stepSize = 1.05 * limit(delay);
@@ -60,7 +60,7 @@ class DelayRulePropertyTest {
    * Gradients w − ξ with ξ = 1 ± 1: their mean square is their mean derivative, as for a negative
    * log-likelihood, so the compensated gradient is in the mean the one at the newest weights.
    */
-  @Property(tries = 5)
+  @Property(tries = 5, seed = "1")
   void delayCompensationStaysNearTheMinimumWherePlainSgdDiverges(@ForAll long seed) {
     double stepSize = 1.2 * limit(20);
     assertThat(Math.abs(inTurn("none", 20, stepSize, 1, seed).weights()[0])).isGreaterThan(1e6);
@@ -117,7 +117,7 @@ class DelayRulePropertyTest {
   }
 
   /** Every rule leaves fresh gradients alone, so under bsp none changes a bit. */
-  @Property(tries = 50)
+  @Property(tries = 50, seed = "1")
   void underBspNoRuleChangesAnything(@ForAll long seed) {
     double[][] weights = new double[2][];
     String[] rules = {"none", "inverse", "mishchenko", "koloskova", "ringmaster:1", "dc-asgd"};

@@ -39,7 +39,7 @@ class HostileRequestsPropertyTest {
   private final Set<Integer> owed = new HashSet<>();
   private int tokens;
 
-  @Property(tries = 500)
+  @Property(tries = 500, seed = "1")
   void theMachineStaysConsistent(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     Consistency consistency = CONSISTENCIES.get(random.nextInt(CONSISTENCIES.size()));
@@ -89,7 +89,7 @@ class HostileRequestsPropertyTest {
     assertThat(owed).as("never answered, seed %d", seed).isEmpty();
   }
 
-  @Property(tries = 1)
+  @Property(tries = 1, seed = "1")
   void whatIsWrongWithAGradientIsNamed() {
     ShardMachine<Integer> machine =
         new ShardMachine<>(

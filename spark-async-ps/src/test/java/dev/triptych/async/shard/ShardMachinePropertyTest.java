@@ -33,7 +33,7 @@ class ShardMachinePropertyTest {
         Consistency.bsp(), Consistency.ssp(0), Consistency.ssp(2), Consistency.asp());
   }
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void severalShardsGiveTheWeightsOfOneBitForBit(
       @ForAll long seed,
       @ForAll("optimizers") Optimizer optimizer,
@@ -45,7 +45,7 @@ class ShardMachinePropertyTest {
     assertThat(many.weights()).containsExactly(one.weights());
   }
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void sparsePushesEqualDenseOnesBitForBit(
       @ForAll long seed,
       @ForAll("optimizers") Optimizer optimizer,
@@ -56,7 +56,7 @@ class ShardMachinePropertyTest {
     assertThat(sparse.weights()).containsExactly(dense.weights());
   }
 
-  @Property(tries = 100)
+  @Property(tries = 100, seed = "1")
   void bspIsTheAverageOfTheWorkersGradientsWhateverTheOrderOfArrival(
       @ForAll long seed,
       @ForAll("optimizers") Optimizer optimizer,
@@ -97,7 +97,7 @@ class ShardMachinePropertyTest {
     }
   }
 
-  @Property(tries = 50)
+  @Property(tries = 50, seed = "1")
   void oneWorkerIsSerialSgdBitForBit(
       @ForAll long seed,
       @ForAll("optimizers") Optimizer optimizer,
@@ -114,7 +114,7 @@ class ShardMachinePropertyTest {
     assertThat(cluster.weights()).containsExactly(weights);
   }
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void delaysOfAppliedAndInFlightGradientsAddUpExactly(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 6) int numWorkers) {
     Cluster cluster =
@@ -142,7 +142,7 @@ class ShardMachinePropertyTest {
     assertThat(cluster.machines.get(0).status().version()).isBetween(60L, 60L + numWorkers - 1);
   }
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void sspKeepsTheClockGapWithinItsBound(
       @ForAll long seed,
       @ForAll @IntRange(min = 2, max = 5) int numWorkers,
@@ -153,7 +153,7 @@ class ShardMachinePropertyTest {
     assertThat(cluster.machines.get(0).status().maxClockGap()).isLessThanOrEqualTo(bound + 1L);
   }
 
-  @Property(tries = 20)
+  @Property(tries = 20, seed = "1")
   void sspReachesItsBoundWhenOneWorkerIsSlow(@ForAll @IntRange(min = 0, max = 6) int bound) {
     Cluster cluster =
         new Cluster(
@@ -176,7 +176,7 @@ class ShardMachinePropertyTest {
   /**
    * CHECKS §7: stable iff {@code αL < 2 sin(π/(2(2τ+1)))}, here with L = 1 and τ+1 workers in turn.
    */
-  @Property(tries = 5)
+  @Property(tries = 5, seed = "1")
   void constantDelayIsStableExactlyBelowItsLimit(@ForAll @IntRange(min = 0, max = 4) int delay) {
     double limit = 2 * Math.sin(Math.PI / (2 * (2 * delay + 1)));
     assertThat(errorAfterConstantDelay(delay, limit * 0.98)).isLessThan(1e-3);

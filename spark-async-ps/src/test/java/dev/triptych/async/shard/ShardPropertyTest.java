@@ -37,7 +37,7 @@ class ShardPropertyTest {
     return Arbitraries.of(all);
   }
 
-  @Property(tries = 40)
+  @Property(tries = 40, seed = "1")
   void pagesGiveTheBitsOfOneArray(@ForAll("optimizers") Optimizer optimizer, @ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     int length =

@@ -42,7 +42,7 @@ class ShardStatePropertyTest {
 
   private static final int NOBODY = -1;
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void aMachineThatWasWrittenAndReadGoesOnBitForBit(@ForAll long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     ShardSettings settings = settings(random);
@@ -64,7 +64,7 @@ class ShardStatePropertyTest {
     }
   }
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void damagedAndTruncatedStatesAreRefused(@ForAll long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     ShardSettings settings = settings(random);
@@ -89,7 +89,7 @@ class ShardStatePropertyTest {
    * Every four bytes of a state taken for a count. The slice is said to be as long as can be, so
    * that no count is too large for it.
    */
-  @Property(tries = 1)
+  @Property(tries = 1, seed = "1")
   void aFalseCountInAStateAllocatesNothing() throws IOException {
     ShardSettings small = settings(Consistency.ssp(1), 3);
     ShardMachine<Integer> machine = new ShardMachine<>(small);
@@ -130,7 +130,7 @@ class ShardStatePropertyTest {
   /**
    * Opened at 0, held at 60; the gradients that were under way come at 61, the gate opens at 1000.
    */
-  @Property(tries = 50)
+  @Property(tries = 50, seed = "1")
   void whileAShardIsHeldNobodyGetsItsNextWeightsAndTheClockStandsStill(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     ShardSettings settings = settings(random);

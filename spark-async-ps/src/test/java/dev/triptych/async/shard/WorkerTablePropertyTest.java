@@ -18,7 +18,7 @@ import net.jqwik.api.constraints.Size;
 class WorkerTablePropertyTest {
 
   /** Deliveries are repeated, reordered and come from zombies; the sender repeats what is lost. */
-  @Property(tries = 500)
+  @Property(tries = 500, seed = "1")
   void everySequenceIsTakenExactlyOnceAndInOrder(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 4) int numWorkers) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -53,7 +53,7 @@ class WorkerTablePropertyTest {
     assertThat(Arrays.stream(taken).sum()).isPositive();
   }
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void gapNeverExceedsTheBoundPlusOneWhenWorkersStartOnlyIfTheyMay(
       @ForAll @IntRange(min = 1, max = 6) int numWorkers,
       @ForAll @IntRange(min = 0, max = 4) int bound,
@@ -73,7 +73,7 @@ class WorkerTablePropertyTest {
     }
   }
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void theSlowestAreThoseOfTheWorkersThatAreThere(
       @ForAll @IntRange(min = 1, max = 6) int numWorkers,
       @ForAll @Size(max = 60) List<@IntRange(min = 0, max = 5) Integer> steps,

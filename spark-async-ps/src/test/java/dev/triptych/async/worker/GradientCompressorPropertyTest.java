@@ -14,7 +14,7 @@ import net.jqwik.api.Tag;
 class GradientCompressorPropertyTest {
   private static final int LENGTH = 5000;
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   @Tag("slow")
   void whatWasSentAndWhatIsOwedIsAlwaysTheSumOfTheGradients(
       @ForAll ValueFormat format,

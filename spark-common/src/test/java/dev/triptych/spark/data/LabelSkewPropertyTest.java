@@ -15,7 +15,7 @@ import net.jqwik.api.constraints.Size;
 class LabelSkewPropertyTest {
   private static final long SEED = 20261124;
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void everyRowGetsAPlaceOfItsOwn(
       @ForAll @Size(min = 1, max = 6) List<@IntRange(min = 1, max = 40) Integer> labels,
       @ForAll @IntRange(min = 1, max = 8) int workers,

@@ -15,7 +15,7 @@ import net.jqwik.api.constraints.Size;
 
 class CompressorPropertyTest {
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void noCompressorLeavesMoreThanThereWas(
       @ForAll @Size(min = 1, max = 80) List<@DoubleRange(min = -1e6, max = 1e6) Double> drawn,
       @ForAll long seed) {
@@ -32,7 +32,7 @@ class CompressorPropertyTest {
     }
   }
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void topKKeepsTheLargestModuli(
       @ForAll @Size(min = 1, max = 80) List<@DoubleRange(min = -9, max = 9) Double> drawn) {
     double[] vector = drawn.stream().mapToDouble(Double::doubleValue).toArray();

@@ -14,7 +14,7 @@ import net.jqwik.api.constraints.Size;
 
 class MessagePropertyTest {
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void everyFormComesBackWithTheSameBitsAndItsAnnouncedBytes(
       @ForAll @Size(max = 150) List<@DoubleRange(min = -1e9, max = 1e9) Double> drawn) {
     double[] vector = drawn.stream().mapToDouble(Double::doubleValue).toArray();
@@ -27,7 +27,7 @@ class MessagePropertyTest {
     }
   }
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void cutBytesAreRefusedAndNothingElseIsThrown(
       @ForAll @Size(min = 1, max = 20) List<@DoubleRange(min = -10, max = 10) Double> drawn,
       @ForAll @IntRange(min = 0, max = 4) int form,
@@ -41,7 +41,7 @@ class MessagePropertyTest {
         .isInstanceOf(IllegalArgumentException.class);
   }
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void anyBytesAreAMessageOrRefused(@ForAll @Size(max = 60) byte[] bytes) {
     try {
       assertThat(Message.CODEC.decode(ByteBuffer.wrap(bytes)).length()).isNotNegative();

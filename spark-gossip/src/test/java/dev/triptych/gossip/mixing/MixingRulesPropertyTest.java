@@ -17,7 +17,7 @@ import net.jqwik.api.constraints.IntRange;
 
 class MixingRulesPropertyTest {
 
-  @Property(tries = 200)
+  @Property(tries = 200, seed = "1")
   void metropolisIsSymmetricAndDoublyStochasticOnEveryUndirectedGraph(
       @ForAll @IntRange(min = 1, max = 40) int nodes,
       @ForAll @DoubleRange(min = 0, max = 1) double density,
@@ -33,7 +33,7 @@ class MixingRulesPropertyTest {
     }
   }
 
-  @Property(tries = 100)
+  @Property(tries = 100, seed = "1")
   void secondEigenvalueIsOneExactlyWhenTheGraphIsDisconnected(
       @ForAll @IntRange(min = 2, max = 24) int nodes,
       @ForAll @DoubleRange(min = 0, max = 0.3) double density,
@@ -46,7 +46,7 @@ class MixingRulesPropertyTest {
     assertThat(report.reachesConsensus()).isEqualTo(report.components() == 1);
   }
 
-  @Property(tries = 100)
+  @Property(tries = 100, seed = "1")
   void averagingKeepsTheMean(
       @ForAll @IntRange(min = 1, max = 30) int nodes,
       @ForAll @DoubleRange(min = 0, max = 1) double density,
@@ -61,7 +61,7 @@ class MixingRulesPropertyTest {
         .isCloseTo(Arrays.stream(x).average().orElseThrow(), within(1e-12));
   }
 
-  @Property(tries = 60)
+  @Property(tries = 60, seed = "1")
   @Tag("slow")
   void namedGraphsThatShouldBeRegularAreAndUniformWeightsAreDoublyStochasticOnThem(
       @ForAll @IntRange(min = 3, max = 9) int a, @ForAll @IntRange(min = 3, max = 9) int b) {

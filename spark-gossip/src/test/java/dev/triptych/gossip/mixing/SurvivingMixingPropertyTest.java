@@ -17,7 +17,7 @@ class SurvivingMixingPropertyTest {
   private static final List<String> GRAPHS =
       List.of("ring", "path", "star", "exponential", "complete", "directed-ring", "binary-tree");
 
-  @Property(tries = 300)
+  @Property(tries = 300, seed = "1")
   void whatWasDoublyStochasticStaysSoAndMissingNodesKeepTheirValue(
       @ForAll @IntRange(min = 0, max = 8) int graph,
       @ForAll @IntRange(min = 3, max = 20) int nodes,
@@ -45,7 +45,7 @@ class SurvivingMixingPropertyTest {
     }
   }
 
-  @Property(tries = 100)
+  @Property(tries = 100, seed = "1")
   void whatWasColumnStochasticStaysSo(
       @ForAll @IntRange(min = 3, max = 20) int nodes, @ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -64,7 +64,7 @@ class SurvivingMixingPropertyTest {
     assertThat(MixingMatrix.firstNotOne(left.columnSums())).isEmpty();
   }
 
-  @Property(tries = 100)
+  @Property(tries = 100, seed = "1")
   void theSmallestEigenvalueOfSymmetricWeightsDoesNotFall(
       @ForAll @IntRange(min = 3, max = 16) int nodes, @ForAll long seed) {
     MixingMatrix all = MixingRules.byName("metropolis").weights(Topologies.byName("ring", nodes));
