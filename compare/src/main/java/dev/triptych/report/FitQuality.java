@@ -25,7 +25,7 @@ public record FitQuality(String metric, double value, List<Double> folds) {
         : value <= other.value + TOLERANCE * Math.abs(other.value);
   }
 
-  /** Returns true if the difference matters, and the choice of rows cannot explain it. */
+  /** Returns true if the difference still matters after allowing for the choice of rows. */
   boolean isClearlyWorseThan(FitQuality other) {
     int count = folds.size();
     if (count < 2 || count != other.folds.size()) {
@@ -36,6 +36,7 @@ public record FitQuality(String metric, double value, List<Double> folds) {
     double mean = Arrays.stream(gaps).sum() / count;
     double variance =
         Arrays.stream(gaps).map(gap -> (gap - mean) * (gap - mean)).sum() / (count - 1);
-    return !isAboutAsGoodAs(other) && mean > STANDARD_ERRORS * Math.sqrt(variance / count);
+    double atBest = value - STANDARD_ERRORS * Math.sqrt(variance / count);
+    return !new FitQuality(metric, atBest, folds).isAboutAsGoodAs(other);
   }
 }
