@@ -79,6 +79,24 @@ final class FitLog {
     }
   }
 
+  /** Forgets the fits on all executors that did not run and could not change the advice. */
+  void dropHopeless() {
+    FitRanking ranking = ranking();
+    List<Entry> all = List.copyOf(entries);
+    double numExecutors = setups.resources().numExecutors();
+    for (int k = 0; k < all.size(); k++) {
+      Entry base = all.get(k);
+      if (base.kept != null
+          && !FitRounds.couldLead(
+              ranking,
+              ranking.candidates().get(k),
+              numExecutors / base.kept.run().workers().size())) {
+        entries.removeIf(
+            each -> each.timings.isEmpty() && each.setup.variant().equals(base.setup.variant()));
+      }
+    }
+  }
+
   /** Adds all test metrics to the run of a candidate's model; Spark jobs. */
   void addTestMetrics(Entry entry) {
     if (entry.kept != null) {

@@ -87,6 +87,11 @@ final class FitRounds {
     return warmUp + 2 * cost(warm) <= secondsLeft;
   }
 
+  /** Returns false if linear scaling to this many times the replicas would not take the lead. */
+  static boolean couldLead(FitRanking ranking, Candidate candidate, double growth) {
+    return FitRanking.ratio(candidate, ranking.advised()) < growth;
+  }
+
   /** A candidate that has missed a round would be colder than the others. */
   private static boolean isRepeatable(Candidate candidate, int round) {
     return candidate.timings().stream()

@@ -87,6 +87,7 @@ final class FitTrials {
         .forEach(log::add);
     try {
       warmUp();
+      // If a candidate could not even warm up, the advice needs all the remaining time.
       boolean isShort =
           !log.isEmpty()
               && log.ranking().open().stream().anyMatch(each -> each.timings().isEmpty());
@@ -94,6 +95,7 @@ final class FitTrials {
       if (log.isEmpty()) {
         throw failures.firstOr(Trials.nothingFinished(budget, Trials.BEFORE_ANY_RUN));
       }
+      log.dropHopeless();
       race();
     } finally {
       log.saveModels(sink);

@@ -73,4 +73,13 @@ class FitRoundsTest {
                 .collect(Collectors.joining()))
         .isEqualTo(expected);
   }
+
+  @ParameterizedTest
+  @CsvSource({"3, 2, 2, false", "3, 2, 4, true", "3, 1, 2, true"})
+  void onlyWarmTimesRuleOutMoreReplicas(
+      double seconds, int numRounds, double growth, boolean expected) {
+    Candidate rival = candidate("b", seconds, numRounds);
+    FitRanking ranking = new FitRanking(List.of(candidate("a", 1, 2), rival));
+    assertThat(FitRounds.couldLead(ranking, rival, growth)).isEqualTo(expected);
+  }
 }
