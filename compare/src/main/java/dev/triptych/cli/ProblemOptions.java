@@ -88,7 +88,7 @@ final class ProblemOptions {
       paramLabel = "L",
       defaultValue = "1e-4",
       description =
-          "Regularization strength in (L/2)|w|^2 (default: ${DEFAULT-VALUE}; mf, and fm on sparse data, get a weight decay instead).")
+          "Regularization strength in (L/2)|w|^2 (default: ${DEFAULT-VALUE}, for poisson times the mean rate; mf, and fm on sparse data, get a weight decay instead).")
   double lambda = 1e-4;
 
   @Option(
@@ -236,7 +236,7 @@ final class ProblemOptions {
         validationShare(),
         model(),
         reader.values(),
-        table.columns(labelColumn),
+        table.columns(labelColumn).withLabelsAsIndices(classes != null),
         table.holdoutShare,
         table.feedback == null ? null : (Boolean) table.feedback.equals("implicit"),
         classWeights,

@@ -44,6 +44,13 @@ final class TableOptions {
   List<String> text = List.of();
 
   @Option(
+      names = "--unix-time-columns",
+      split = ",",
+      paramLabel = "NAME",
+      description = "Columns of Unix times, in seconds to nanoseconds, to encode as dates.")
+  List<String> times = List.of();
+
+  @Option(
       names = "--exposure-column",
       paramLabel = "NAME",
       description = "poisson: column that the expected count is proportional to.")
@@ -101,6 +108,7 @@ final class TableOptions {
         exposure == null || labels == LabelKind.COUNT,
         "--exposure-column: applies only to --problem poisson");
     require(!isRatings || text.isEmpty(), "--text-columns: not supported for --problem mf");
+    require(!isRatings || times.isEmpty(), "--unix-time-columns: not supported for --problem mf");
     ColumnOptions unusedColumns = columns(null);
     if (feedback != null) {
       require(isRatings, "--feedback: applies only to --problem mf");
@@ -111,7 +119,18 @@ final class TableOptions {
 
   ColumnOptions columns(@Nullable String label) {
     return new ColumnOptions(
-        label, positiveClass, weight, ignored, categorical, numHashed, user, item, text, exposure);
+        label,
+        positiveClass,
+        weight,
+        ignored,
+        categorical,
+        numHashed,
+        user,
+        item,
+        text,
+        exposure,
+        times,
+        false);
   }
 
   @Nullable Holdout holdout(long seed) {
@@ -125,6 +144,7 @@ final class TableOptions {
     details.put("ignored columns", String.join(",", ignored));
     details.put("categorical columns", String.join(",", categorical));
     details.put("text columns", String.join(",", text));
+    details.put("Unix time columns", String.join(",", times));
     details.put("exposure column", Objects.toString(exposure, ""));
     details.put("weight column", Objects.toString(weight, ""));
     details.put("user column", Objects.toString(user, ""));

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.DateParts;
 import dev.triptych.spark.table.FeatureColumn;
 import dev.triptych.spark.table.InputSchema;
@@ -28,10 +29,11 @@ public record SavedPipeline(Location folder, InputSchema schema) {
   private static final String SCHEMA_FILE = "input.json";
 
   /**
-   * Version 2 adds units, text, dates and the exposure, version 3 dates that refuse instants, and
-   * version 4 tags and nested fields. A schema is written with the lowest version that holds it.
+   * Version 2 adds units, text, dates and the exposure, version 3 dates that refuse instants,
+   * version 4 tags and nested fields, and version 5 Unix times and codes that are equal as numbers.
+   * A schema is written with the lowest version that holds it.
    */
-  private static final int VERSION = 4;
+  private static final int VERSION = 5;
 
   private static final ObjectMapper JSON =
       new ObjectMapper()
@@ -70,8 +72,16 @@ public record SavedPipeline(Location folder, InputSchema schema) {
     boolean needsFourth =
         schema.features().stream()
             .anyMatch(each -> each.kind() == FeatureColumn.Kind.TAGS || !each.path().isEmpty());
+    boolean needsFifth =
+        new ClassLabels(schema.classes()).keepsSpelling()
+            || schema.features().stream()
+                .anyMatch(each -> each.keepsSpelling() || each.hasUnixTimes());
     int version =
-        needsFourth ? 4 : tree.findValue("refusesInstants") != null ? 3 : fitsFirstVersion ? 1 : 2;
+        needsFifth
+            ? 5
+            : needsFourth
+                ? 4
+                : tree.findValue("refusesInstants") != null ? 3 : fitsFirstVersion ? 1 : 2;
     folder
         .resolve(SCHEMA_FILE)
         .write(

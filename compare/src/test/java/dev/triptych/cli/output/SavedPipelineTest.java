@@ -88,4 +88,18 @@ class SavedPipelineTest {
     assertThat(schema.features().get(1).path()).containsExactly("shop", "size");
     assertThat(folder.resolve("input.json")).hasSameTextualContentAs(fixture.resolve("input.json"));
   }
+
+  @Test
+  void codesAndUnixTimesNeedTheFifthVersion(@TempDir Path folder) throws IOException {
+    Path fixture = Path.of("src/test/resources/input-schema-5");
+    InputSchema schema =
+        SavedPipeline.find(Location.of("--model", fixture.toString(), new SparkConf()), null)
+            .schema();
+    new SavedPipeline(Location.of("--model", folder.toString(), new SparkConf()), schema)
+        .writeSchema();
+
+    assertThat(schema.features().get(0).keepsSpelling()).isTrue();
+    assertThat(schema.features().get(1).unit()).isEqualTo("ms");
+    assertThat(folder.resolve("input.json")).hasSameTextualContentAs(fixture.resolve("input.json"));
+  }
 }

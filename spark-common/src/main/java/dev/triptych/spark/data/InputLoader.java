@@ -66,7 +66,8 @@ public record InputLoader(
                 spark,
                 options,
                 ReadOptions.DETECT,
-                ColumnOptions.ofLabel(options.labelColumn()),
+                // Its callers get no class names.
+                ColumnOptions.ofLabel(options.labelColumn()).withLabelsAsIndices(true),
                 null,
                 notes,
                 LoadPlan.COMPLETE));
@@ -219,11 +220,11 @@ public record InputLoader(
   public static Dataset<Row> users(
       SparkSession spark, DataSource source, ReadOptions reading, String name, InputNotes notes) {
     OpenSource opened = OpenSource.of(spark, source, reading);
-    // A list of numbers is also a LIBSVM file without features.
+    DataFiles files = opened.files();
     OpenSource table =
-        opened.libsvm() == null ? opened : OpenSource.of(spark, source, reading.asCsv());
+        files == null ? opened : OpenSource.of(spark, source, files.optionsForList(name));
     return new RatingsEncoder(reading, ColumnOptions.ofLabel(null), notes)
-        .users(table.table(List.of(name), notes), name);
+        .users(table.table(List.of(name, "_c0"), notes), name);
   }
 
   /** Opens rows to predict. LIBSVM files become the columns {@code label} and {@code features}. */
@@ -367,7 +368,9 @@ public record InputLoader(
           schema.classes().isEmpty() ? options.labels() : LabelRule.of(options.labels().kind()));
     }
     require(
-        schema.hasOnlyNumbers() && schema.classes().stream().allMatch(Cells::isNumber),
+        schema.hasOnlyNumbers()
+            && schema.classes().stream().allMatch(Cells::isNumber)
+            && !new ClassLabels(schema.classes()).keepsSpelling(),
         "%s: expected a table with the columns of the training data, got LIBSVM",
         libsvm.name());
     return LibsvmInput.of(

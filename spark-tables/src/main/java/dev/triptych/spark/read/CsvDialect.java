@@ -94,6 +94,19 @@ record CsvDialect(String separator, char quote, char escape) {
 
   /** Splits the first non-blank rows into trimmed cells, with the parser that Spark uses. */
   List<List<String>> parse(String name, String sample, int maxRows) {
+    return split(name, sample, maxRows).stream()
+        .map(row -> Arrays.stream(row).map(Cells::trim).toList())
+        .toList();
+  }
+
+  boolean hasLineBreaksInFields(String name, String sample) {
+    return sample.indexOf(quote) >= 0
+        && split(name, sample, Integer.MAX_VALUE).stream()
+            .flatMap(Arrays::stream)
+            .anyMatch(cell -> cell != null && cell.contains("\n"));
+  }
+
+  private List<String[]> split(String name, String sample, int maxRows) {
     CsvParserSettings settings = new CsvParserSettings();
     settings.getFormat().setDelimiter(separator);
     settings.getFormat().setQuote(quote);
@@ -111,10 +124,7 @@ record CsvDialect(String separator, char quote, char escape) {
             .map(line -> isWhitespace() ? collapseBlanks(line) : line)
             .collect(Collectors.joining("\n"));
     try {
-      return new CsvParser(settings)
-          .parseAll(new StringReader(text)).stream()
-              .map(row -> Arrays.stream(row).map(Cells::trim).toList())
-              .toList();
+      return new CsvParser(settings).parseAll(new StringReader(text));
     } catch (TextParsingException e) {
       throw new InvalidInputException(RawTable.tooManyColumns(name), e);
     }

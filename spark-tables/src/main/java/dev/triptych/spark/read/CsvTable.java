@@ -42,7 +42,7 @@ final class CsvTable {
     boolean multiline =
         options.multiline() != null
             ? options.multiline()
-            : rows.stream().flatMap(List::stream).anyMatch(cell -> cell.contains("\n"));
+            : dialect.hasLineBreaksInFields(files.name(), sample.text());
 
     StructType schema =
         new StructType(

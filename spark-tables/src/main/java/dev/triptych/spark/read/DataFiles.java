@@ -172,6 +172,24 @@ public final class DataFiles {
     };
   }
 
+  /** Returns the options for a list of values, unless it is a table with this column. */
+  public ReadOptions optionsForList(String column) {
+    if (format != FileFormat.CSV && format != FileFormat.LIBSVM) {
+      return options();
+    }
+    // A list of numbers is also a LIBSVM file without features.
+    CsvDialect dialect = CsvDialect.detect(name(), sample().text(), options().separator());
+    boolean valuesHaveSpaces =
+        options().separator() == null
+            && dialect.isWhitespace()
+            && dialect.parse(name(), sample().text(), Integer.MAX_VALUE).stream()
+                    .filter(
+                        row -> row.size() > 1 && row.stream().anyMatch(column::equalsIgnoreCase))
+                    .count()
+                != 1;
+    return options().asCsv(valuesHaveSpaces ? "\t" : options().separator());
+  }
+
   void checkLineLengths() {
     LineLimit.check(spark, files, hadoop);
   }

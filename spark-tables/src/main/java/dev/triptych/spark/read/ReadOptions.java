@@ -70,9 +70,13 @@ public record ReadOptions(
 
   /** Returns the same options for a file that is known to be CSV. */
   public ReadOptions asCsv() {
+    return asCsv(separator);
+  }
+
+  ReadOptions asCsv(@Nullable String between) {
     return new ReadOptions(
         FileFormat.CSV,
-        separator,
+        between,
         header,
         skipRows,
         encoding,

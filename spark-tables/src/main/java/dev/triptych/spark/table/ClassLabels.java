@@ -21,13 +21,23 @@ import java.util.stream.IntStream;
 import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
-/** Maps the values of a label to class indices. The values 1, 1.0 and true are the same label. */
+/** Maps labels to class indices. 1, 01, 1.0 and true are one class, but 1.1 and 1.10 are two. */
 public final class ClassLabels implements Serializable {
   private static final Pattern NEGATIVE =
       Pattern.compile("(?i)n|no|nein|non|neg|negative|(no|non|not)[-_ ].*");
 
+  /** A whole number as programs write it, unlike the codes 003 and 1E3. */
+  private static final Pattern PLAIN =
+      Pattern.compile("[-+]?(0|[1-9]\\d*)([.,]0*|\\.\\d+[eE][-+]?\\d+|[eE]\\+\\d+)?");
+
+  private static final int MAX_RARE_FRACTIONS = 20;
+  private static final int MIN_ROWS_PER_CODE = 5;
+
   private final List<String> names;
   private final Map<String, Integer> indices = new HashMap<>();
+
+  /** For another file's spelling of a fraction; -1 if several classes have the value. */
+  private final Map<Double, Integer> byValue = new HashMap<>();
 
   /** Takes the label values by class index. */
   public ClassLabels(List<String> names) {
@@ -35,6 +45,10 @@ public final class ClassLabels implements Serializable {
     for (int k = 0; k < names.size(); k++) {
       indices.put(key(names.get(k)), k);
     }
+    for (int k = 0; k < names.size(); k++) {
+      byValue.merge(number(names.get(k)), k, (first, second) -> -1);
+    }
+    byValue.keySet().removeIf(value -> !(Math.abs(value) < 1e15));
     if (names.size() == 2 && indices.containsKey("1")) {
       // One file may call the other class 0 and another file -1.
       Integer other = indices.getOrDefault("0", indices.get("-1"));
@@ -54,27 +68,47 @@ public final class ClassLabels implements Serializable {
    */
   public static ClassLabels of(
       String place, Collection<String> values, LabelKind kind, @Nullable String positive) {
+    return of(place, values, kind, positive, values.size(), true);
+  }
+
+  /**
+   * The same for a table, whose integers are codes unless they are dense or known to be indices.
+   */
+  static ClassLabels of(
+      String place,
+      Collection<String> values,
+      LabelKind kind,
+      @Nullable String positive,
+      long numRows,
+      boolean areIndices) {
+    boolean areNumbers = areIndices || values.stream().allMatch(PLAIN.asMatchPredicate());
     Map<String, String> byKey = new HashMap<>();
     values.stream()
         .sorted()
         .forEach(
             value ->
-                byKey.putIfAbsent(key(value), StringUtils.isAlpha(value) ? value : key(value)));
+                byKey.putIfAbsent(
+                    key(value), areNumbers && !StringUtils.isAlpha(value) ? key(value) : value));
     boolean numeric = values.stream().allMatch(Cells::isNumber);
     List<String> names = new ArrayList<>(byKey.values());
     names.sort(
-        numeric ? Comparator.comparingDouble(ClassLabels::number) : Comparator.naturalOrder());
+        numeric
+            ? Comparator.comparingDouble(ClassLabels::number)
+                .thenComparing(Comparator.naturalOrder())
+            : Comparator.naturalOrder());
     if (kind == LabelKind.CLASS) {
       require(
           names.size() <= LabelRule.MAX_CLASSES
               && !(numeric
-                  && names.size() > 20
-                  && names.stream().anyMatch(name -> name.contains("."))),
+                  && names.size() > Math.max(MAX_RARE_FRACTIONS, numRows / MIN_ROWS_PER_CODE)
+                  && names.stream().anyMatch(name -> number(name) % 1 != 0)),
           "%s: expected classes, got too many different values: %s; check --label-column, or use --problem linear",
           place,
           InputNotes.list(names));
-      if (names.stream()
-          .allMatch(name -> StringUtils.isNumeric(name) && number(name) < LabelRule.MAX_CLASSES)) {
+      int limit =
+          areIndices ? LabelRule.MAX_CLASSES : Math.min(LabelRule.MAX_CLASSES, 2 * names.size());
+      if (areNumbers
+          && names.stream().allMatch(name -> StringUtils.isNumeric(name) && number(name) < limit)) {
         return numbered(Math.max(2, (int) number(names.get(names.size() - 1)) + 1));
       }
     } else if (names.size() == 1 && Set.of("-1", "0", "1").containsAll(byKey.keySet())) {
@@ -115,9 +149,15 @@ public final class ClassLabels implements Serializable {
     return names;
   }
 
+  /** Returns true if some classes are equal as numbers. */
+  public boolean keepsSpelling() {
+    return byValue.containsValue(-1);
+  }
+
   /** Returns the class index of a value, or -1. */
   public int indexOf(String value) {
-    return indices.getOrDefault(key(Cells.trim(value)), -1);
+    Integer index = indices.get(key(Cells.trim(value)));
+    return index != null ? index : byValue.getOrDefault(number(Cells.trim(value)), -1);
   }
 
   /** Returns the rule that gives numeric labels in LIBSVM files the same classes. */
@@ -148,10 +188,9 @@ public final class ClassLabels implements Serializable {
 
   static String key(String value) {
     double number = number(value);
-    if (!(Math.abs(number) < 1e15)) {
-      return value;
-    }
-    return number == Math.rint(number) ? Long.toString((long) number) : Double.toString(number);
+    return Math.abs(number) < 1e15 && number == Math.rint(number)
+        ? Long.toString((long) number)
+        : value;
   }
 
   private static double number(String value) {

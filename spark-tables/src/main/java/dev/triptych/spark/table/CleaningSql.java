@@ -23,7 +23,7 @@ final class CleaningSql {
   /** What a column must hold if {@link FeatureColumn#refusesInstants}. */
   static final String AS_WRITTEN = "the times as written, in text or timestamp_ntz";
 
-  private static final String PADDED_NUMBER = "^(-?)0*(\\d+)(?:\\.0*|(\\.\\d*[1-9])0*)?$";
+  static final String CODES_AS_TEXT = "text, because codes such as 1.1 and 1.10 differ";
 
   private CleaningSql() {}
 
@@ -65,23 +65,37 @@ final class CleaningSql {
    * @param inUtc whether timestamps are written in UTC instead of the session's time zone
    */
   static String category(String column, Cells cells, boolean inUtc) {
+    return Spellings.BY_VALUE.sql(written(column, cells, inUtc));
+  }
+
+  /** Reads a feature's categories. Numbers fail the job if they cannot tell those apart. */
+  static String category(String column, Cells cells, FeatureColumn feature) {
+    return !feature.keepsSpelling()
+        ? category(column, cells, feature.inUtc())
+        : "if(typeof(%1$s) RLIKE '^(double|float|decimal)' AND string(%1$s) != 'NaN', raise_error(%2$s), %3$s)"
+            .formatted(
+                column,
+                literal("column %s: expected %s".formatted(feature.name(), CODES_AS_TEXT)),
+                Spellings.KEEP_FRACTIONS.sql(written(column, cells, feature.inUtc())));
+  }
+
+  /** Reads a column as non-null text, in which numbers keep their spelling. */
+  static String written(String column, Cells cells, boolean inUtc) {
     String value = inUtc ? utc(column) : column;
     // Without ANSI mode, a decimal below 1e-6 is cast to a string with an exponent, such as 0E-15.
     return """
         CASE WHEN %1$s IS NULL OR %3$s IN (%4$s) THEN '%5$s' WHEN %3$s IN ('true', 'false') THEN %3$s \
-        ELSE regexp_replace(coalesce(CASE \
+        ELSE coalesce(CASE \
         WHEN typeof(%1$s) IN ('double', 'float') THEN format_number(try_cast(%2$s AS DECIMAL(38, 15)), '%6$s') \
         WHEN typeof(%1$s) LIKE 'decimal%%' THEN format_number(try_cast(%2$s AS DECIMAL(38, 38)), '%6$s') \
-        END, %2$s), %7$s, %8$s) END"""
+        END, %2$s) END"""
         .formatted(
             column,
             trimmed(value),
             lowerCase(value, cells),
             markers(cells),
             MISSING_CATEGORY,
-            "0." + "#".repeat(38),
-            literal(PADDED_NUMBER),
-            literal("$1$2$3"));
+            "0." + "#".repeat(38));
   }
 
   /** Reads a column as seconds since 1970; see {@link DateSpelling#sql}. */

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param item column of a ratings table
  * @param text columns of free text
  * @param exposure column that the expected count of a Poisson model is proportional to
+ * @param times columns of Unix times
+ * @param labelsAreIndices whether integer labels are class indices, however many do not occur
  */
 public record ColumnOptions(
     @Nullable String label,
@@ -27,18 +29,48 @@ public record ColumnOptions(
     @Nullable String user,
     @Nullable String item,
     List<String> text,
-    @Nullable String exposure) {
+    @Nullable String exposure,
+    List<String> times,
+    boolean labelsAreIndices) {
   private static final int MAX_HASHED = 1 << 22;
 
   public ColumnOptions {
     ignored = List.copyOf(ignored);
     categorical = List.copyOf(categorical);
     text = List.copyOf(text);
+    times = List.copyOf(times);
     require(
         numHashed == null || (numHashed >= 1 && numHashed <= MAX_HASHED),
         "--hash-features: expected 1 to %d, got %s",
         MAX_HASHED,
         numHashed);
+  }
+
+  /** Has no Unix times. */
+  public ColumnOptions(
+      @Nullable String label,
+      @Nullable String positiveClass,
+      @Nullable String weight,
+      List<String> ignored,
+      List<String> categorical,
+      @Nullable Integer numHashed,
+      @Nullable String user,
+      @Nullable String item,
+      List<String> text,
+      @Nullable String exposure) {
+    this(
+        label,
+        positiveClass,
+        weight,
+        ignored,
+        categorical,
+        numHashed,
+        user,
+        item,
+        text,
+        exposure,
+        List.of(),
+        false);
   }
 
   /** Detects free text, and has no exposure. */
@@ -60,12 +92,29 @@ public record ColumnOptions(
     return new ColumnOptions(label, null, null, List.of(), List.of(), null, null, null);
   }
 
+  public ColumnOptions withLabelsAsIndices(boolean areIndices) {
+    return new ColumnOptions(
+        label,
+        positiveClass,
+        weight,
+        ignored,
+        categorical,
+        numHashed,
+        user,
+        item,
+        text,
+        exposure,
+        times,
+        areIndices);
+  }
+
   /** Returns all named columns other than the label. */
   public List<String> otherColumns() {
     return Stream.of(
             ignored.stream(),
             categorical.stream(),
             text.stream(),
+            times.stream(),
             Stream.of(weight, exposure, user, item))
         .flatMap(names -> names)
         .filter(Objects::nonNull)

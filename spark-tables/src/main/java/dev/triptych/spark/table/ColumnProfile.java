@@ -11,6 +11,7 @@ import java.math.MathContext;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.apache.commons.lang3.StringUtils;
 import org.apache.spark.sql.catalyst.util.ArrayData;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,7 @@ final class ColumnProfile implements Serializable {
     double min = Double.POSITIVE_INFINITY;
     double max = Double.NEGATIVE_INFINITY;
     boolean hasFractions;
+    final Sortedness order = new Sortedness();
     final Occurrences negative = new Occurrences();
     final Occurrences zero = new Occurrences();
     final Occurrences invalid = new Occurrences();
@@ -47,12 +49,13 @@ final class ColumnProfile implements Serializable {
       }
       count++;
       sum += value;
+      order.add(value);
       min = Math.min(min, value);
       max = Math.max(max, value);
       hasFractions |= value != Math.rint(value);
       if (value < 0 && negative.count == 0) {
         negative.add(at, text == null ? String.valueOf(value) : text);
-      } else if (value == 0 && zero.count == 0) {
+      } else if (value == 0) {
         zero.add(at, "0");
       }
     }
@@ -60,6 +63,7 @@ final class ColumnProfile implements Serializable {
     private void merge(Numbers other) {
       count += other.count;
       sum += other.sum;
+      order.merge(other.order);
       min = Math.min(min, other.min);
       max = Math.max(max, other.max);
       hasFractions |= other.hasFractions;
@@ -109,6 +113,9 @@ final class ColumnProfile implements Serializable {
   /** Whether a plain cast does not read every value that is present. */
   boolean needsCleaning;
 
+  /** Whether there are cells such as 007 or 7.0. */
+  boolean hasPaddedIntegers;
+
   ColumnProfile(int maxValues) {
     values = new DistinctValues(maxValues, maxValues > FEW_VALUES);
   }
@@ -141,6 +148,11 @@ final class ColumnProfile implements Serializable {
         !isPlain || (dot > 0 && dot == text.length() - 4)
             ? DecimalMark.COMMA.parse(text)
             : dot < 0 ? plain : Double.NaN;
+    hasPaddedIntegers =
+        hasPaddedIntegers
+            || (point == Math.rint(point)
+                && text.length() > 1
+                && (text.charAt(0) == '0' || !StringUtils.isNumeric(text)));
     withPoint.add(at, point, text);
     withComma.add(at, comma, text);
     boolean isNumber = !Double.isNaN(point) || !Double.isNaN(comma);
@@ -201,6 +213,7 @@ final class ColumnProfile implements Serializable {
     }
     numWords += other.numWords;
     numDecorated += other.numDecorated;
+    hasPaddedIntegers |= other.hasPaddedIntegers;
     needsCleaning |= other.needsCleaning;
   }
 

@@ -14,7 +14,6 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The roles that follow from the options and the column names, before any cell is read.
@@ -30,6 +29,7 @@ record ColumnRoles(
     Map<Integer, String> dropped,
     Set<Integer> categorical,
     Set<Integer> text,
+    Set<Integer> times,
     List<Integer> ids) {
   static final String UNUSED = "not used by mf";
 
@@ -52,6 +52,14 @@ record ColumnRoles(
         Collections.disjoint(categorical, text),
         "%s: expected different columns for --categorical-columns and --text-columns",
         table.name());
+    Set<Integer> times =
+        options.times().stream()
+            .map(name -> find(table, name, "--unix-time-columns"))
+            .collect(Collectors.toSet());
+    require(
+        Collections.disjoint(times, categorical) && Collections.disjoint(times, text),
+        "%s: expected columns for --unix-time-columns that are not listed as categories or text",
+        table.name());
     Set<Integer> named =
         options.expectedNames().stream().map(table::indexOf).collect(Collectors.toSet());
     for (int c = 0; c < table.width(); c++) {
@@ -62,7 +70,7 @@ record ColumnRoles(
     options
         .ignored()
         .forEach(name -> dropped.put(find(table, name, "--ignore-columns"), "ignored"));
-    int label = label(table, options.label(), isRatings, dropped, notes);
+    int label = label(table, options, isRatings, dropped, notes);
     int weight = options.weight() == null ? -1 : find(table, options.weight(), "--weight-column");
     require(
         (label < 0 || label != weight)
@@ -77,7 +85,7 @@ record ColumnRoles(
         "%s: expected a column for --exposure-column that is not the label, the weight or ignored",
         table.name());
     ColumnRoles roles =
-        new ColumnRoles(label, weight, exposure, dropped, categorical, text, List.of());
+        new ColumnRoles(label, weight, exposure, dropped, categorical, text, times, List.of());
     List<Integer> others = roles.features(table);
     require(
         !others.isEmpty(),
@@ -87,12 +95,17 @@ record ColumnRoles(
     if (isRatings) {
       List<Integer> ids = IdColumns.of(table, options, others, notes);
       others.stream().filter(c -> !ids.contains(c)).forEach(c -> dropped.put(c, UNUSED));
-      return new ColumnRoles(label, weight, exposure, dropped, categorical, text, ids);
+      return new ColumnRoles(label, weight, exposure, dropped, categorical, text, times, ids);
     }
     int assembled = featuresColumn(table);
     if (others.contains(assembled)) {
       others.stream()
-          .filter(c -> c != assembled && !categorical.contains(c) && !text.contains(c))
+          .filter(
+              c ->
+                  c != assembled
+                      && !categorical.contains(c)
+                      && !text.contains(c)
+                      && !times.contains(c))
           .forEach(c -> dropped.put(c, "the table has a features column"));
     }
     return roles;
@@ -125,16 +138,18 @@ record ColumnRoles(
 
   private static int label(
       RawTable table,
-      @Nullable String requested,
+      ColumnOptions options,
       boolean isRatings,
       Map<Integer, String> dropped,
       InputNotes notes) {
+    String requested = options.label();
     if (requested != null) {
       return find(table, requested, "--label-column");
     }
     String usual = !isRatings ? "label" : table.hasHeader() ? "rating" : "3";
     if (isRatings) {
-      return table.indexOf(usual);
+      int c = table.indexOf(usual);
+      return options.otherColumns().stream().anyMatch(name -> table.indexOf(name) == c) ? -1 : c;
     } else if (table.indexOf(usual) >= 0
         || table.format() != FileFormat.CSV
         || dropped.containsKey(0)) {

@@ -34,6 +34,13 @@ final class ColumnTypes {
         features.put(c, FeatureColumn.ofTags(name, "", List.of()));
       } else if (reason != null) {
         roles.dropped().put(c, reason);
+      } else if (roles.times().contains(c)) {
+        FeatureColumn times = UnixTimes.feature(table, c);
+        if (times.size() == 0) {
+          roles.dropped().put(c, "dates that do not vary");
+        } else {
+          features.put(c, times);
+        }
       } else if (roles.text().contains(c)) {
         table.requireType(c, table.shape(c) == Shape.TEXT, "text for --text-columns");
         features.put(c, FeatureColumn.ofText(name, Words.NONE));

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -35,14 +36,20 @@ final class DateProfile implements Serializable {
     /** By part, a bit for each value that occurs. */
     final int[] seen = new int[DateParts.CYCLES.size()];
 
+    final Sortedness order = new Sortedness();
     long min = Long.MAX_VALUE;
     long max = Long.MIN_VALUE;
 
     void add(RecordCursor at, String text, @Nullable Long seconds) {
       if (seconds == null) {
         misfits.add(at, text);
-        return;
+      } else {
+        add(seconds);
       }
+    }
+
+    void add(long seconds) {
+      order.add((double) seconds);
       min = Math.min(min, seconds);
       max = Math.max(max, seconds);
       LocalDateTime time = LocalDateTime.ofEpochSecond(seconds, 0, ZoneOffset.UTC);
@@ -53,6 +60,7 @@ final class DateProfile implements Serializable {
 
     void merge(Range other) {
       misfits.merge(other.misfits);
+      order.merge(other.order);
       min = Math.min(min, other.min);
       max = Math.max(max, other.max);
       Arrays.setAll(seen, k -> seen[k] | other.seen[k]);
@@ -107,6 +115,16 @@ final class DateProfile implements Serializable {
   /** Returns the cells that are dates only in the other order. */
   Occurrences misfits(@Nullable DateOrder order) {
     return range(order).misfits;
+  }
+
+  boolean areSorted(@Nullable DateOrder order) {
+    return range(order).order.isSorted();
+  }
+
+  static DateParts partsOf(LongStream seconds) {
+    DateProfile profile = new DateProfile();
+    seconds.forEach(profile.dayFirst::add);
+    return profile.parts(null);
   }
 
   /** Returns the parts that vary. */

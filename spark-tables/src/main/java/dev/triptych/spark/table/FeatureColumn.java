@@ -9,7 +9,8 @@ import java.util.List;
  * @param mean replaces missing values of a numeric column
  * @param categories values of a one-hot column, tags or textual ids, in feature order
  * @param inUtc whether the categories or dates come from instants, and were written in UTC
- * @param unit the percent or currency sign of a numeric column, or an empty string
+ * @param unit the percent or currency sign of a numeric column, the unit of Unix times, or an empty
+ *     string
  * @param refusesInstants whether an instant does not tell which time was written, because the dates
  *     were {@code timestamp_ntz}, or text with zone names or with offsets in only some cells
  * @param separator of tags in text, or an empty string
@@ -101,6 +102,15 @@ public record FeatureColumn(
   public FeatureColumn(
       String name, Kind kind, int size, double mean, List<String> categories, boolean inUtc) {
     this(name, kind, size, mean, categories, inUtc, "", DateParts.NONE, Words.NONE);
+  }
+
+  /** Returns true if it has categories such as 1.1 and 1.10, which are equal as numbers. */
+  public boolean keepsSpelling() {
+    return kind.isCategorical() && Spellings.of(categories) == Spellings.KEEP_FRACTIONS;
+  }
+
+  public boolean hasUnixTimes() {
+    return kind == Kind.DATE && !unit.isEmpty();
   }
 
   static FeatureColumn ofNumbers(String name, double mean, String unit) {

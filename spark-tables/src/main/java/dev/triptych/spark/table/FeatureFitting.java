@@ -86,7 +86,7 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
                     each ->
                         each.getValue().kind().isCategorical()
                             ? table
-                                .cleaned(each.getKey(), each.getValue())
+                                .written(each.getKey(), each.getValue().inUtc())
                                 .as(RawTable.column(each.getKey()))
                             : functions.col(RawTable.column(each.getKey())))
                 .toArray(Column[]::new));
@@ -111,11 +111,16 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
       FeatureColumn feature = open.get(k).getValue();
       FeatureColumn.Kind kind = feature.kind();
       DistinctValues values = profile.columns[k].values;
-      List<String> categories = values.values().keySet().stream().sorted().toList();
       String separator =
           roles.categorical().contains(c) ? null : Tags.separator(values.values().keySet());
       if (kind == FeatureColumn.Kind.NUMERIC) {
-        fitted.put(c, feature.fitted(kind, 1, counted.numbers(k).mean(), categories));
+        fitted.put(
+            c,
+            feature.fitted(
+                kind,
+                1,
+                counted.numbers(k).mean(),
+                values.values().keySet().stream().sorted().toList()));
       } else if (separator != null) {
         fitted.put(c, FeatureColumn.ofTags(feature.name(), separator, List.of()));
       } else if (!roles.categorical().contains(c)
@@ -127,10 +132,14 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
         fitted.remove(c);
         roles.dropped().put(c, "a different value in nearly every row");
       } else if (values.isExact()) {
+        List<String> categories =
+            Spellings.categories(table.raw().shownName(c), values.values().keySet(), notes);
         fitted.put(c, feature.fitted(kind, categories.size(), 0, categories));
         warnOfSuspectValues(table.raw().shownName(c), values.values(), notes);
       } else {
         fitted.remove(c);
+        Spellings.warnIfMerged(
+            table.raw().shownName(c), values.values().keySet(), Spellings.BY_VALUE::apply, notes);
         hashed.put(c, feature.fitted(FeatureColumn.Kind.HASHED, 0, 0, List.of()));
         numHashedValues += values.count();
       }
@@ -144,7 +153,10 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
       ProfiledTable table, int c, DistinctValues values, long numRows) {
     double numPresent =
         (double) numRows * (double) table.column(c).numPresent / (double) table.profile().numRows;
-    return table.column(c).hasManyWords()
+    boolean areTitles =
+        2.0 * (double) values.count() > numPresent
+            && WordFeatures.recurIn(values.values().keySet());
+    return (table.column(c).hasManyWords() || areTitles)
         && values.count() > ColumnProfile.FEW_VALUES
         && (double) values.count()
             >= Math.min(numPresent / MAX_REPEATS_OF_TEXT, MAX_DEFAULT_HASHED);

@@ -8,7 +8,9 @@ import dev.triptych.spark.read.RawTable;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Finds the columns of user and item by option, else by name, else by position. */
 final class IdColumns {
@@ -49,19 +51,26 @@ final class IdColumns {
         candidates.size() >= 2,
         "%s: expected columns of user and item beside the rating",
         table.name());
+    List<Integer> free = new ArrayList<>(candidates);
+    free.removeAll(
+        Stream.of(options.user(), options.item())
+            .filter(Objects::nonNull)
+            .map(table::indexOf)
+            .toList());
     int user =
         options.user() == null
-            ? named(table, candidates, USER)
+            ? named(table, free, USER)
             : ColumnRoles.find(table, options.user(), "--user-column");
     int item =
         options.item() == null
-            ? named(table, candidates, ITEM)
+            ? named(table, free, ITEM)
             : ColumnRoles.find(table, options.item(), "--item-column");
     require(
         (user >= 0 && item >= 0) || candidates.size() == 2 || table.format() != FileFormat.JSON,
-        "%s: cannot tell user and item among the keys %s; set --user-column and --item-column",
+        "%s: cannot tell user and item among the keys %s; set %s",
         table.name(),
-        table.shownNames());
+        table.shownNames(),
+        unset(options));
     List<Integer> rest = new ArrayList<>(candidates);
     rest.removeAll(List.of(user, item));
     int numOpen = (user < 0 ? 1 : 0) + (item < 0 ? 1 : 0);
@@ -78,10 +87,43 @@ final class IdColumns {
     boolean isGuess = numOpen > 0 && (rest.size() > numOpen || likely.size() < numOpen);
     if (hasRival || (table.hasHeader() && isGuess)) {
       notes.warn(
-          "guessing that %s is the user and %s the item; otherwise set --user-column and --item-column"
-              .formatted(table.shownName(ids.get(0)), table.shownName(ids.get(1))));
+          "guessing that %s is the user and %s the item; otherwise set %s"
+              .formatted(table.shownName(ids.get(0)), table.shownName(ids.get(1)), unset(options)));
     }
     return ids;
+  }
+
+  /** Rejects dates and measurements in a role that neither an option nor a name gave them. */
+  static void checkGuesses(
+      ProfiledTable table, ColumnOptions options, List<Integer> ids, InputNotes notes) {
+    RawTable raw = table.raw();
+    for (int side = 0; side < 2; side++) {
+      int c = ids.get(side);
+      if ((side == 0 ? options.user() : options.item()) != null
+          || named(raw, List.of(c), side == 0 ? USER : ITEM) >= 0) {
+        continue;
+      }
+      ColumnProfile.Numbers numbers = table.numbers(c);
+      boolean areDates = table.column(c).dates.areMostCells();
+      require(
+          !areDates && (!numbers.hasFractions || numbers.invalid.count > 0),
+          "%s: column %s: expected ids, got %s; set %s",
+          raw.name(),
+          raw.shownName(c),
+          areDates ? "dates or times" : "fractions",
+          unset(options));
+      if (raw.width() > 2 && UnixTimes.arePlausible(numbers)) {
+        notes.warn(
+            "column %s: its ids look like Unix times; if they are, set %s"
+                .formatted(raw.shownName(c), unset(options)));
+      }
+    }
+  }
+
+  private static String unset(ColumnOptions options) {
+    return options.user() != null
+        ? "--item-column"
+        : options.item() != null ? "--user-column" : "--user-column and --item-column";
   }
 
   /** Leaves out the columns that are named like dates and order numbers. */

@@ -28,7 +28,7 @@ record LabelColumn(ProfiledTable table, int index) {
   }
 
   /** Finds the classes of a training table. */
-  ClassLabels classes(LabelKind kind, @Nullable String positive) {
+  ClassLabels classes(LabelKind kind, ColumnOptions options, InputNotes notes) {
     requireValues();
     ColumnProfile column = table.column(index);
     Map<String, Occurrences> byKey = new HashMap<>();
@@ -58,11 +58,15 @@ record LabelColumn(ProfiledTable table, int index) {
                   InputNotes.quoted(byCount.get(0).text), InputNotes.quoted(byCount.get(1).text)),
           "repair the cell, or use --missing-values or --problem softmax");
     }
+    Spellings.warnIfMerged(
+        table.raw().shownName(index), column.values.values().keySet(), ClassLabels::key, notes);
     return ClassLabels.of(
         table.raw().name() + ": column " + table.raw().shownName(index),
         column.values.values().keySet(),
         kind,
-        positive);
+        options.positiveClass(),
+        column.numPresent,
+        options.labelsAreIndices());
   }
 
   /** Returns class indices, or numbers if there are no classes; null where the label is missing. */

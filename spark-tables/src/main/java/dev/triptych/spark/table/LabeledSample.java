@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
+import java.util.stream.DoubleStream;
 
 /** A uniform sample of a table's rows, of bounded size: their plain numbers and their label. */
 final class LabeledSample implements Serializable {
@@ -59,6 +60,10 @@ final class LabeledSample implements Serializable {
 
   List<Entry> rows() {
     return rows;
+  }
+
+  DoubleStream numbers(int c) {
+    return rows.stream().mapToDouble(row -> row.numbers[c]).filter(Double::isFinite);
   }
 
   /** Keeps the rows with the lowest random ranks. */

@@ -26,6 +26,7 @@ import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.functions;
+import org.apache.spark.sql.types.FractionalType;
 import org.apache.spark.sql.types.TimestampType;
 
 /**
@@ -98,10 +99,7 @@ record MatchedTable(
         sources.set(f, -1);
       }
     }
-    if (exposure >= 0) {
-      table.requireUnit(exposure, "", false, "", "repair the cell");
-      table.requireFactors(exposure, "an exposure", "repair the cell");
-    }
+    new ExposureColumn(table, exposure).check("repair the cell");
     return new MatchedTable(table, schema, sources, label, exposure);
   }
 
@@ -144,6 +142,10 @@ record MatchedTable(
         }
       }
       case DATE -> {
+        if (feature.hasUnixTimes()) {
+          UnixTimes.check(table, c, feature);
+          return true;
+        }
         table.requireType(
             c,
             table.shape(c) == Shape.TEXT
@@ -180,8 +182,13 @@ record MatchedTable(
                   || ((table.shape(c) == Shape.TEXT || table.shape(c) == Shape.NUMBER)
                       && (!feature.separator().isEmpty() || table.column(c).numPresent == 0)),
               "lists of tags as in the training data");
-      case ONE_HOT, HASHED, TEXT_ID, TEXT ->
-          table.requireType(c, !table.shape(c).isMultivalued(), "single values");
+      case ONE_HOT, HASHED, TEXT_ID, TEXT -> {
+        table.requireType(c, !table.shape(c).isMultivalued(), "single values");
+        table.requireType(
+            c,
+            !(table.raw().type(c) instanceof FractionalType && feature.keepsSpelling()),
+            CleaningSql.CODES_AS_TEXT);
+      }
     }
     return true;
   }
@@ -285,13 +292,6 @@ record MatchedTable(
   Dataset<Row> encodeTest(Dataset<Row> rows, Column encodedLabel) {
     return encode(
         rows, encodedLabel, exposure < 0 ? functions.lit(1.0) : table.number(exposure), -1);
-  }
-
-  /** Checks that each label can be divided by its exposure. */
-  void requirePositiveExposure() {
-    if (exposure >= 0) {
-      table.reject(exposure, table.numbers(exposure).zero, "an exposure above 0", "remove the row");
-    }
   }
 
   /**

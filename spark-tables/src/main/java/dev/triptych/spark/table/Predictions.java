@@ -66,6 +66,7 @@ public final class Predictions {
     MatchedTable matched = MatchedTable.of(raw, schema, options, notes);
     notes.add("Format", matched.table().description());
     notes.add("Imputed", matched.imputed());
+    new ExposureColumn(matched.table(), matched.exposure()).warnOfEmptyPredictions(notes);
     Map<Integer, Column> cleaned = new HashMap<>();
     matched
         .packedFeatures()

@@ -196,7 +196,7 @@ record ProfiledTable(
         wayOut);
   }
 
-  /** Checks a column of weights or exposures, which has no gaps and no negative numbers. */
+  /** Checks a column of weights, which has no gaps and no negative numbers. */
   void requireFactors(int c, String what, String wayOut) {
     requireNumbers(c, wayOut);
     reject(c, column(c).missing, what, wayOut);
@@ -231,6 +231,11 @@ record ProfiledTable(
     return functions.expr(CleaningSql.number(RawTable.column(c), decimal, cells, column(c).unit()));
   }
 
+  /** Returns the values from which {@link Spellings} makes categories. */
+  Column written(int c, boolean inUtc) {
+    return functions.expr(CleaningSql.written(RawTable.column(c), cells, inUtc));
+  }
+
   /** Returns a column in the form that the transformer of this feature takes. */
   Column cleaned(int c, FeatureColumn feature) {
     return switch (feature.kind()) {
@@ -240,7 +245,7 @@ record ProfiledTable(
               ? functions.col(RawTable.column(c)).cast("array<double>")
               : functions.col(RawTable.column(c));
       case ONE_HOT, HASHED, TEXT_ID ->
-          functions.expr(CleaningSql.category(RawTable.column(c), cells, feature.inUtc()));
+          functions.expr(CleaningSql.category(RawTable.column(c), cells, feature));
       case TEXT -> functions.expr(CleaningSql.words(RawTable.column(c)));
       case TAGS ->
           functions.expr(
@@ -250,9 +255,11 @@ record ProfiledTable(
                       ? ""
                       : StringUtils.defaultIfEmpty(feature.separator(), "|")));
       case DATE ->
-          functions.expr(
-              CleaningSql.date(
-                  RawTable.column(c), dateOrder(c, feature.date().trainedOrder()), true));
+          feature.hasUnixTimes()
+              ? number(c).divide(UnixTimes.perSecond(feature.unit()))
+              : functions.expr(
+                  CleaningSql.date(
+                      RawTable.column(c), dateOrder(c, feature.date().trainedOrder()), true));
     };
   }
 }

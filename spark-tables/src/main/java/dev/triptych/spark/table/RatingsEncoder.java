@@ -57,7 +57,10 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
 
   /** Encodes a table and any test table. Textual IDs that only the latter has get numbers too. */
   public Encoded fit(RawTable raw, @Nullable RawTable testRaw) {
-    Checked training = checked(raw, ColumnRoles.of(raw, columns, true, notes));
+    ColumnRoles guessed = ColumnRoles.of(raw, columns, true, notes);
+    ProfiledTable table = profiled(raw, guessed);
+    IdColumns.checkGuesses(table, columns, guessed.ids(), notes);
+    Checked training = checked(table, withoutTimesAsRatings(table, guessed));
     ColumnRoles roles = training.roles;
     List<Integer> unused =
         IdColumns.withoutEventDetails(
@@ -69,10 +72,16 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
       notes.warn(
           "no column is called rating, so each row is one event; if %s holds ratings or counts, set --label-column, and for counts also --feedback implicit"
               .formatted(
-                  (unused.size() > 1 ? "one of " : "")
+                  (raw.hasHeader()
+                          ? (unused.size() > 1 ? "one of " : "")
+                          : (unused.size() > 1 ? "one of the columns " : "column "))
                       + InputNotes.list(unused.stream().map(raw::shownName).toList())));
     }
-    Checked test = testRaw == null ? null : checked(testRaw, sameRoles(training, testRaw));
+    Checked test = null;
+    if (testRaw != null) {
+      ColumnRoles same = sameRoles(training, testRaw);
+      test = checked(profiled(testRaw, same), same);
+    }
     List<Checked> both = test == null ? List.of(training) : List.of(training, test);
     InputSchema schema =
         new InputSchema(
@@ -109,15 +118,28 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
         Map.of(),
         Set.of(),
         Set.of(),
+        Set.of(),
         List.of(
             ColumnRoles.find(test, name.apply(training.roles.ids().get(0)), "--user-column"),
             ColumnRoles.find(test, name.apply(training.roles.ids().get(1)), "--item-column")));
   }
 
-  private Checked checked(RawTable raw, ColumnRoles roles) {
-    ProfiledTable table = profiled(raw, c -> c == roles.label() || roles.ids().contains(c));
+  /** Without a header, the third column is the rating only by a guess. */
+  private ColumnRoles withoutTimesAsRatings(ProfiledTable table, ColumnRoles roles) {
+    int c = roles.label();
+    if (c < 0
+        || columns.label() != null
+        || table.raw().hasHeader()
+        || !(table.column(c).dates.areMostCells() || UnixTimes.arePlausible(table.numbers(c)))) {
+      return roles;
+    }
+    roles.dropped().put(c, "times");
+    return new ColumnRoles(-1, -1, -1, roles.dropped(), Set.of(), Set.of(), Set.of(), roles.ids());
+  }
+
+  private Checked checked(ProfiledTable table, ColumnRoles roles) {
     Column encoded = functions.lit(1.0);
-    Dataset<Row> rows = raw.rows();
+    Dataset<Row> rows = table.raw().rows();
     if (roles.label() >= 0) {
       LabelColumn label = new LabelColumn(table, roles.label());
       encoded = label.encoded(List.of(), LabelKind.REAL);
@@ -128,6 +150,10 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
       rows = withIds(table, c, rows);
     }
     return new Checked(table, roles, encoded, rows);
+  }
+
+  private ProfiledTable profiled(RawTable raw, ColumnRoles roles) {
+    return profiled(raw, c -> c == roles.label() || roles.ids().contains(c));
   }
 
   private ProfiledTable profiled(RawTable raw, IntPredicate isUsed) {
@@ -144,13 +170,11 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
   private Dataset<Row> withIds(ProfiledTable table, int c, Dataset<Row> rows) {
     RawTable raw = table.raw();
     table.requireType(c, table.shape(c) == Shape.TEXT || table.shape(c) == Shape.NUMBER, "ids");
-    ColumnProfile.Numbers numbers = table.numbers(c);
     require(
-        table.column(c).numPresent > 0 && (!numbers.hasFractions || numbers.invalid.count > 0),
-        "%s: column %s: expected ids, got %s; set --user-column and --item-column",
+        table.column(c).numPresent > 0,
+        "%s: column %s: expected ids, got only missing values; choose another column",
         raw.name(),
-        raw.shownName(c),
-        numbers.hasFractions ? "fractions" : "only missing values");
+        raw.shownName(c));
     Occurrences missing = table.column(c).missing;
     if (missing.count == 0) {
       return rows;
@@ -167,26 +191,49 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
             .notEqual(CleaningSql.MISSING_CATEGORY));
   }
 
-  private static FeatureColumn feature(List<Checked> tables, int side) {
-    String name = tables.get(0).table.raw().names().get(tables.get(0).roles.ids().get(side));
+  private FeatureColumn feature(List<Checked> tables, int side) {
+    Checked first = tables.get(0);
+    int c = first.roles.ids().get(side);
+    String name = first.table.raw().names().get(c);
     if (tables.stream().allMatch(each -> areIntegers(each.table, each.roles.ids().get(side)))) {
+      warnOfMergedIntegers(first, c);
       return FeatureColumn.of(name, FeatureColumn.Kind.INTEGER_ID, 1);
     }
     FeatureColumn text = FeatureColumn.of(name, FeatureColumn.Kind.TEXT_ID, 1);
     List<String> values =
         tables.stream()
-            .map(each -> each.rows.select(each.id(side, text)))
+            .map(each -> each.rows.select(each.table.written(each.roles.ids().get(side), false)))
             .reduce(Dataset::union)
             .orElseThrow()
             .distinct()
             .as(Encoders.STRING())
             .collectAsList();
-    return text.fitted(text.kind(), 1, 0, values.stream().sorted().toList());
+    return text.fitted(
+        text.kind(), 1, 0, Spellings.categories(first.table.raw().shownName(c), values, notes));
+  }
+
+  private void warnOfMergedIntegers(Checked checked, int c) {
+    if (checked.table.column(c).hasPaddedIntegers) {
+      Column written = checked.table.written(c, false);
+      checked
+          .rows
+          .groupBy(checked.table.number(c))
+          .agg(functions.min(written).as("one"), functions.max(written).as("other"))
+          .filter("one != other")
+          .sort("one")
+          .takeAsList(1)
+          .forEach(
+              row ->
+                  notes.warn(
+                      Spellings.merged(
+                          checked.table.raw().shownName(c), row.getString(1), row.getString(2))));
+    }
   }
 
   private static boolean areIntegers(ProfiledTable table, int c) {
     ColumnProfile.Numbers numbers = table.numbers(c);
     return numbers.invalid.count == 0
+        && !numbers.hasFractions
         && table.column(c).unit().isEmpty()
         && numbers.min >= Integer.MIN_VALUE
         && numbers.max <= Integer.MAX_VALUE;
@@ -227,6 +274,7 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
 
   /** Spells the IDs of a column so that 7, 7.0 and 007 are equal, as they are in training. */
   public static Column normalized(String column) {
-    return functions.expr(CleaningSql.category(column, new Cells(List.of()), false));
+    return functions.expr(
+        Spellings.KEEP_FRACTIONS.sql(CleaningSql.written(column, new Cells(List.of()), false)));
   }
 }

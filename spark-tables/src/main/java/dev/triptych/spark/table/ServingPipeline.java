@@ -80,9 +80,15 @@ public final class ServingPipeline {
                 "coalesce(try_cast(%s AS INT), %s)"
                     .formatted(CleaningSql.category(column, cells, false), Integer.MIN_VALUE));
         case ONE_HOT, HASHED, TEXT_ID ->
-            cleaned.put(name, CleaningSql.category(column, cells, feature.inUtc()));
+            cleaned.put(name, CleaningSql.category(column, cells, feature));
         case TEXT -> cleaned.put(name, CleaningSql.words(column));
-        case DATE -> cleaned.put(name, CleaningSql.servedDate(feature));
+        case DATE ->
+            cleaned.put(
+                name,
+                feature.hasUnixTimes()
+                    ? UnixTimes.sql(
+                        feature, CleaningSql.number(column, schema.decimal(), cells, ""))
+                    : CleaningSql.servedDate(feature));
         case TAGS -> cleaned.put(name, Tags.sql(column, feature.separator()));
         case VECTOR -> cleaned.put(name, column);
         case ARRAY -> {
@@ -165,7 +171,7 @@ public final class ServingPipeline {
         new IndexToString().setLabels(labels).setInputCol(PREDICTED).setOutputCol(DECODED),
         DECODED);
     return pipeline.finish(
-        classes.stream().allMatch(name -> name.matches("-?\\d{1,18}"))
+        classes.stream().allMatch(name -> name.matches("0|-?[1-9]\\d{0,17}"))
             ? "bigint(" + DECODED + ")"
             : DECODED);
   }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -62,8 +63,7 @@ public record TableEncoder(
         "%s: expected a label, but the first column is a row index; set --label-column",
         raw.name());
     LabelColumn label = new LabelColumn(table, roles.label());
-    List<String> classes =
-        hasClasses ? label.classes(kind, columns.positiveClass()).names() : List.of();
+    List<String> classes = hasClasses ? label.classes(kind, columns, notes).names() : List.of();
     Column encodedLabel = label.encoded(classes, kind);
     label.warnIfMissing(notes);
     // Fields often mix numbers and words, which must not make the whole table unusable.
@@ -72,18 +72,23 @@ public record TableEncoder(
         .forEach(roles.categorical()::add);
     Map<Integer, FeatureColumn> chosen = ColumnTypes.choose(table, roles, notes);
 
-    if (roles.exposure() >= 0) {
-      String wayOut = "repair the cell, or check --exposure-column";
-      table.requireUnit(roles.exposure(), "", false, "", wayOut);
-      table.requireFactors(roles.exposure(), "an exposure", wayOut);
-    }
+    ExposureColumn exposure = new ExposureColumn(table, roles.exposure());
+    exposure.check("repair the cell, or check --exposure-column");
     List<Integer> numeric =
         chosen.entrySet().stream()
             .filter(each -> each.getValue().kind() == FeatureColumn.Kind.NUMERIC)
             .map(Map.Entry::getKey)
             .toList();
     IntegerCodes.warn(table, numeric, classes, notes);
-    RawTable labeled = raw.withRecords(label.labeled(raw.rows(), encodedLabel));
+    TableWarnings warnings = new TableWarnings(table, notes);
+    warnings.ofMarkers(
+        Stream.concat(hasClasses ? Stream.of() : Stream.of(roles.label()), numeric.stream()));
+    warnings.ofUnixTimes(numeric);
+    if (holdout != null) {
+      warnings.ofRandomHoldout(chosen);
+    }
+    RawTable labeled =
+        raw.withRecords(exposure.exposed(label.labeled(raw.rows(), encodedLabel), notes));
     Holdout.Parts<RawTable> parts = holdout == null ? null : holdout.split(labeled);
     Dataset<Row> training = (parts == null ? labeled : parts.training()).records();
     FeatureFitting fitting =
@@ -116,7 +121,6 @@ public record TableEncoder(
             List.copyOf(fitting.features().keySet()),
             roles.label(),
             roles.exposure());
-    matched.requirePositiveExposure();
     TableSummary.describe(matched, roles, kind, notes);
     return new Encoded(
         schema,
@@ -144,8 +148,9 @@ public record TableEncoder(
     label.warnIfMissing(notes);
     notes.add("Test gaps", matched.imputed());
     notes.add("Test unseen", matched.unseen(matched::cleaned));
-    matched.requirePositiveExposure();
-    return matched.encodeTest(label.labeled(raw.rows(), encodedLabel), encodedLabel);
+    Dataset<Row> exposed =
+        new ExposureColumn(matched.table(), matched.exposure()).exposed(raw.rows(), notes);
+    return matched.encodeTest(label.labeled(exposed, encodedLabel), encodedLabel);
   }
 
   /** Pairs one feature vector with separate numeric columns, where there are no names to match. */

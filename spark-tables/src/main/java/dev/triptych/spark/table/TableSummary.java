@@ -78,6 +78,7 @@ final class TableSummary {
             .map(DateParts.Part::optionName)
             .collect(Collectors.joining(", "))
         + (order == null ? "" : order == DateOrder.DMY ? "; day first" : "; month first")
+        + (feature.hasUnixTimes() ? "; Unix times in " + feature.unit() : "")
         + (feature.inUtc() ? "; in UTC" : "")
         + (feature.refusesInstants() ? "; serve as text or timestamp_ntz" : "");
   }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
@@ -60,6 +61,29 @@ final class WordFeatures {
       }
     }
     return 1 + spaces + unspaced / 2;
+  }
+
+  /** Returns true if most values share a word with others, unlike "Order 1" and "Order 2". */
+  static boolean recurIn(Set<String> values) {
+    List<List<String>> phrases =
+        values.stream()
+            .map(
+                value ->
+                    Arrays.stream(value.split("\\s+"))
+                        .filter(word -> word.chars().anyMatch(Character::isLetter))
+                        .distinct()
+                        .toList())
+            .toList();
+    Map<String, Long> counts =
+        phrases.stream()
+            .flatMap(List::stream)
+            .collect(Collectors.groupingBy(word -> word, Collectors.counting()));
+    counts.values().removeIf(count -> count == 1 || 2 * count > values.size());
+    return 2
+            * phrases.stream()
+                .filter(words -> words.size() > 1 && words.stream().anyMatch(counts::containsKey))
+                .count()
+        > values.size();
   }
 
   /** Returns SQL that prepares lower-case text, which may be null, for the tokenizer. */

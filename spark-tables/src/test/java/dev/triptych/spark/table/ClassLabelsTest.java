@@ -38,4 +38,29 @@ class ClassLabelsTest {
     assertThatThrownBy(() -> ClassLabels.of("f", List.of("a", "b"), LabelKind.BINARY, "c"))
         .hasMessageContaining("--positive-class: expected one of a, b");
   }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "1.10,1.1,1.0|1.0,1.1,1.10",
+        "003,001,002|001,002,003",
+        "62000,40000|40000,62000",
+        "2.0,0.0,1.0|0,1,2",
+        "1,2,3|0,1,2,3",
+        "1E3,2E1|2E1,1E3"
+      })
+  void codesInATableKeepTheirSpelling(String values, String expected) {
+    assertThat(
+            ClassLabels.of("f", List.of(values.split(",")), LabelKind.CLASS, null, 1000, false)
+                .names())
+        .containsExactly(expected.split(","));
+  }
+
+  @Test
+  void anotherSpellingMatchesOnlyIfItIsUnambiguous() {
+    ClassLabels classes = new ClassLabels(List.of("0.5", "1.1", "1.10"));
+    assertThat(List.of("0,50", "1.10", "1.100").stream().map(classes::indexOf))
+        .containsExactly(0, 2, -1);
+  }
 }

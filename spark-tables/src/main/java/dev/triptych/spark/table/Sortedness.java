@@ -1,0 +1,26 @@
+package dev.triptych.spark.table;
+
+import java.io.Serializable;
+
+/** Counts how often the values of a column rise and fall from one row to the next. */
+final class Sortedness implements Serializable {
+  private double previous = Double.NaN;
+  private long numRises;
+  private long numFalls;
+
+  void add(double value) {
+    numRises += value > previous ? 1 : 0;
+    numFalls += value < previous ? 1 : 0;
+    previous = value;
+  }
+
+  void merge(Sortedness other) {
+    numRises += other.numRises;
+    numFalls += other.numFalls;
+  }
+
+  /** Tolerates a few steps back, as between files or between several series. */
+  boolean isSorted() {
+    return Math.max(numRises, numFalls) > 20 * (1 + Math.min(numRises, numFalls));
+  }
+}

@@ -1,0 +1,72 @@
+package dev.triptych.spark.table;
+
+import dev.triptych.spark.read.InputNotes;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+
+/** Which spellings of a number are one category or ID. */
+enum Spellings {
+  /** 7, 7.0 and 007 are equal, and so are 1.1 and 1.10, as in a numeric column. */
+  BY_VALUE("^(-?)0*(\\d+)(?:\\.0*|(\\.\\d*[1-9])0*)?$"),
+  /** Only whole numbers are merged. */
+  KEEP_FRACTIONS("^(-?)0*(\\d+)()(?:\\.0*)?$");
+
+  private static final String REPLACEMENT = "$1$2$3";
+
+  private final Pattern padded;
+
+  Spellings(String regex) {
+    padded = Pattern.compile(regex);
+  }
+
+  String sql(String text) {
+    return "regexp_replace(%s, %s, %s)"
+        .formatted(text, CleaningSql.literal(padded.pattern()), CleaningSql.literal(REPLACEMENT));
+  }
+
+  String apply(String value) {
+    return padded.matcher(value).replaceAll(REPLACEMENT);
+  }
+
+  /** Returns the rule that has produced these categories. */
+  static Spellings of(List<String> categories) {
+    return categories.stream()
+            .anyMatch(each -> each.contains(".") && !BY_VALUE.apply(each).equals(each))
+        ? KEEP_FRACTIONS
+        : BY_VALUE;
+  }
+
+  /**
+   * Returns the sorted categories of values as they were written. Fractions keep their spelling
+   * only if it distinguishes any, because the column can then no longer be served as numbers.
+   */
+  static List<String> categories(String column, Collection<String> values, InputNotes notes) {
+    List<String> spelled = values.stream().map(KEEP_FRACTIONS::apply).distinct().sorted().toList();
+    List<String> plain = spelled.stream().map(BY_VALUE::apply).distinct().sorted().toList();
+    if (spelled.size() < values.size()) {
+      warnIfMerged(column, values, KEEP_FRACTIONS::apply, notes);
+    }
+    return plain.size() == spelled.size() ? plain : spelled;
+  }
+
+  static void warnIfMerged(
+      String column, Collection<String> values, UnaryOperator<String> key, InputNotes notes) {
+    Map<String, String> byKey = new HashMap<>();
+    for (String value : values.stream().sorted().toList()) {
+      String other = byKey.put(key.apply(value), value);
+      if (other != null) {
+        notes.warn(merged(column, other, value));
+        return;
+      }
+    }
+  }
+
+  static String merged(String column, String one, String other) {
+    return "column %s: reading %s and %s as the same value; if they differ, put a letter before each value"
+        .formatted(column, InputNotes.quoted(one), InputNotes.quoted(other));
+  }
+}
