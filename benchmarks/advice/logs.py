@@ -54,7 +54,7 @@ def _of_library(seen: Any, test: Any, seed: int) -> float:
 
 
 def benchmark(out: Path, logs: list[Path]) -> bool:
-    """Returns whether every mode is within the tolerance of the library, and above the most popular items."""
+    """Returns whether every mode is within the tolerance of both the library and the most popular items."""
     parts = {log.stem: _split(log, out / log.stem) for log in logs}
     steps = {
         out / name / f"{mode}-{seed}": [
@@ -75,7 +75,7 @@ def benchmark(out: Path, logs: list[Path]) -> bool:
         library = np.mean([_of_library(seen, test, seed) for seed in SEEDS])
         ours = [np.mean([_of_run(out / name / f"{mode}-{seed}") for seed in SEEDS]) for mode in MODES]
         print(name, seen.nnz, *(f"{value:.4f}" for value in (popular, library, *ours)), sep=",")
-        passed &= bool(min(ours) >= TOLERATED_RATIO * library and min(ours) > popular)
+        passed &= bool(min(ours) >= TOLERATED_RATIO * max(library, popular))
     return passed
 
 

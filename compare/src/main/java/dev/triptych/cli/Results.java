@@ -264,8 +264,11 @@ final class Results implements ResultSink {
     verdict.commandLines().forEach(console::println);
   }
 
-  /** Names a stronger penalty if a linear model has few rows per feature. */
+  /** Names a stronger penalty for lists, and for a linear model with few rows per feature. */
   private String remedy() {
+    if (problem.ranksItems()) {
+      return "; try fewer --factors or a larger --lambda, or the log may show no personal preferences";
+    }
     RunsFile.Data data = problem.facts();
     if (!ModelFamily.of(problem.objective().model()).has(ModelFamily.Trait.CONVEX)
         || data.rows() > 10L * data.features()) {

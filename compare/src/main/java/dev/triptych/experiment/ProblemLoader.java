@@ -4,13 +4,18 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelRule;
+import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.DataSummary;
+import dev.triptych.core.plan.DefaultLambda;
 import dev.triptych.core.plan.ModelFamily;
+import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;
+import dev.triptych.ml.EarlierCheckpoints;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.data.CachedInput;
@@ -29,11 +34,13 @@ import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.InputSchema;
 import dev.triptych.spark.worker.TaskSlots;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
@@ -192,8 +199,24 @@ record ProblemLoader(
     }
     Model model = spec.build(data.data().numFeatures(), input.schema().classes().size());
     requireKnownClasses(input, model);
+    double lambda = spec.lambda();
+    List<Decision> decisions = List.of();
+    if (spec.labelKind() == LabelKind.COUNT
+        && named.generated() == null
+        && !spec.isUserDefined()
+        && Collections.disjoint(
+            experiment.arguments().options().keySet(), List.of("--lambda", "--elastic-net"))) {
+      DataSummary summary = data.profiled(DataSummary.Statistics.LABELS).summary();
+      Choice<Double> scaled =
+          DefaultLambda.ofCounts(
+              lambda,
+              Objects.requireNonNull(summary.profile()).labels().mean(0),
+              resumedManifest());
+      lambda = scaled.value();
+      decisions = List.of(DefaultLambda.line(scaled));
+    }
     if (named.generated() == null && named.catalogued() == null && !spec.isUserDefined()) {
-      InterceptWarning.addTo(loader.notes(), model, spec.lambda(), data.summary());
+      InterceptWarning.addTo(loader.notes(), model, lambda, data.summary());
     }
     if (input.scaling() != null
         && spec.isUserDefined()
@@ -211,12 +234,12 @@ record ProblemLoader(
             && experiment.run().qualityTarget() == null
             && loader.notes().sample() == null
             && scaling.equals(named.defaultScale());
-    Double optimum =
-        isAsPublished ? named.optimum(spec.name(), spec.lambda(), spec.intercept()) : null;
+    Double optimum = isAsPublished ? named.optimum(spec.name(), lambda, spec.intercept()) : null;
     return problem(
         model,
+        lambda,
         new LoadedInput(data, input.schema(), input.scaling(), null, input.validation()),
-        List.of(),
+        decisions,
         optimum,
         Map.of("scale", scaling),
         null);
@@ -230,8 +253,30 @@ record ProblemLoader(
         input.schema().classes().size());
   }
 
+  /** Returns the manifest of the checkpoint that the run resumes, or an empty map. */
+  Map<String, String> resumedManifest() {
+    String directory = experiment.async().durability().resumeFrom();
+    return directory == null
+        ? Map.of()
+        : Variant.all(experiment).stream()
+            .flatMap(
+                each ->
+                    Stream.of(each.way(), ReplicaPlan.GOSSIP_ALGORITHM)
+                        .map(
+                            way ->
+                                EarlierCheckpoints.manifest(
+                                    directory,
+                                    each.mode().optionName(),
+                                    way,
+                                    loader.spark().sparkContext())))
+            .filter(manifest -> !manifest.isEmpty())
+            .findFirst()
+            .orElse(Map.of());
+  }
+
   LoadedProblem problem(
       Model model,
+      double lambda,
       LoadedInput input,
       List<Decision> earlier,
       @Nullable Double optimum,
@@ -240,7 +285,7 @@ record ProblemLoader(
     ModelSpec spec = experiment.problem().model();
     TrainingProblem training =
         new TrainingProblem(
-            new Objective(model, Regularizer.elasticNet(spec.lambda(), spec.elasticNet())),
+            new Objective(model, Regularizer.elasticNet(lambda, spec.elasticNet())),
             unused -> input.summarized(),
             null,
             input::validation,
@@ -285,7 +330,11 @@ record ProblemLoader(
         loader.notes(),
         new RunsFile.Problem(
             spec.name(),
-            training.ratings() == null ? spec.lambda() : 0,
+            training.ratings() != null
+                ? 0
+                : spec.labelKind() == LabelKind.COUNT && spec.elasticNet() == 0
+                    ? training.objective().lambda()
+                    : spec.lambda(),
             spec.intercept(),
             experiment.run().target(),
             optimum),

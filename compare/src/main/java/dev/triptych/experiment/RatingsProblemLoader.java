@@ -6,6 +6,7 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.DefaultLambda;
 import dev.triptych.core.plan.FeedbackPlan;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.RatingsPlan;
@@ -24,6 +25,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.SparkContext;
 import org.apache.spark.ml.recommendation.ALS;
 import org.jspecify.annotations.Nullable;
@@ -141,10 +143,7 @@ record RatingsProblemLoader(ProblemLoader load) {
     Generalization generalization = Requests.generalization(experiment);
     Map<String, String> facts = new LinkedHashMap<>(sizes(table.numUsers(), table.numItems()));
     if (loaded.isImplicit()) {
-      boolean hasLambda = experiment.arguments().options().containsKey("--lambda");
-      als.setImplicitPrefs(true)
-          .setAlpha(FeedbackPlan.ALPHA)
-          .setRegParam(hasLambda ? model.lambda() : FeedbackPlan.REG_PARAM);
+      als.setImplicitPrefs(true).setAlpha(FeedbackPlan.ALPHA);
       generalization =
           new Generalization(
               false,
@@ -166,8 +165,15 @@ record RatingsProblemLoader(ProblemLoader load) {
             experiment, load.request().workers(), load.loader().plan().numSlots());
     RatingProblem ratings =
         new RatingProblem(
-                als, table, RatingsPlan.workers(workers, 0, table.numUsers()), load.request())
-            .after(loaded.isImplicit() ? feedback.decisions() : List.of());
+            als, table, RatingsPlan.workers(workers, 0, table.numUsers()), load.request());
+    if (loaded.isImplicit()) {
+      Choice<Double> lambda =
+          experiment.arguments().options().containsKey("--lambda")
+              ? new Choice<>(model.lambda(), Choice.SET)
+              : DefaultLambda.ofEvents(ratings.penaltyPath(), load.resumedManifest());
+      als.setRegParam(lambda.value());
+      ratings.after(ListUtils.union(feedback.decisions(), List.of(DefaultLambda.line(lambda))));
+    }
     TrainingProblem training = ratings.problem(generalization);
     return load.problem(
         training,
@@ -230,6 +236,7 @@ record RatingsProblemLoader(ProblemLoader load) {
             initialScale(experiment));
     return load.problem(
         model,
+        spec.lambda(),
         input,
         List.of(RatingsPlan.line(solver)),
         null,

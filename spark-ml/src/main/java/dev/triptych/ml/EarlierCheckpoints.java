@@ -56,7 +56,8 @@ public final class EarlierCheckpoints {
     return ofReplicas.containsKey(LocalSteps.CORES) ? ofReplicas : own;
   }
 
-  static Map<String, String> manifest(
+  /** The same for a directory, a mode and, in gossip mode, an algorithm. */
+  public static Map<String, String> manifest(
       String directory, String mode, String algorithm, SparkContext spark) {
     String folder =
         switch (mode) {

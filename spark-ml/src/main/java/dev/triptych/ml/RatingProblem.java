@@ -28,6 +28,7 @@ import dev.triptych.sync.AlternatingTrainer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.DoubleUnaryOperator;
 import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
@@ -175,6 +176,11 @@ public final class RatingProblem implements AutoCloseable {
             .toList(),
         known != null,
         this);
+  }
+
+  /** Returns the NDCG of implicit feedback on validation events, for ascending penalties. */
+  public DoubleUnaryOperator penaltyPath() {
+    return new PenaltyPath(this);
   }
 
   /** Plans alternating least squares; runs no job. */
