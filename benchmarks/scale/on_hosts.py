@@ -45,7 +45,8 @@ def main(arguments: list[str], jar: Path) -> int:
     parser.add_argument("--slots", type=int, default=4, help="of each host")
     parser.add_argument("--gbps", type=float, default=1, help="of each link, in each direction")
     parser.add_argument("--pin", action="store_true", help="gives each host one core")
-    parser.add_argument("--slow-host", type=float, default=1, metavar="K", help="runs the first host 1/K of the time")
+    parser.add_argument("--slow-host", type=float, default=1, metavar="K", help="runs one host 1/K of the time")
+    parser.add_argument("--slow-first", action="store_true", help="slows the first replica's host, not the last host")
     parser.add_argument("--driver-memory", default="2g")
     options, rest = parser.parse_known_args(arguments)
     held_out.parse(rest)
@@ -57,6 +58,6 @@ def main(arguments: list[str], jar: Path) -> int:
         for host in cluster.workers if options.pin else []:
             cluster.pin(host, cores[(host - 1) % len(cores)])
         if options.slow_host > 1:
-            cluster.slow_down(1, options.slow_host)  # A fit with few replicas trains there.
+            cluster.slow_down(1 if options.slow_first else options.hosts, options.slow_host)
         rest += [f"--switch={cluster.switch.name}", f"--conf=spark.triptych.linkGbps={options.gbps}"]
         return _run(hosts, cluster, options.hosts * options.slots, rest, jar, options.driver_memory)

@@ -37,7 +37,11 @@ SECTIONS = {
         f"{HOSTS} {problem} sync mllib --slots 2 --driver-memory 640m --seeds 51"
         for problem in ("many-plays", "many-ratings --param maxIter=3")
     ],
-    "advice": [f"{HOSTS} {case} --slots 2 --seeds 41 --compare 7m" for case in ("ratings", "movielens --slow-host 5")],
+    "advice": [
+        f"{HOSTS} ratings --slots 2 --seeds 41 --compare 7m",
+        f"{HOSTS} movielens --slots 2 --seeds 41 --compare 4m --slow-host 5",
+        f"{HOSTS} movielens --slots 2 --seeds 41 --compare 7m --slow-host 5 --slow-first",
+    ],
     "modes": ["benchmark-advice modes"],
     "simulation": ["benchmark-advice scaling", "benchmark-advice simulation"],
     "slow-host": ["benchmark-advice stragglers"],
