@@ -119,4 +119,11 @@ class EverydayTablesIT {
         .extracting(row -> row.getString(0))
         .containsExactly(expected.split("/"));
   }
+
+  @Test
+  void aGuessAmongSeveralUnnamedColumnsCausesAWarning() throws IOException {
+    InputLoader loader = ofLog(null, null);
+    loader.openRatings(write("", i -> "p" + i % 9 + "," + i / 5 + ",2024-03-11,cash"), null);
+    assertThat(loader.notes().warnings().get(0)).startsWith("guessing that column 1 is the user");
+  }
 }

@@ -149,7 +149,10 @@ record ColumnRoles(
     String usual = !isRatings ? "label" : table.hasHeader() ? "rating" : "3";
     if (isRatings) {
       int c = table.indexOf(usual);
-      return options.otherColumns().stream().anyMatch(name -> table.indexOf(name) == c) ? -1 : c;
+      return (!table.hasHeader() && table.width() - dropped.size() < 3)
+              || options.otherColumns().stream().anyMatch(name -> table.indexOf(name) == c)
+          ? -1
+          : c;
     } else if (table.indexOf(usual) >= 0
         || table.format() != FileFormat.CSV
         || dropped.containsKey(0)) {

@@ -86,17 +86,16 @@ final class IdColumns {
             || (options.item() == null && named(table, rest, ITEM) >= 0);
     boolean isGuess = numOpen > 0 && (rest.size() > numOpen || likely.size() < numOpen);
     if (hasRival || (table.hasHeader() && isGuess)) {
-      notes.warn(
-          "guessing that %s is the user and %s the item; otherwise set %s"
-              .formatted(table.shownName(ids.get(0)), table.shownName(ids.get(1)), unset(options)));
+      notes.warn(guess(table, options, ids));
     }
     return ids;
   }
 
   /** Rejects dates and measurements in a role that neither an option nor a name gave them. */
   static void checkGuesses(
-      ProfiledTable table, ColumnOptions options, List<Integer> ids, InputNotes notes) {
+      ProfiledTable table, ColumnOptions options, ColumnRoles roles, InputNotes notes) {
     RawTable raw = table.raw();
+    List<Integer> ids = roles.ids();
     for (int side = 0; side < 2; side++) {
       int c = ids.get(side);
       if ((side == 0 ? options.user() : options.item()) != null
@@ -118,6 +117,21 @@ final class IdColumns {
                 .formatted(raw.shownName(c), unset(options)));
       }
     }
+    if (!raw.hasHeader()
+        && roles.label() < 0
+        && roles.dropped().containsValue(ColumnRoles.UNUSED)
+        && (options.user() == null || options.item() == null)) {
+      notes.warn(guess(raw, options, ids));
+    }
+  }
+
+  private static String guess(RawTable table, ColumnOptions options, List<Integer> ids) {
+    return "guessing that %s%s is the user and %s the item; otherwise set %s"
+        .formatted(
+            table.hasHeader() ? "" : "column ",
+            table.shownName(ids.get(0)),
+            table.shownName(ids.get(1)),
+            unset(options));
   }
 
   private static String unset(ColumnOptions options) {

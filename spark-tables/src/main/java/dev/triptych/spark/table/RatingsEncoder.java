@@ -59,9 +59,9 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
   public Encoded fit(RawTable raw, @Nullable RawTable testRaw) {
     ColumnRoles guessed = ColumnRoles.of(raw, columns, true, notes);
     ProfiledTable table = profiled(raw, guessed);
-    IdColumns.checkGuesses(table, columns, guessed.ids(), notes);
-    Checked training = checked(table, withoutTimesAsRatings(table, guessed));
-    ColumnRoles roles = training.roles;
+    ColumnRoles roles = withoutTimesAsRatings(table, guessed);
+    IdColumns.checkGuesses(table, columns, roles, notes);
+    Checked training = checked(table, roles);
     List<Integer> unused =
         IdColumns.withoutEventDetails(
             raw,
