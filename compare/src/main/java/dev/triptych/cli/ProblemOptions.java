@@ -88,7 +88,7 @@ final class ProblemOptions {
       paramLabel = "L",
       defaultValue = "1e-4",
       description =
-          "Regularization strength in (L/2)|w|^2 (default: ${DEFAULT-VALUE}, for poisson times the mean rate; mf, and fm on sparse data, get a weight decay instead).")
+          "Regularization strength in (L/2)|w|^2 (default: ${DEFAULT-VALUE}, adapted to the label's unit; mf, and fm on sparse data, get a weight decay instead).")
   double lambda = 1e-4;
 
   @Option(

@@ -264,10 +264,10 @@ final class Results implements ResultSink {
     verdict.commandLines().forEach(console::println);
   }
 
-  /** Names a stronger penalty for lists, and for a linear model with few rows per feature. */
+  /** Names what may help poor lists, or a linear model with few rows per feature. */
   private String remedy() {
     if (problem.ranksItems()) {
-      return "; try fewer --factors or a larger --lambda, or the log may show no personal preferences";
+      return "; the log may show no personal preferences, or need fewer --factors or another --lambda";
     }
     RunsFile.Data data = problem.facts();
     if (!ModelFamily.of(problem.objective().model()).has(ModelFamily.Trait.CONVEX)

@@ -17,6 +17,7 @@ import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.spark.model.UserDefined;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A model and its penalty, before the size of the data is known.
@@ -116,6 +117,13 @@ public record ModelSpec(
     } catch (IllegalArgumentException e) {
       throw new InvalidInputException("--problem " + name + ": " + e.getMessage(), e);
     }
+  }
+
+  /** Returns null unless it is a built-in model of numbers or counts from features. */
+  @Nullable Loss regressionLoss() {
+    return name.equals(MACHINE_REGRESSION)
+        ? new SquaredLoss()
+        : Losses.byName(name).filter(loss -> loss.labelKind() != LabelKind.BINARY).orElse(null);
   }
 
   private Loss linearLoss() {

@@ -4,7 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelRule;
-import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.loss.Loss;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
@@ -34,7 +34,6 @@ import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.InputSchema;
 import dev.triptych.spark.worker.TaskSlots;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -199,22 +198,8 @@ record ProblemLoader(
     }
     Model model = spec.build(data.data().numFeatures(), input.schema().classes().size());
     requireKnownClasses(input, model);
-    double lambda = spec.lambda();
-    List<Decision> decisions = List.of();
-    if (spec.labelKind() == LabelKind.COUNT
-        && named.generated() == null
-        && !spec.isUserDefined()
-        && Collections.disjoint(
-            experiment.arguments().options().keySet(), List.of("--lambda", "--elastic-net"))) {
-      DataSummary summary = data.profiled(DataSummary.Statistics.LABELS).summary();
-      Choice<Double> scaled =
-          DefaultLambda.ofCounts(
-              lambda,
-              Objects.requireNonNull(summary.profile()).labels().mean(0),
-              resumedManifest());
-      lambda = scaled.value();
-      decisions = List.of(DefaultLambda.line(scaled));
-    }
+    Choice<Double> adapted = adaptedLambda(data);
+    double lambda = adapted == null ? spec.lambda() : adapted.value();
     if (named.generated() == null && named.catalogued() == null && !spec.isUserDefined()) {
       InterceptWarning.addTo(loader.notes(), model, lambda, data.summary());
     }
@@ -239,10 +224,40 @@ record ProblemLoader(
         model,
         lambda,
         new LoadedInput(data, input.schema(), input.scaling(), null, input.validation()),
-        decisions,
+        adapted == null ? List.of() : List.of(DefaultLambda.line(adapted)),
         optimum,
         Map.of("scale", scaling),
         null);
+  }
+
+  /** Returns the default penalty for the user's labels, or null if the option's value stands. */
+  private @Nullable Choice<Double> adaptedLambda(SummarizedData data) {
+    ModelSpec spec = experiment.problem().model();
+    Loss loss = spec.regressionLoss();
+    if (loss == null
+        || named.generated() != null
+        || named.catalogued() != null
+        || experiment.arguments().options().containsKey("--lambda")) {
+      return null;
+    }
+    boolean hasL1 = spec.elasticNet() > 0;
+    DataSummary summary = data.profiled(DataSummary.Statistics.LABELS).summary();
+    Choice<Double> adapted =
+        DefaultLambda.ofLabels(
+            spec.lambda(),
+            loss,
+            hasL1 || spec.hasFactors(),
+            Objects.requireNonNull(summary.profile()).labels(),
+            hasL1 ? Map.of() : resumedManifest());
+    // A checkpoint has L1 in standardized units, so a changed default could not resume it.
+    if (hasL1 && adapted != null && 10 * adapted.value() < spec.lambda()) {
+      loader
+          .notes()
+          .warn(
+              "--elastic-net: the default penalty is too strong for labels in this unit; set --lambda "
+                  + Recipes.plain(adapted.value()));
+    }
+    return hasL1 ? null : adapted;
   }
 
   private static void requireKnownClasses(LoadedInput input, Model model) {
@@ -332,7 +347,7 @@ record ProblemLoader(
             spec.name(),
             training.ratings() != null
                 ? 0
-                : spec.labelKind() == LabelKind.COUNT && spec.elasticNet() == 0
+                : experiment.estimator() == null && spec.elasticNet() == 0
                     ? training.objective().lambda()
                     : spec.lambda(),
             spec.intercept(),

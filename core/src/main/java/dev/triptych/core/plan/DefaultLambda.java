@@ -1,5 +1,9 @@
 package dev.triptych.core.plan;
 
+import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.loss.HuberLoss;
+import dev.triptych.core.loss.Loss;
+import dev.triptych.core.loss.PoissonLoss;
 import dev.triptych.core.training.Decision;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -8,6 +12,7 @@ import java.util.Map;
 import java.util.function.DoubleUnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The command line's penalties that depend on the data. A run that resumes keeps the penalty in its
@@ -26,19 +31,35 @@ public final class DefaultLambda {
 
   private DefaultLambda() {}
 
-  /** The Poisson loss is proportional to the mean rate, whose unit then changes no prediction. */
-  public static Choice<Double> ofCounts(
-      double usual, double meanRate, Map<String, String> manifest) {
-    String saved = manifest.get("lambda");
-    if (saved != null) {
-      return new Choice<>(Double.valueOf(saved), RESUMED);
+  /**
+   * Adapts a penalty to the unit of the labels. Returns null if the usual one suits them, as in
+   * ridge regression, whose loss and penalty scale alike.
+   *
+   * @param hasLinearPenalty whether it grows only as the predictions do: L1, or L2 on factors
+   */
+  public static @Nullable Choice<Double> ofLabels(
+      double usual,
+      Loss loss,
+      boolean hasLinearPenalty,
+      FeatureStatistics labels,
+      Map<String, String> manifest) {
+    double deviation = labels.standardDeviation(0);
+    Choice<Double> factor;
+    if (loss instanceof PoissonLoss && labels.mean(0) > 0) {
+      factor = new Choice<>(labels.mean(0), "times the mean rate");
+    } else if (loss instanceof HuberLoss && deviation > 1) {
+      factor = new Choice<>(1 / deviation, "over the labels' standard deviation");
+    } else if (hasLinearPenalty && deviation > 0 && deviation < 1) {
+      factor = new Choice<>(deviation, "times the labels' standard deviation");
+    } else {
+      return null;
     }
-    return meanRate > 0
-        ? Choice.of(
-            new BigDecimal(usual * meanRate, new MathContext(3)).doubleValue(),
-            "%s times the mean rate",
-            PlanText.number(usual))
-        : new Choice<>(usual, "all counts are 0");
+    double saved = Double.parseDouble(manifest.getOrDefault("lambda", "0"));
+    return saved > 0
+        ? new Choice<>(saved, RESUMED)
+        : new Choice<>(
+            new BigDecimal(usual * factor.value(), new MathContext(3)).doubleValue(),
+            PlanText.number(usual) + " " + factor.reason());
   }
 
   /**
