@@ -162,6 +162,19 @@ record ProblemLoader(
   private LoadedProblem examples() {
     LoadedInput read =
         named.load(loader, experiment.problem().test(), experiment.problem().validationData());
+    if (resumesWithIndices(read)) {
+      read.data().unpersist();
+      InputLoader numbering =
+          new InputLoader(
+              loader.spark(),
+              loader.options(),
+              loader.reading(),
+              loader.columns().withLabelsAsIndices(true),
+              loader.holdout(),
+              new InputNotes(),
+              loader.plan());
+      return new ProblemLoader(experiment, numbering, named, scaling, request).examples();
+    }
     return withFitter(
         examples(read),
         (training, rows) -> {
@@ -228,6 +241,16 @@ record ProblemLoader(
         optimum,
         Map.of("scale", scaling),
         null);
+  }
+
+  /** Returns true if the checkpoint has more classes, as when it took codes for class indices. */
+  private boolean resumesWithIndices(LoadedInput input) {
+    ModelSpec spec = experiment.problem().model();
+    return spec.name().equals(ModelSpec.SOFTMAX)
+        && !loader.columns().labelsAreIndices()
+        && Long.parseLong(resumedManifest().getOrDefault("parameters", "0"))
+            > (input.data().numFeatures() + (spec.intercept() ? 1L : 0L))
+                * input.schema().classes().size();
   }
 
   /** Returns the default penalty for the user's labels, or null if the option's value stands. */

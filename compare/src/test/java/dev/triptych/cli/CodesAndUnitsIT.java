@@ -118,4 +118,12 @@ class CodesAndUnitsIT {
             .split(" ");
     assertThat(Double.parseDouble(found[0])).isGreaterThan(0.95 * Double.parseDouble(found[1]));
   }
+
+  @Test
+  void aCheckpointWhoseCodesWereIndicesResumes() throws IOException {
+    write("label,x", 60, i -> 10 * (i % 3) + "," + i % 7);
+    String train = "train --problem softmax --data @f.csv --mode async --epochs 4 --no-weights";
+    run(train + " --classes 21 --checkpoint-every 1epochs --checkpoint-dir @saved --out @first");
+    assertThat(run(train + " --resume @saved --out @second").out()).contains("21 classes");
+  }
 }
