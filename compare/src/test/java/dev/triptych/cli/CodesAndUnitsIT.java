@@ -9,6 +9,7 @@ import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.IntFunction;
@@ -125,5 +126,31 @@ class CodesAndUnitsIT {
     String train = "train --problem softmax --data @f.csv --mode async --epochs 4 --no-weights";
     run(train + " --classes 21 --checkpoint-every 1epochs --checkpoint-dir @saved --out @first");
     assertThat(run(train + " --resume @saved --out @second").out()).contains("21 classes");
+  }
+
+  /** A prefix keeps the order of the IDs, on which the random start depends. */
+  @Test
+  @Tag("extended")
+  void renamedIdsGetTheSamePredictions() throws IOException {
+    List<List<Row>> predictions = new ArrayList<>();
+    for (String prefix : List.of("1.", "x")) {
+      Random random = new Random(1);
+      write(
+          "user,item,rating",
+          600,
+          i ->
+              prefix
+                  + (1 + i % 20)
+                  + ","
+                  + prefix
+                  + (1 + i / 20)
+                  + ","
+                  + (i % 20 + i / 20 + random.nextInt(3)));
+      run("train --problem mf --data @f.csv --out @" + prefix + "model");
+      run("predict --data @f.csv --model @" + prefix + "model --out @" + prefix + "scores.csv");
+      predictions.add(read(prefix + "scores.csv").select("prediction").collectAsList());
+    }
+    assertThat(predictions.get(0)).hasSize(600).isEqualTo(predictions.get(1));
+    assertThat(predictions.get(0).get(0)).isNotEqualTo(predictions.get(0).get(9));
   }
 }

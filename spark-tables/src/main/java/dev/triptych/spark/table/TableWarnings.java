@@ -68,7 +68,8 @@ record TableWarnings(ProfiledTable table, InputNotes notes) {
   }
 
   private boolean isSortedTime(int c, FeatureColumn feature) {
-    return feature.hasUnixTimes() || UnixTimes.arePlausible(table.numbers(c))
+    boolean isUnixTime = feature.hasUnixTimes() || UnixTimes.arePlausible(table.numbers(c));
+    return isUnixTime
         ? table.numbers(c).order.isSorted()
         : feature.kind() == FeatureColumn.Kind.DATE
             && table.column(c).dates.areSorted(feature.date().trainedOrder());
