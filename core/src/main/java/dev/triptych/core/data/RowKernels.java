@@ -1,6 +1,7 @@
 package dev.triptych.core.data;
 
 import dev.triptych.core.kernel.Fma;
+import dev.triptych.core.kernel.Kernels;
 
 /** Products of rows with weights. {@link ExampleBlock} documents each operation. */
 final class RowKernels {
@@ -136,9 +137,7 @@ final class RowKernels {
       double x = values.get(start + k);
       if (x != 0) {
         int from = (columns == null ? k : columns[start + k]) * width;
-        for (int p = 0; p < width; p++) {
-          into[at + p] += x * weights[from + p];
-        }
+        Kernels.axpy(x, weights, from, into, at, width);
       }
     }
   }
@@ -185,9 +184,7 @@ final class RowKernels {
       double x = values.get(start + k);
       if (x != 0) {
         int from = (columns == null ? k : columns[start + k]) * width;
-        for (int p = 0; p < width; p++) {
-          target[from + p] += x * factors[at + p];
-        }
+        Kernels.axpy(x, factors, at, target, from, width);
       }
     }
   }

@@ -17,6 +17,14 @@ public final class Kernels {
   /** Beyond this, the logistic function is within 5e-18 of 0 or 1. */
   private static final double SATURATED = 40;
 
+  private static final double SMALLEST_EXPONENT = -706;
+  private static final double ROUNDER = 0x1.8p52;
+  private static final double LOG2_E = 0x1.71547652b82fep0;
+
+  // The first part has so few bits that its products with exponents are exact.
+  private static final double LN2_HIGH = 0x1.62e42feep-1;
+  private static final double LN2_LOW = 0x1.a39ef35793c76p-33;
+
   private Kernels() {}
 
   /** y[yAt + i] += a · x[xAt + i] for i below the length. */
@@ -94,6 +102,38 @@ public final class Kernels {
       x *= x;
       x *= x;
       values[i] = 1 / (1 + x * x);
+    }
+  }
+
+  /**
+   * Replaces values of at most 0 by their exponentials, to within two units in the last place, and
+   * at least e^−706. Overwrites as many entries of {@code work}. Its loops are short enough for the
+   * JIT compiler to vectorize, which it does not do with {@link Math#exp}.
+   */
+  public static void exp(double[] values, int length, double[] work) {
+    // e^x = 2^k e^r with |r| ≤ ln(2) / 2. Adding ROUNDER leaves k in the lowest bits.
+    for (int i = 0; i < length; i++) {
+      values[i] = Math.max(values[i], SMALLEST_EXPONENT);
+    }
+    for (int i = 0; i < length; i++) {
+      work[i] = values[i] * LOG2_E + ROUNDER;
+    }
+    for (int i = 0; i < length; i++) {
+      double k = work[i] - ROUNDER;
+      values[i] = ((values[i] - k * LN2_HIGH) - k * LN2_LOW) * 0.25;
+    }
+    for (int i = 0; i < length; i++) {
+      double x = values[i];
+      double high = 1.0 / 720 + x * (1.0 / 5040 + x * (1.0 / 40320 + x * (1.0 / 362880)));
+      values[i] = x * (1 + x * (0.5 + x * (1.0 / 6 + x * (1.0 / 24 + x * (1.0 / 120 + x * high)))));
+    }
+    for (int i = 0; i < length; i++) {
+      // From e^(r/4) − 1 to e^(r/2) − 1 to e^r.
+      double half = values[i] * (2 + values[i]);
+      values[i] = 1 + half * (2 + half);
+    }
+    for (int i = 0; i < length; i++) {
+      values[i] *= Double.longBitsToDouble((Double.doubleToRawLongBits(work[i]) + 1023) << 52);
     }
   }
 

@@ -4,6 +4,7 @@ import static dev.triptych.core.Arguments.check;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
+import java.util.Arrays;
 
 /**
  * Multinomial logistic regression over K classes: ℓ = log Σ_k exp(s_k) − s_y with scores s_k =
@@ -47,28 +48,23 @@ public record Softmax(int numClasses, int numFeatures, boolean hasIntercepts) im
   @Override
   public double score(ExampleBlock block, int row, double[] weights) {
     double[] scores = new double[numClasses];
-    scores(block, row, weights, scores);
+    scores(block, row, weights, scores, 0);
     return LogSumExp.largest(scores, 0, numClasses);
   }
 
-  private void scores(ExampleBlock block, int row, double[] weights, double[] scores) {
-    for (int k = 0; k < numClasses; k++) {
-      scores[k] = hasIntercepts ? weights[numClasses * numFeatures + k] : 0;
+  /** Writes the K scores of a row from {@code scores[at]} on. */
+  void scores(ExampleBlock block, int row, double[] weights, double[] scores, int at) {
+    if (hasIntercepts) {
+      System.arraycopy(weights, numClasses * numFeatures, scores, at, numClasses);
+    } else {
+      Arrays.fill(scores, at, at + numClasses, 0);
     }
-    block.addProducts(row, weights, numClasses, scores, 0);
+    block.addProducts(row, weights, numClasses, scores, at);
   }
 
   @Override
   public double lossSum(ExampleBlock block, double[] weights) {
-    double[] scores = new double[numClasses];
-    double sum = 0;
-    int numRows = block.numRows();
-    for (int row = 0; row < numRows; row++) {
-      scores(block, row, weights, scores);
-      int label = (int) block.label(row);
-      sum += block.weight(row) * LogSumExp.toDerivatives(scores, 0, numClasses, label, 0);
-    }
-    return sum;
+    return new SoftmaxPass(this, block, null, weights).run(0, block.numRows(), 0, null);
   }
 
   @Override
@@ -80,44 +76,13 @@ public record Softmax(int numClasses, int numFeatures, boolean hasIntercepts) im
       double[] weights,
       double scale,
       double[] gradient) {
-    double[] scores = new double[numClasses];
-    for (int i = from; i < to; i++) {
-      addRow(block, rows[i], weights, scale, scores, gradient);
-    }
+    new SoftmaxPass(this, block, rows, weights).run(from, to, scale, gradient);
   }
 
   @Override
   public double addLossGradient(
       ExampleBlock block, double[] weights, double scale, double[] gradient) {
-    double[] scores = new double[numClasses];
-    double sum = 0;
-    int numRows = block.numRows();
-    for (int row = 0; row < numRows; row++) {
-      sum += block.weight(row) * addRow(block, row, weights, scale, scores, gradient);
-    }
-    return sum;
-  }
-
-  /** Adds scale · c ∂ℓ/∂w of a row; returns ℓ. */
-  private double addRow(
-      ExampleBlock block,
-      int row,
-      double[] weights,
-      double scale,
-      double[] scores,
-      double[] gradient) {
-    scores(block, row, weights, scores);
-    int label = (int) block.label(row);
-    double factor = scale * block.weight(row);
-    double loss = LogSumExp.toDerivatives(scores, 0, numClasses, label, factor);
-    block.addOuter(row, scores, 0, numClasses, gradient);
-    if (hasIntercepts) {
-      int intercepts = numClasses * numFeatures;
-      for (int k = 0; k < numClasses; k++) {
-        gradient[intercepts + k] += scores[k];
-      }
-    }
-    return loss;
+    return new SoftmaxPass(this, block, null, weights).run(0, block.numRows(), scale, gradient);
   }
 
   /** The Hessian of log Σ exp is diag(p) − ppᵀ ≤ ½ (Böhning 1992). */

@@ -33,6 +33,20 @@ class KernelsTest {
     assertThat(extremes[2]).isNaN();
   }
 
+  @Test
+  void theExponentialHasFullPrecisionAndKeepsNaN() {
+    double[] values = IntStream.rangeClosed(0, 7000).mapToDouble(i -> -i / 10.0).toArray();
+    Kernels.exp(values, values.length, new double[values.length]);
+    for (int i = 0; i < values.length; i++) {
+      assertThat(values[i]).isCloseTo(Math.exp(-i / 10.0), withinPercentage(5e-14));
+    }
+    double[] extremes = {0, Double.NEGATIVE_INFINITY, Double.NaN};
+    Kernels.exp(extremes, 3, new double[3]);
+    assertThat(extremes[0]).isEqualTo(1);
+    assertThat(extremes[1]).isBetween(0.0, 1e-306);
+    assertThat(extremes[2]).isNaN();
+  }
+
   @ParameterizedTest
   @ValueSource(doubles = {Double.NaN, Double.NEGATIVE_INFINITY, 1.5})
   void aValueOutOfBoundsIsFoundAnywhere(double value) {
