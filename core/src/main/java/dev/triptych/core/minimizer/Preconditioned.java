@@ -2,6 +2,7 @@ package dev.triptych.core.minimizer;
 
 import dev.triptych.core.data.FeatureMoments;
 import dev.triptych.core.data.FeatureStatistics;
+import java.util.Arrays;
 import java.util.function.IntToDoubleFunction;
 
 /**
@@ -14,11 +15,14 @@ import java.util.function.IntToDoubleFunction;
  * features are only scaled, and the curvature is κ E[x_j²] + λ. Immutable and thread-safe.
  */
 public final class Preconditioned implements Coordinates {
+  /** From a start at zero, a rare class has a much larger curvature than its share suggests. */
+  private static final double UNIFORM_SHARE = 0.1;
+
   private final int numScores;
   private final boolean centred;
   private final double[] inverse;
   private final double[] means;
-  private final double ofIntercept;
+  private final double[] ofIntercepts;
 
   /**
    * @param numScores P
@@ -61,7 +65,8 @@ public final class Preconditioned implements Coordinates {
     this.centred = hasIntercepts;
     this.means = new double[numFeatures];
     this.inverse = new double[numFeatures];
-    this.ofIntercept = 1 / Math.sqrt(curvature + interceptPenalty);
+    this.ofIntercepts = new double[numScores];
+    Arrays.fill(ofIntercepts, 1 / Math.sqrt(curvature + interceptPenalty));
     for (int j = 0; j < numFeatures; j++) {
       double deviation = statistics.standardDeviation(j);
       double mean = statistics.mean(j);
@@ -72,20 +77,42 @@ public final class Preconditioned implements Coordinates {
     }
   }
 
+  private Preconditioned(Preconditioned other, double[] ofIntercepts) {
+    this.numScores = other.numScores;
+    this.centred = other.centred;
+    this.inverse = other.inverse;
+    this.means = other.means;
+    this.ofIntercepts = ofIntercepts;
+  }
+
+  /**
+   * Returns the coordinates for softmax regression with these summed row weights by class. The
+   * curvature along an intercept is proportional to its class's share, and no penalty adds to it,
+   * so the intercepts of rare classes would otherwise converge last.
+   */
+  public Preconditioned withClassWeights(double[] classWeights) {
+    double mean = Arrays.stream(classWeights).average().orElseThrow();
+    double[] scaled = new double[numScores];
+    for (int p = 0; p < numScores; p++) {
+      double relative = (1 - UNIFORM_SHARE) * classWeights[p] / mean + UNIFORM_SHARE;
+      scaled[p] = ofIntercepts[p] / Math.sqrt(relative);
+    }
+    return new Preconditioned(this, scaled);
+  }
+
   @Override
   public double[] weights(double[] u) {
     double[] w = u.clone();
     int intercepts = inverse.length * numScores;
-    for (int p = 0; p < numScores; p++) {
-      double shift = 0;
-      for (int j = 0; j < inverse.length; j++) {
-        int at = j * numScores + p;
+    double[] shifts = new double[numScores];
+    for (int j = 0, at = 0; j < inverse.length; j++) {
+      for (int p = 0; p < numScores; p++, at++) {
         w[at] = u[at] * inverse[j];
-        shift += means[j] * w[at];
+        shifts[p] += means[j] * w[at];
       }
-      if (centred) {
-        w[intercepts + p] = u[intercepts + p] * ofIntercept - shift;
-      }
+    }
+    for (int p = 0; centred && p < numScores; p++) {
+      w[intercepts + p] = u[intercepts + p] * ofIntercepts[p] - shifts[p];
     }
     return w;
   }
@@ -102,7 +129,7 @@ public final class Preconditioned implements Coordinates {
         shift += means[j] * w[at];
       }
       if (centred) {
-        u[intercepts + p] = (w[intercepts + p] + shift) / ofIntercept;
+        u[intercepts + p] = (w[intercepts + p] + shift) / ofIntercepts[p];
       }
     }
     return u;
@@ -123,14 +150,14 @@ public final class Preconditioned implements Coordinates {
     return (u, gradient) -> {
       double value = objective.at(weights(u), gradient);
       int intercepts = inverse.length * numScores;
-      for (int p = 0; p < numScores; p++) {
-        double slope = centred ? gradient[intercepts + p] : 0;
-        for (int j = 0; j < inverse.length; j++) {
-          int at = j * numScores + p;
-          gradient[at] = (gradient[at] - means[j] * slope) * inverse[j];
-        }
-        if (centred) {
-          gradient[intercepts + p] = slope * ofIntercept;
+      double[] slopes = new double[numScores];
+      for (int p = 0; centred && p < numScores; p++) {
+        slopes[p] = gradient[intercepts + p];
+        gradient[intercepts + p] *= ofIntercepts[p];
+      }
+      for (int j = 0, at = 0; j < inverse.length; j++) {
+        for (int p = 0; p < numScores; p++, at++) {
+          gradient[at] = (gradient[at] - means[j] * slopes[p]) * inverse[j];
         }
       }
       return value;

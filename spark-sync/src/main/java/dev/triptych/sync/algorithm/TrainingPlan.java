@@ -4,6 +4,7 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
 import dev.triptych.core.data.FeatureMoments;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.minimizer.Coordinates;
 import dev.triptych.core.minimizer.Preconditioned;
 import dev.triptych.core.model.Curvature;
@@ -21,6 +22,7 @@ import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import java.io.Serializable;
 import java.time.Duration;
+import java.util.Arrays;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.jspecify.annotations.Nullable;
 
@@ -69,9 +71,7 @@ public record TrainingPlan(
         data.numRows(),
         warmStartPasses == 0 ? null : LocalStart.of(objective, data, settings, warmStartPasses),
         lbfgs.hessian(),
-        lbfgs.isDiagonal()
-            ? preconditioner(objective, statistics(data, run))
-            : new Coordinates.Weights());
+        lbfgs.isDiagonal() ? preconditioner(objective, data, run) : new Coordinates.Weights());
   }
 
   /** Throws {@link InvalidInputException} if the algorithm cannot minimize the objective. */
@@ -109,12 +109,43 @@ public record TrainingPlan(
         settings, batches.with(slice), all.with(slice), numRows, null, null, own);
   }
 
-  private static FeatureStatistics statistics(TrainingData data, RunSettings run) {
+  private static Coordinates preconditioner(
+      Objective objective, TrainingData data, RunSettings run) {
+    Model model = objective.model();
+    boolean weighsClasses =
+        model.labelKind() == LabelKind.CLASS
+            && model.hasIntercepts()
+            && objective.interceptCurvature() == 0;
     return WatchedJob.run(
         JavaSparkContext.fromSparkContext(data.blocks().context()),
         "statistics of " + data.numFeatures() + " features",
         run.maxWait(),
-        data::featureStatistics);
+        () -> {
+          Preconditioned plain = diagonal(objective, data.featureStatistics());
+          return weighsClasses
+              ? plain.withClassWeights(classWeights(data, model.parametersPerFeature()))
+              : plain;
+        });
+  }
+
+  /** Sums the row weights by class; a Spark job. */
+  private static double[] classWeights(TrainingData data, int numClasses) {
+    return data.summarize(
+        blocks -> {
+          double[] sums = new double[numClasses];
+          blocks.forEachRemaining(
+              block -> {
+                for (int row = 0; row < block.numRows(); row++) {
+                  sums[Math.min((int) block.label(row), numClasses - 1)] += block.weight(row);
+                }
+              });
+          return sums;
+        },
+        (sums, more) -> {
+          Arrays.setAll(sums, k -> sums[k] + more[k]);
+          return sums;
+        },
+        (long) Double.BYTES * numClasses);
   }
 
   public static boolean isPreconditioned(Model model, SyncSettings settings) {
@@ -127,6 +158,10 @@ public record TrainingPlan(
   }
 
   public static Coordinates preconditioner(Objective objective, FeatureMoments features) {
+    return diagonal(objective, features);
+  }
+
+  private static Preconditioned diagonal(Objective objective, FeatureMoments features) {
     Model model = objective.model();
     return new Preconditioned(
         features,
