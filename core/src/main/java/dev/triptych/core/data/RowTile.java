@@ -31,6 +31,20 @@ public final class RowTile {
       }
     }
 
+    /** Compacts some entries, and returns their new end. Up to half of a dense row is zero. */
+    int dropZeros(int from, int to) {
+      int end = from;
+      for (int e = from; e < to; e++) {
+        double value = values[e];
+        indices[end] = indices[e];
+        values[end] = value;
+        // Without a branch, which would be mispredicted: 1 unless all bits but the sign are 0.
+        long bits = Double.doubleToRawLongBits(value) & Long.MAX_VALUE;
+        end += (int) (-bits >>> 63);
+      }
+      return end;
+    }
+
     void addProduct(int count, FloatMatrix matrix, int width, double[] into) {
       for (int i = 0; i < count; i++) {
         if (starts[i] < starts[i + 1]) {
@@ -75,7 +89,8 @@ public final class RowTile {
     for (int i = 0; i < numRows; i++) {
       int row = rows == null ? from + i : rows[from + i];
       storage.copyRow(row, byRow.indices, byRow.values, byRow.starts[i]);
-      byRow.starts[i + 1] = byRow.starts[i] + storage.length(row);
+      int end = byRow.starts[i] + storage.length(row);
+      byRow.starts[i + 1] = storage.columns == null ? byRow.dropZeros(byRow.starts[i], end) : end;
     }
   }
 
