@@ -233,9 +233,13 @@ def many_plays(folder: Path, seed: int) -> Problem:
     return _many_users(folder, seed, 4_000_000, True)
 
 
+def movielens_table() -> pd.DataFrame:
+    return pd.read_csv(_fetch("ml_latest_small")[0]).iloc[:, :3].set_axis(["user", "item", "rating"], axis=1)
+
+
 def movielens(folder: Path, seed: int) -> Problem:
     """MovieLens latest-small; a random fifth is the test set, without the items that only it has."""
-    table = pd.read_csv(_fetch("ml_latest_small")[0]).iloc[:, :3].set_axis(["user", "item", "rating"], axis=1)
+    table = movielens_table()
     table, num_rows = table.sample(frac=1, random_state=seed), len(table) * 4 // 5
     return _recommender(folder, seed, table[table.item.isin(table.item.iloc[:num_rows])], num_rows, {})
 

@@ -29,7 +29,7 @@ class Result(NamedTuple):
         return self.cell(solver, SECONDS, 1) + (f" ({median(ratios):.2f})" if ratios else "")
 
 
-def _table(header: list[str], rows: list[list[str]]) -> str:
+def table(header: list[str], rows: list[list[str]]) -> str:
     return "\n".join(f"| {' | '.join(cells)} |" for cells in [header, ["---"] * len(header), *rows])
 
 
@@ -44,8 +44,8 @@ def markdown(results: list[Result], modes: list[str]) -> str:
         if any(any(result.warm(solver, MEGABYTES)) for solver in result.rounds):
             traffic.append([result.problem, *(result.cell(each, MEGABYTES, 0) for each in [peer, *modes])])
     tables = [
-        _table(["Seconds (ratio)", "Peer", "Its time", *modes, "First fit"], times),
-        _table(["Test quality", "Metric", "Peer", *modes], metrics),
-        *([_table(["MB sent", "Peer", *modes], traffic)] if traffic else []),
+        table(["Seconds (ratio)", "Peer", "Its time", *modes, "First fit"], times),
+        table(["Test quality", "Metric", "Peer", *modes], metrics),
+        *([table(["MB sent", "Peer", *modes], traffic)] if traffic else []),
     ]
     return "\n" + "\n\n".join(tables)

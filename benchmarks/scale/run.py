@@ -8,6 +8,7 @@ from pathlib import Path
 
 import held_out
 import incremental
+import jobs
 import on_hosts
 import tables
 
@@ -15,6 +16,7 @@ HOME = Path(__file__).resolve().parents[2]
 JAR = HOME / "compare" / "target" / "triptych.jar"
 COMMANDS = {
     "tables": "produces the tables of docs/internals/benchmarks.md",
+    "jobs": "times whole PySpark jobs on real data, beside MLlib",
     "held-out": "fits problems without tuning, beside a peer",
     "hosts": "the same on test hosts, whose bytes are counted",
     "incremental": "replays drifting days",
@@ -29,7 +31,7 @@ def main(arguments: list[str]) -> int:
         return tables.main(rest, HOME)
     if command == "incremental":
         return incremental.main(rest, JAR, HOME / "target" / "scale" / "data")
-    return {"held-out": held_out.main, "hosts": on_hosts.main}[command](rest, JAR)
+    return {"jobs": jobs.main, "held-out": held_out.main, "hosts": on_hosts.main}[command](rest, JAR)
 
 
 if __name__ == "__main__":
