@@ -15,10 +15,11 @@ from triptych.ml.classification import LogisticRegression
 
 # The names that are not PySpark's objects, by module.
 OWN = {
-    "ml": {"classification", "recommendation", "regression"},
+    "ml": {"classification", "recommendation", "regression", "tuning"},
     "ml.classification": {"FMClassifier", "LinearSVC", "LogisticRegression", "MultilayerPerceptronClassifier"},
     "ml.recommendation": {"ALS"},
     "ml.regression": {"FMRegressor", "GeneralizedLinearRegression", "LinearRegression"},
+    "ml.tuning": {"CrossValidator", "TrainValidationSplit"},
 }
 ROOT = Path(pyspark.__file__).parent
 MODULES = sorted(

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pyspark
 import pytest
-from pyspark.ml import classification, recommendation, regression
+from pyspark.ml import classification, recommendation, regression, tuning
 
 import triptych.ml
 from conftest import classic_only
@@ -70,6 +70,7 @@ class Numbers(doctest.OutputChecker):
             (classification, triptych.ml.classification),
             (recommendation, triptych.ml.recommendation),
             (regression, triptych.ml.regression),
+            (tuning, triptych.ml.tuning),
         ]
         for name in ours.__all__
         if getattr(ours, name) is not getattr(module, name)
@@ -77,7 +78,7 @@ class Numbers(doctest.OutputChecker):
 )
 def test_pysparks_examples_print_what_they_say(spark, tmp_path, module, ours, name):
     text = getattr(module, name).__doc__
-    text = re.sub(r"from pyspark\.ml\.(classification|recommendation|regression)", r"from triptych.ml.\1", text)
+    text = re.sub(r"from pyspark\.ml\.(classification|recommendation|regression|tuning)", r"from triptych.ml.\1", text)
     text = text.replace('"data/mllib', f'"{Path(pyspark.__file__).parent}/data/mllib')
     text = text.replace("seed=123", "seed=1")  # draws other weights here, and some get stuck
     names = {**vars(module), name: getattr(ours, name)}

@@ -28,7 +28,9 @@ public final class OurEstimators {
           "classification/MultilayerPerceptronClassifier",
           "regression/LinearRegression",
           "regression/FMRegressor",
-          "regression/GeneralizedLinearRegression");
+          "regression/GeneralizedLinearRegression",
+          "tuning/CrossValidator",
+          "tuning/TrainValidationSplit");
 
   private static final String STREAMING = "org/apache/spark/sql/execution/streaming/";
 

@@ -50,7 +50,8 @@ own_tests() {
     echo "check-spark-versions: Spark $version: its own tests could not be prepared; the whole log is in $log" >&2
     return 1
   }
-  for name in classification.{LogisticRegression,LinearSVC,FMClassifier,MultilayerPerceptronClassifier} regression.{LinearRegression,FMRegressor,GeneralizedLinearRegression}; do
+  for name in classification.{LogisticRegression,LinearSVC,FMClassifier,MultilayerPerceptronClassifier} regression.{LinearRegression,FMRegressor,GeneralizedLinearRegression} \
+    tuning.{CrossValidator,TrainValidationSplit}; do
     suites+=(-s "org.apache.spark.ml.${name}Suite")
   done
   mapfile -t opens < <(grep -o -- '--add-opens=[^ )]*' bin/triptych)
@@ -61,7 +62,7 @@ own_tests() {
     return 1
   fi
   # docs/models/estimators.md says why these fail.
-  known="linearSVC comparison with R e1071|multinomial logistic regression with intercept with (strong )?L1 regularization"
+  known="linearSVC comparison with R e1071|multinomial logistic regression with intercept with (strong )?L1 regularization|read/write: CrossValidatorModel "
   if ! grep -q "^Tests: succeeded" "$log" || grep -F -e "*** FAILED ***" -e "ABORTED ***" "$log" | grep -Ev "$known" >&2; then
     echo "check-spark-versions: Spark $version: its own tests: failed; the whole log is in $log" >&2
     return 1

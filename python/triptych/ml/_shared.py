@@ -11,11 +11,12 @@ from typing import Any
 from pyspark.sql import DataFrame
 
 
-def _close(rows: Any) -> None:
+def close_in_jvm(resource: Any) -> None:
+    """Closes a Java object."""
     from py4j.protocol import Py4JNetworkError
 
     with contextlib.suppress(Py4JNetworkError, ConnectionError):  # The JVM may have ended.
-        rows.close()
+        resource.close()
 
 
 class SharedFits(Iterator[tuple[int, Any]]):
@@ -23,7 +24,7 @@ class SharedFits(Iterator[tuple[int, Any]]):
 
     def __init__(self, dataset: Any, count: int, fits: Callable[[DataFrame], Iterator[tuple[int, Any]]]) -> None:
         rows = dataset.sparkSession._jvm.dev.triptych.ml.SharedRows.of(dataset._jdf)
-        self._release = weakref.finalize(self, _close, rows)
+        self._release = weakref.finalize(self, close_in_jvm, rows)
         self._fits = fits(DataFrame(rows.dataset(), dataset.sparkSession))
         self._unfinished = count
         self._lock = threading.Lock()

@@ -15,6 +15,7 @@ import org.apache.hadoop.fs.Path;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.param.Params;
 import org.apache.spark.ml.util.DefaultParamsWriter;
+import org.apache.spark.ml.util.MLWritable;
 import org.apache.spark.ml.util.MLWriter;
 import org.apache.spark.sql.execution.datasources.CodecStreams;
 import org.jspecify.annotations.Nullable;
@@ -31,18 +32,26 @@ public final class EstimatorWriter extends MLWriter {
 
   private final Params estimator;
   private final Params mllib;
+  private final MLWriter own;
 
   /** Takes a new instance of MLlib's class with the estimator's uid. */
   public EstimatorWriter(Params estimator, Params mllib) {
+    this(estimator, mllib, new DefaultParamsWriter(estimator));
+  }
+
+  /** The same for an estimator that {@code own} saves under its own class name. */
+  public EstimatorWriter(Params estimator, Params mllib, MLWriter own) {
     this.estimator = estimator;
     this.mllib = mllib;
+    this.own = own;
   }
 
   @Override
   public void saveImpl(String path) {
-    Params saved =
-        canBeMllibs(new Path(path)) ? estimator.copyValues(mllib, ParamMap.empty()) : estimator;
-    DefaultParamsWriter writer = new DefaultParamsWriter(saved);
+    MLWriter writer =
+        canBeMllibs(new Path(path))
+            ? ((MLWritable) estimator.copyValues(mllib, ParamMap.empty())).write()
+            : own;
     writer.session(sparkSession());
     writer.saveImpl(path);
   }

@@ -1,0 +1,131 @@
+package dev.triptych.ml.tuning;
+
+import dev.triptych.ml.SharedRows;
+import dev.triptych.ml.Trainable;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.function.DoubleSupplier;
+import org.apache.spark.ml.Model;
+import org.apache.spark.ml.Transformer;
+import org.apache.spark.ml.evaluation.Evaluator;
+import org.apache.spark.ml.feature.IndexToString;
+import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The candidates of a fold that differ only from the last estimator on. They share its training
+ * rows, and their models are scored in batches. Thread-safe.
+ */
+final class CandidateGroup {
+  private final StageTree tree;
+  private final List<Integer> candidates;
+  private final Evaluator evaluator;
+  private final FoldResults results;
+
+  // Null after closing, so that the fitted stages can be collected.
+  private @Nullable SharedStage input;
+  private @Nullable SharedRows rows;
+  private ModelBatch batch = new ModelBatch();
+  private int numUnfinished;
+
+  CandidateGroup(
+      StageTree tree,
+      SharedStage input,
+      List<Integer> candidates,
+      Evaluator evaluator,
+      FoldResults results) {
+    this.tree = tree;
+    this.input = input;
+    this.candidates = candidates;
+    this.evaluator = evaluator;
+    this.results = results;
+    this.numUnfinished = candidates.size();
+  }
+
+  List<Integer> candidates() {
+    return candidates;
+  }
+
+  /**
+   * Fits a candidate. All metrics are in the results once this has returned for every candidate.
+   */
+  void evaluate(int candidate) {
+    SharedStage.Output fold = input().output();
+    ParamMap params = tree.params(candidate);
+    Model<?> fitted = tree.lastEstimator().fit(training(fold), params);
+    results.offerModel(candidate, () -> tree.wholeModel(candidate, fold.stages(), fitted));
+
+    Model<?> model = fitted.copy(params);
+    List<Transformer> trailing = tree.trailingStages(candidate);
+    DoubleSupplier byEvaluator =
+        () -> {
+          Dataset<Row> predictions = model.transform(fold.validation());
+          for (Transformer stage : trailing) {
+            predictions = stage.transform(predictions);
+          }
+          return evaluator.evaluate(predictions);
+        };
+    // IndexToString adds only a string column, which no metric reads.
+    Scoring scoring =
+        trailing.stream().allMatch(stage -> stage.getClass() == IndexToString.class)
+            ? Scoring.of(model, evaluator, fold.validation())
+            : null;
+    if (scoring == null) {
+      results.setMetric(candidate, byEvaluator.getAsDouble());
+    } else {
+      add(new ModelBatch.Member(candidate, scoring, byEvaluator)).score(fold.validation(), results);
+    }
+    finish().score(fold.validation(), results);
+  }
+
+  private synchronized SharedStage input() {
+    if (input == null) {
+      throw new CancellationException("the parameter search was cancelled");
+    }
+    return input;
+  }
+
+  private synchronized Dataset<Row> training(SharedStage.Output fold) {
+    if (input == null || candidates.size() == 1 || !(tree.lastEstimator() instanceof Trainable)) {
+      return fold.training();
+    }
+    if (rows == null) {
+      rows = SharedRows.of(fold.training());
+    }
+    return rows.dataset();
+  }
+
+  /** Returns the batch that had to make room for the member, or an empty one. */
+  private synchronized ModelBatch add(ModelBatch.Member member) {
+    ModelBatch full = batch.accepts(member) ? new ModelBatch() : takeBatch();
+    batch.add(member);
+    return full;
+  }
+
+  /** Returns the batch if it should be scored now, or else an empty one. */
+  private synchronized ModelBatch finish() {
+    if (--numUnfinished > 0) {
+      return batch.isFull() ? takeBatch() : new ModelBatch();
+    }
+    ModelBatch last = takeBatch();
+    close();
+    return last;
+  }
+
+  private ModelBatch takeBatch() {
+    ModelBatch taken = batch;
+    batch = new ModelBatch();
+    return taken;
+  }
+
+  /** Releases the training rows. */
+  synchronized void close() {
+    if (rows != null) {
+      rows.close();
+    }
+    rows = null;
+    input = null;
+  }
+}

@@ -1,0 +1,192 @@
+package dev.triptych.ml.tuning;
+
+import static org.apache.spark.sql.functions.col;
+
+import java.io.Serializable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.apache.spark.ml.Model;
+import org.apache.spark.ml.PredictionModel;
+import org.apache.spark.ml.classification.ClassificationModel;
+import org.apache.spark.ml.classification.ProbabilisticClassificationModel;
+import org.apache.spark.ml.evaluation.BinaryClassificationEvaluator;
+import org.apache.spark.ml.evaluation.Evaluator;
+import org.apache.spark.ml.evaluation.MulticlassClassificationEvaluator;
+import org.apache.spark.ml.evaluation.RegressionEvaluator;
+import org.apache.spark.ml.linalg.Vector;
+import org.apache.spark.ml.linalg.VectorUDT;
+import org.apache.spark.ml.linalg.Vectors;
+import org.apache.spark.ml.param.shared.HasLabelCol;
+import org.apache.spark.ml.param.shared.HasWeightCol;
+import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.ml.regression.GeneralizedLinearRegressionModel;
+import org.apache.spark.ml.util.DatasetUtils$;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.types.NumericType;
+import org.apache.spark.sql.types.StructType;
+import org.jspecify.annotations.Nullable;
+
+/** The equivalent of {@code evaluator.evaluate(model.transform(rows))} for MLlib's own classes. */
+record Scoring(Columns columns, Scorer scorer, Metric metric) {
+  private static final Set<String> PREDICTOR_PACKAGES =
+      Set.of("org.apache.spark.ml.classification", "org.apache.spark.ml.regression");
+
+  /**
+   * The columns that scoring reads.
+   *
+   * @param weightCol empty if rows have no weights
+   * @param inputCols the features, or the user and the item
+   */
+  record Columns(String labelCol, String weightCol, List<String> inputCols)
+      implements Serializable {
+    private static final VectorUDT VECTOR = new VectorUDT();
+
+    Dataset<Row> select(Dataset<Row> rows) {
+      List<Column> selected = new ArrayList<>();
+      selected.add(col(labelCol).cast("double"));
+      selected.add(DatasetUtils$.MODULE$.checkNonNegativeWeights(scala.Option.apply(weightCol)));
+      for (String name : inputCols) {
+        selected.add(inputCols.size() == 1 ? col(name) : RatingScorer.id(rows, name));
+      }
+      return rows.select(selected.toArray(Column[]::new));
+    }
+
+    double label(InternalRow row) {
+      requireValue(row, 0, labelCol);
+      return row.getDouble(0);
+    }
+
+    double weight(InternalRow row) {
+      return row.getDouble(1);
+    }
+
+    Vector input(InternalRow row) {
+      requireValue(row, 2, inputCols.get(0));
+      return inputCols.size() == 1
+          ? VECTOR.deserialize(row.getStruct(2, 4))
+          : Vectors.dense(new double[] {row.getInt(2), row.getInt(3)});
+    }
+
+    private static void requireValue(InternalRow row, int field, String name) {
+      if (row.isNullAt(field)) {
+        throw new IllegalArgumentException(
+            "column %s: expected a value in every validation row, got null; drop such rows"
+                .formatted(name));
+      }
+    }
+  }
+
+  /** Returns null if only the evaluator can compute the metric, or report what is wrong. */
+  static @Nullable Scoring of(Model<?> model, Evaluator evaluator, Dataset<Row> validation) {
+    Metric metric = Metric.of(evaluator);
+    if (metric == null) {
+      return null;
+    }
+    String labelCol = ((HasLabelCol) evaluator).getLabelCol();
+    HasWeightCol weighted = (HasWeightCol) evaluator;
+    String weightCol = weighted.isSet(weighted.weightCol()) ? weighted.getWeightCol() : "";
+    StructType schema = validation.schema();
+    if (!isNumeric(schema, labelCol)
+        || (weighted.isSet(weighted.weightCol()) && !isNumeric(schema, weightCol))) {
+      return null;
+    }
+    List<String> inputCols;
+    Scorer scorer;
+    if (model instanceof PredictionModel<?, ?> predictor && isPlain(predictor)) {
+      model.transformSchema(schema);
+      inputCols = List.of(predictor.getFeaturesCol());
+      scorer = scorer(predictor, evaluator);
+    } else if (model instanceof ALSModel als
+        && als.getClass() == ALSModel.class
+        && evaluator instanceof RegressionEvaluator regression
+        && regression.getPredictionCol().equals(als.getPredictionCol())) {
+      model.transformSchema(schema);
+      inputCols = List.of(als.getUserCol(), als.getItemCol());
+      scorer = RatingScorer.collect(als);
+    } else {
+      return null;
+    }
+    return scorer == null
+        ? null
+        : new Scoring(new Columns(labelCol, weightCol, inputCols), scorer, metric);
+  }
+
+  private static boolean isNumeric(StructType schema, String name) {
+    return schema.getFieldIndex(name).isDefined()
+        && schema.apply(name).dataType() instanceof NumericType;
+  }
+
+  /** Returns true if the model's predictions depend on the feature vector alone. */
+  private static boolean isPlain(PredictionModel<?, ?> model) {
+    return PREDICTOR_PACKAGES.contains(model.getClass().getPackageName())
+        && !(model instanceof GeneralizedLinearRegressionModel glm && glm.isSet(glm.offsetCol()));
+  }
+
+  private static @Nullable Scorer scorer(PredictionModel<?, ?> model, Evaluator evaluator) {
+    if (evaluator instanceof RegressionEvaluator regression) {
+      return prediction(model, regression.getPredictionCol());
+    } else if (evaluator instanceof BinaryClassificationEvaluator binary) {
+      return positiveScore(model, binary.getRawPredictionCol());
+    }
+    MulticlassClassificationEvaluator multiclass = (MulticlassClassificationEvaluator) evaluator;
+    Scorer prediction = prediction(model, multiclass.getPredictionCol());
+    return prediction != null && multiclass.getMetricName().equals("logLoss")
+        ? logLoss(model, multiclass.getProbabilityCol(), multiclass.getEps())
+        : prediction;
+  }
+
+  @SuppressWarnings("unchecked") // All of MLlib's predictors take vectors.
+  private static @Nullable Scorer prediction(PredictionModel<?, ?> model, String column) {
+    if (column.isEmpty() || !column.equals(model.getPredictionCol())) {
+      return null;
+    }
+    if (model instanceof ClassificationModel<?, ?> any) {
+      // This is what transform computes; predict can round differently at the threshold.
+      var classifier = (ClassificationModel<Vector, ?>) any;
+      return classifier.getRawPredictionCol().isEmpty()
+          ? null
+          : (features, label) -> classifier.raw2prediction(classifier.predictRaw(features));
+    }
+    var regressor = (PredictionModel<Vector, ?>) model;
+    return (features, label) -> regressor.predict(features);
+  }
+
+  @SuppressWarnings("unchecked")
+  private static @Nullable Scorer positiveScore(PredictionModel<?, ?> model, String column) {
+    if (!column.isEmpty()
+        && model instanceof ClassificationModel<?, ?> any
+        && any.numClasses() == 2) {
+      var classifier = (ClassificationModel<Vector, ?>) any;
+      if (column.equals(classifier.getRawPredictionCol())) {
+        return (features, label) -> classifier.predictRaw(features).apply(1);
+      }
+      if (classifier instanceof ProbabilisticClassificationModel<Vector, ?> probabilistic
+          && column.equals(probabilistic.getProbabilityCol())) {
+        return (features, label) -> probabilistic.predictProbability(features).apply(1);
+      }
+    }
+    return prediction(model, column);
+  }
+
+  @SuppressWarnings("unchecked")
+  private static @Nullable Scorer logLoss(PredictionModel<?, ?> model, String column, double eps) {
+    if (column.isEmpty()
+        || !(model instanceof ProbabilisticClassificationModel<?, ?> any)
+        || !column.equals(any.getProbabilityCol())) {
+      return null;
+    }
+    var classifier = (ProbabilisticClassificationModel<Vector, ?>) any;
+    return (features, label) -> {
+      Vector probabilities = classifier.predictProbability(features);
+      if (label != Math.rint(label) || label < 0 || label >= probabilities.size()) {
+        return Double.NaN;
+      }
+      double p = probabilities.apply((int) label);
+      return p > 1 - eps ? -Math.log1p(-eps) : -Math.log(Math.max(p, eps));
+    };
+  }
+}

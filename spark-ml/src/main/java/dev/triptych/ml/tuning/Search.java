@@ -1,0 +1,157 @@
+package dev.triptych.ml.tuning;
+
+import static org.apache.spark.sql.functions.lit;
+
+import dev.triptych.spark.read.InternalRows;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
+import org.apache.spark.SparkContext;
+import org.apache.spark.ml.Estimator;
+import org.apache.spark.ml.Model;
+import org.apache.spark.ml.evaluation.Evaluator;
+import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.storage.StorageLevel;
+
+/**
+ * Evaluates a parameter grid on folds that the caller makes, because Scala and PySpark split rows
+ * differently. Only {@link #close} may be called from another thread. Internal; public for Python.
+ */
+public final class Search implements AutoCloseable {
+  private final SparkContext spark;
+  private final Estimator<?> estimator;
+  private final List<ParamMap> grid;
+  private final Evaluator evaluator;
+  private final boolean keepsModels;
+  private final Progress progress;
+  private final FitThreads threads;
+  private final List<FoldResults> folds = new ArrayList<>();
+  private final List<Runnable> cleanups = new ArrayList<>();
+  private boolean isClosed;
+
+  /**
+   * Starts a search; runs no Spark job.
+   *
+   * @param uid names the validator in progress messages
+   * @param parallelism the maximum number of concurrent fits
+   * @param keepsModels whether to keep the {@link #models} of every fold
+   */
+  public Search(
+      String uid,
+      SparkSession session,
+      Estimator<?> estimator,
+      List<ParamMap> grid,
+      Evaluator evaluator,
+      int numFolds,
+      int parallelism,
+      boolean keepsModels) {
+    this.spark = session.sparkContext();
+    this.estimator = estimator;
+    this.grid = List.copyOf(grid);
+    this.evaluator = evaluator;
+    this.keepsModels = keepsModels;
+    this.progress = new Progress(uid, spark, numFolds, this.grid.size());
+    this.threads = new FitThreads(session, Math.min(parallelism, this.grid.size()));
+  }
+
+  /** Returns the rows, cached until this is closed, in the partitions of {@code dataset.cache}. */
+  public Dataset<Row> cache(Dataset<?> dataset) {
+    if (isCached(dataset)) {
+      return dataset.toDF();
+    }
+    // Spark finds caches by query plan. The marker keeps others from releasing this one, which
+    // could change the partitions, and with them the folds, in the middle of the search.
+    String marker = "triptych_search_marker";
+    Dataset<Row> marked = dataset.withColumn(marker, lit(ThreadLocalRandom.current().nextLong()));
+    marked.cache();
+    onClose(marked::unpersist);
+    return marked.drop(marker);
+  }
+
+  /** Like {@link #cache}, with the partitions of {@code dataset.rdd}, which may be fewer. */
+  Dataset<Row> cacheAsPlanned(Dataset<?> dataset) {
+    return cache(isCached(dataset) ? dataset : InternalRows.planned(dataset.toDF()));
+  }
+
+  private static boolean isCached(Dataset<?> dataset) {
+    return !dataset.storageLevel().equals(StorageLevel.NONE());
+  }
+
+  /** Fits all candidates on the next fold, and returns their metrics in the order of the grid. */
+  public double[] evaluate(Dataset<Row> training, Dataset<Row> validation) {
+    FoldResults results = new FoldResults(grid.size(), keepsModels);
+    List<Runnable> fits = new ArrayList<>();
+    int fold = folds.size();
+    for (CandidateGroup group :
+        new StageTree(estimator, grid, evaluator, results).groups(training, validation)) {
+      onClose(group::close);
+      for (int candidate : group.candidates()) {
+        fits.add(() -> progress.during(fold, candidate, () -> group.evaluate(candidate)));
+      }
+    }
+    threads.runAll(fits);
+    folds.add(results);
+    progress.foldEnded(fold, results.metrics()[best(results.metrics())]);
+    return results.metrics();
+  }
+
+  /** Returns the models of an evaluated fold in the order of the grid, if they are kept. */
+  public Model<?>[] models(int fold) {
+    return folds.get(fold).models();
+  }
+
+  /** Reports that the caller now fits this candidate on all rows. */
+  public void reportChoice(int candidate, double metric) {
+    progress.chose(candidate, metric);
+  }
+
+  /** Returns each candidate's mean metric over the evaluated folds. */
+  double[] meanMetrics() {
+    double[] means = new double[grid.size()];
+    for (FoldResults fold : folds) {
+      Arrays.setAll(means, k -> means[k] + fold.metrics()[k]);
+    }
+    Arrays.setAll(means, k -> means[k] / folds.size());
+    return means;
+  }
+
+  /** Fits the candidate with the best mean metric. */
+  Model<?> fitBest(Dataset<?> dataset) {
+    double[] metrics = meanMetrics();
+    int best = best(metrics);
+    reportChoice(best, metrics[best]);
+    return estimator.fit(dataset, grid.get(best));
+  }
+
+  /** As in Scala, the first of equal metrics wins, and NaN is larger than any number. */
+  private int best(double[] metrics) {
+    Comparator<Integer> ascending = Comparator.comparingDouble(k -> metrics[k]);
+    Comparator<Integer> order = evaluator.isLargerBetter() ? ascending.reversed() : ascending;
+    return IntStream.range(0, metrics.length).boxed().min(order).orElseThrow();
+  }
+
+  private synchronized void onClose(Runnable cleanup) {
+    if (isClosed) {
+      cleanup.run();
+    } else {
+      cleanups.add(cleanup);
+    }
+  }
+
+  /** Cancels the running fits, and releases everything that the search has cached. */
+  @Override
+  public synchronized void close() {
+    isClosed = true;
+    threads.close();
+    if (!spark.isStopped()) {
+      cleanups.forEach(Runnable::run);
+    }
+    cleanups.clear();
+  }
+}
