@@ -69,6 +69,7 @@ class EstimatorComparisonIT {
         new MultilayerPerceptronClassifier().setLayers(new int[] {3, 4, 2}),
         new ALS().setRank(4),
         new ALS().setRank(2).setRegParam(0.05),
+        new ALS().setRank(4).setNonnegative(true),
         new ALS().setRank(2).setImplicitPrefs(true));
   }
 
@@ -197,10 +198,10 @@ class EstimatorComparisonIT {
         .hasMessageStartingWith("estimator: expected a linear model");
     assertThatThrownBy(() -> of(new ALS()).lambda(1).run(SparkSessions.local()))
         .hasMessageStartingWith("--lambda: not supported with an estimator");
-    assertThatThrownBy(() -> of(new ALS().setNonnegative(true)).run(SparkSessions.local()))
+    assertThatThrownBy(() -> of(new LinearRegression().setLoss("huber")).run(SparkSessions.local()))
         .hasMessageContainingAll(
             "no mode can be compared",
-            "sync: it leaves the fit to MLlib (nonnegative factors)",
-            "need mode sync, not gossip");
+            "sync: it leaves the fit to MLlib (",
+            "mode sync, not gossip");
   }
 }

@@ -7,6 +7,7 @@ import dev.triptych.spark.rdd.UnboundedCollect;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.ml.recommendation.ALSModel;
@@ -35,8 +36,13 @@ record InitialRatings(
     int size = model.rank();
     boolean hasBiases =
         size > 2
+            && !als.getNonnegative()
             && users.stream().allMatch(user -> user._2()[size - 1] == 1)
             && items.stream().allMatch(item -> item._2()[size - 2] == 1);
+    require(
+        !als.getNonnegative() || (isNonnegative(users) && isNonnegative(items)),
+        "%s: expected an initial model with nonnegative factors, got negative ones; set nonnegative to false, or fit without it",
+        als.uid());
     int rank = hasBiases ? size - 2 : size;
     require(
         !(hasBiases && als.getImplicitPrefs()),
@@ -53,6 +59,12 @@ record InitialRatings(
         hasBiases ? "with biases" : "without",
         rank);
     return new InitialRatings(users, items, hasBiases, rank);
+  }
+
+  private static boolean isNonnegative(List<Tuple2<Integer, float[]>> side) {
+    return side.stream()
+        .map(Tuple2::_2)
+        .allMatch(factors -> IntStream.range(0, factors.length).allMatch(f -> factors[f] >= 0));
   }
 
   private static List<Tuple2<Integer, float[]>> collect(Dataset<Row> factors) {

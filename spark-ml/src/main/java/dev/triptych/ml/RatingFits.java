@@ -48,6 +48,7 @@ public final class RatingFits implements AutoCloseable {
   private @Nullable RatingTable trainingTable;
   private @Nullable RatingProblem grouped;
   private @Nullable Ratings single;
+  private @Nullable RatingCache cache;
 
   /** Takes an estimator that extends MLlib's {@code ALS}. */
   public RatingFits(ModeParams<?> params, Dataset<?> dataset) {
@@ -71,8 +72,8 @@ public final class RatingFits implements AutoCloseable {
   public Solver<ALSModel> solver(Supplier<ALSModel> mllib) {
     Choice<RatingsPlan.Solver> choice =
         params.getMode().equals("sync")
-            ? RatingsPlan.ofSync(als.getNonnegative())
-            : RatingsPlan.ofStochastic(
+            ? RatingsPlan.ofSync()
+            : als.getNonnegative() ? RatingsPlan.ofNonnegative() : RatingsPlan.ofStochastic(
                 training.request(generalization()),
                 als.getImplicitPrefs(),
                 EarlierCheckpoints.haveUserFactors(params, spark()));
@@ -100,10 +101,9 @@ public final class RatingFits implements AutoCloseable {
   private Solver<ALSModel> byMllib(String reason, Supplier<ALSModel> mllib) {
     require(
         initialModel == null,
-        "%s: expected no initial model, because MLlib's solver runs (%s) and cannot start from one; fit without it, or %s",
+        "%s: expected no initial model, because MLlib's solver runs (%s) and cannot start from one; fit without it, or add memory",
         als.uid(),
-        reason,
-        als.getNonnegative() ? "set nonnegative to false" : "add memory");
+        reason);
     return Solver.mllib(params, reason, mllib);
   }
 
@@ -118,7 +118,7 @@ public final class RatingFits implements AutoCloseable {
       return byMllib(
           choice.reason(),
           () -> {
-            training().close();
+            releaseCache();
             return mllib.get();
           });
     }
@@ -142,11 +142,7 @@ public final class RatingFits implements AutoCloseable {
   }
 
   private Generalization generalization() {
-    return training.generalization(new ItemFactors(loss(), 1, als.getRank(), 1), null);
-  }
-
-  private RatingLoss loss() {
-    return RatingLoss.ofMllib(als.getImplicitPrefs(), als.getAlpha(), als.getRegParam());
+    return training.generalization(new ItemFactors(RatingProblem.mllibLoss(als), 1, als.getRank(), 1), null);
   }
 
   private Solver<ALSModel> byUser() {
@@ -171,7 +167,8 @@ public final class RatingFits implements AutoCloseable {
               validation(),
               RatingsPlan.workers(asked, spark().defaultParallelism(), table.numUsers()),
               training.request(generalization()),
-              initial());
+              initial(),
+ cache());
       releases.add(grouped::close);
     }
     return grouped;
@@ -288,14 +285,27 @@ public final class RatingFits implements AutoCloseable {
   }
 
   private RatingTable read(Dataset<?> rows) {
-    RatingTable table = RatingTable.read(ratings(als, rows));
-    releases.add(table::close);
+    RatingTable table = cache().table(ratings(als, rows));
     if (!table.isValid()) {
       InvalidRatings.report(als, dataset);
       throw new InvalidInputException(
           als.uid() + ": expected whole IDs and a finite rating in every row");
     }
     return table;
+  }
+
+  private RatingCache cache() {
+    if (cache == null) {
+      cache = SharedRows.ratings(dataset);
+    }
+    return cache;
+  }
+
+  private void releaseCache() {
+    if (cache != null) {
+      cache.release();
+      cache = null;
+    }
   }
 
   static Dataset<Row> ratings(ALS als, Dataset<?> rows) {
@@ -311,6 +321,10 @@ public final class RatingFits implements AutoCloseable {
 
   @Override
   public void close() {
-    releases.forEach(Runnable::run);
+    try {
+ releases.forEach(Runnable::run);
+} finally {
+releaseCache();
+}
   }
 }

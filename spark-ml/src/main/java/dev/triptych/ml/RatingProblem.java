@@ -64,7 +64,7 @@ public final class RatingProblem implements AutoCloseable {
    * @param workers unless the request leads to replicas
    */
   public RatingProblem(ALS als, RatingTable table, Choice<Integer> workers, Request request) {
-    this(als, table, null, workers, request, null);
+    this(als, table, null, workers, request, null, null);
   }
 
   RatingProblem(
@@ -73,7 +73,8 @@ public final class RatingProblem implements AutoCloseable {
       @Nullable RatingTable validation,
       Choice<Integer> workers,
       Request request,
-      @Nullable InitialRatings initial) {
+      @Nullable InitialRatings initial,
+ @Nullable RatingCache cache) {
     SparkContext spark = table.context();
     Resources resources = TaskSlots.resources(spark, spark.defaultParallelism());
     keepsUsers =
@@ -89,7 +90,7 @@ public final class RatingProblem implements AutoCloseable {
             resources);
     ItemFactors model =
         new ItemFactors(
-            RatingLoss.ofMllib(als.getImplicitPrefs(), als.getAlpha(), als.getRegParam()),
+            mllibLoss(als),
             table.numItems(),
             als.getRank(),
             1);
@@ -109,14 +110,16 @@ public final class RatingProblem implements AutoCloseable {
     this.table = table;
     this.workers = replicas == null ? workers : replicas.workers();
     this.initial = initial;
-    this.matrix = new RatingMatrix(table, this.workers.value(), replicas, als.getSeed());
+    // Concurrent fits spread their replicas over the executors, and each needs its ratings there.
+    boolean mayShare = replicas == null || replicas.count().value() >= resources.numExecutors();
+    this.matrix = cache != null && mayShare ? cache.matrix(table, this.workers.value(), replicas, als.getSeed()) : new RatingMatrix(table, this.workers.value(), replicas, als.getSeed());
     this.byUser = matrix.byUser();
     this.given = validation == null ? null : matrix.byUser(validation);
   }
 
   /** Returns the same ratings in the layout of another request, with caches of their own. */
   public RatingProblem assigned(Request request) {
-    return new RatingProblem(als, table, validation, workers, request, initial);
+    return new RatingProblem(als, table, validation, workers, request, initial, null);
   }
 
   /** Shows these lines before every plan, and returns this problem. */
@@ -138,7 +141,24 @@ public final class RatingProblem implements AutoCloseable {
 
   /** Returns the objective that the params of {@code ALS} define. */
   public RatingLoss mllibLoss() {
-    return RatingLoss.ofMllib(als.getImplicitPrefs(), als.getAlpha(), als.getRegParam());
+    return mllibLoss(als);
+  }
+
+  static RatingLoss mllibLoss(ALS als) {
+    return als.getNonnegative()
+        ? RatingLoss.nonnegative(als.getImplicitPrefs(), als.getAlpha(), als.getRegParam(), 1)
+        : RatingLoss.ofMllib(als.getImplicitPrefs(), als.getAlpha(), als.getRegParam());
+  }
+
+  /** Returns the loss of gradient methods, whose steps suit explicit ratings of any scale. */
+  private RatingLoss gradientLoss() {
+    if (als.getImplicitPrefs()) {
+      return mllibLoss();
+    }
+    double size = Math.hypot(table.mean(), table.standardDeviation());
+    return als.getNonnegative()
+        ? RatingLoss.nonnegative(false, 0, als.getRegParam(), size > 0 ? size : 1)
+        : biasedLoss();
   }
 
   RatingLoss biasedLoss() {
@@ -157,7 +177,7 @@ public final class RatingProblem implements AutoCloseable {
   /** Returns the item factors as a problem for gradient methods. */
   public TrainingProblem problem(Generalization generalization) {
     ItemFactors model =
-        itemFactors(als.getImplicitPrefs() ? mllibLoss() : biasedLoss(), als.getRank());
+        itemFactors(gradientLoss(), als.getRank());
     Objective objective = new Objective(model, 0);
     KnownFactors known = known(model.loss(), model.rank());
     return new TrainingProblem(
@@ -170,7 +190,7 @@ public final class RatingProblem implements AutoCloseable {
         generalization,
         Stream.of(
                 earlier,
-                List.of(RatingsPlan.line(RatingsPlan.byUser(als.getImplicitPrefs()))),
+                List.of(RatingsPlan.line(als.getNonnegative() ? RatingsPlan.ofNonnegative() : RatingsPlan.byUser(als.getImplicitPrefs()))),
                 RatingsPlan.userLines(keepsUsers))
             .flatMap(List::stream)
             .toList(),
@@ -225,7 +245,8 @@ public final class RatingProblem implements AutoCloseable {
 
   /** Returns MLlib's model of trained item factors, after a Spark job that solves for the users. */
   public ALSModel model(Model trained, double[] weights, SparkSession spark) {
-    return model((ItemFactors) trained, null, AlternatingLeastSquares.floats(weights), spark);
+    ItemFactors items = (ItemFactors) trained;
+    return model(items, null, AlternatingLeastSquares.floats(items.projected(weights)), spark);
   }
 
   ALSModel model(ItemFactors trained, float @Nullable [] users, float[] items, SparkSession spark) {
@@ -262,7 +283,7 @@ public final class RatingProblem implements AutoCloseable {
    */
   public double rmse(Model model, double[] weights, RatingTable test) {
     ItemFactors trained = (ItemFactors) model;
-    float[] items = AlternatingLeastSquares.floats(weights);
+    float[] items = AlternatingLeastSquares.floats(trained.projected(weights));
     double mean = table.mean();
     double min = table.min();
     double max = table.max();

@@ -30,6 +30,7 @@ public final class SharedRows implements AutoCloseable {
 
   private final Dataset<Row> dataset;
   private final List<DatasetRows> loaded = new ArrayList<>();
+  private final RatingCache ratings = new RatingCache();
   private boolean isClosed;
 
   private SharedRows(Dataset<Row> dataset) {
@@ -62,12 +63,26 @@ public final class SharedRows implements AutoCloseable {
 
   /** Returns the owner of the wanted rows' cache, or null if the dataset is not shared. */
   static @Nullable DatasetRows load(Dataset<?> dataset, DatasetRows wanted) {
+    SharedRows shared = find(dataset);
+    return shared == null ? null : shared.load(wanted);
+  }
+
+  /** Returns the cache of a dataset's ratings, shared or not. The caller must release it. */
+  static RatingCache ratings(Dataset<?> dataset) {
+    SharedRows shared = find(dataset);
+    return shared == null ? new RatingCache() : shared.retainRatings();
+  }
+
+  private synchronized RatingCache retainRatings() {
+    return isClosed ? new RatingCache() : ratings.retain();
+  }
+
+  private static @Nullable SharedRows find(Dataset<?> dataset) {
     LogicalPlan plan = dataset.queryExecution().analyzed();
     while (plan instanceof Project || plan instanceof Filter) {
       plan = plan.children().head();
     }
-    SharedRows shared = plan instanceof SubqueryAlias marked ? OPEN.get(marked.alias()) : null;
-    return shared == null ? null : shared.load(wanted);
+    return plan instanceof SubqueryAlias marked ? OPEN.get(marked.alias()) : null;
   }
 
   private synchronized @Nullable DatasetRows load(DatasetRows wanted) {
@@ -87,6 +102,9 @@ public final class SharedRows implements AutoCloseable {
   /** Releases the cached rows. */
   @Override
   public synchronized void close() {
+    if (!isClosed) {
+      ratings.release();
+    }
     isClosed = true;
     OPEN.remove(alias);
     if (!dataset.sparkSession().sparkContext().isStopped()) {

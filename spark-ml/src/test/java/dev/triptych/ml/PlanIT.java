@@ -152,13 +152,10 @@ class PlanIT {
 
   @Test
   void thePlanSaysWhenMllibFits() {
-    Dataset<Row> ratings =
-        SparkSessions.local().range(4).selectExpr("id AS user", "id AS item", "1.0 AS rating");
-
     assertThat(new LinearRegression().explain(Frames.numbers(20, 1, 1)))
         .isEqualTo(
             "Solver:      normal equations (standard errors, up to 4096 features)\nMemory:      driver 600m");
-    assertThat(new ALS().setNonnegative(true).explain(ratings)).startsWith("Solver:      MLlib (");
+    assertThat(new LinearRegression().setLoss("huber").explain(Frames.numbers(20, 1, 1))).startsWith("Solver:      MLlib (");
     assertThat(new FMClassifier().setMode("gossip").explain(Frames.halves(50, 1)))
         .contains("Refinement:  none (the model is not convex)");
   }

@@ -14,6 +14,7 @@ import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.evaluate.ValidationRows;
 import dev.triptych.spark.rdd.Broadcasts;
+import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.UnboundedCollect;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.Pacer;
@@ -62,7 +63,7 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
   List<Part> solve(JavaRDD<ExampleBlock> rows, float[] others, Stragglers stragglers, long step) {
     Broadcast<Factors> shared = Factors.broadcast(rows, others);
     JavaRDD<Part> solved =
-        rows.mapPartitionsWithIndex(
+        GroupedRdd.mapPartitions(rows,
             (worker, blocks) -> {
               Part part = new Part();
               RatingSolver solver = shared.value().solver(this);
@@ -74,8 +75,7 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
               part.sums = solver.sums();
               part.done = HostClock.nanos();
               return List.of(part).iterator();
-            },
-            false);
+            });
     return Broadcasts.destroyAfter(
         shared,
         () ->
@@ -103,6 +103,15 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
 
   /** Draws the first factors of a side. */
   float[] draw(InitialFactors side) {
+    float[] factors = drawSigned(side);
+    for (int j = 0; loss.isNonnegative() && j < factors.length; j++) {
+      factors[j] = Math.abs(factors[j]);
+    }
+    return factors;
+  }
+
+  /** Draws them as MLlib does, which ignores a constraint until it solves for the first items. */
+  float[] drawSigned(InitialFactors side) {
     return side.draw(loss.width(rank), loss.hasBiases() ? LENGTH_WITH_BIASES : 1);
   }
 

@@ -193,7 +193,10 @@ public final class AlternatingTrainer {
     }
     if (state.trace.isEmpty()) { // No iteration was asked for.
       state.bestItems = solver.draw(ofItems);
-      bestUsers = users.weights;
+      bestUsers =
+          solver.loss().isNonnegative() && users.weights != null && ofUsers.known() == null
+              ? solver.draw(ofUsers)
+              : users.weights;
       users(solver, rows, state.bestItems, true);
       state.trace.add(start());
     }
@@ -210,7 +213,7 @@ public final class AlternatingTrainer {
     UnaryOperator<float[]> known = ofUsers.known();
     return new Users(
         known == null
-            ? solver.draw(ofUsers)
+            ? solver.drawSigned(ofUsers)
             : known.apply(step(solver, rows.byUser, solver.draw(ofItems))),
         null);
   }

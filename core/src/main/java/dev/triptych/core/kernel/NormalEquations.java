@@ -116,17 +116,22 @@ public final class NormalEquations {
 
   /** Solves by symmetric elimination, which destroys A. Undetermined unknowns become 0. */
   public void solve(double[] x) {
-    for (int i = 0; i < size; i++) {
+    solve(x, size);
+  }
+
+  /** The same for the first equations and unknowns alone. */
+  void solve(double[] x, int count) {
+    for (int i = 0; i < count; i++) {
       diagonal[i] = matrix[i * stride + i];
     }
-    for (int i = 0; i < size; i++) {
+    for (int i = 0; i < count; i++) {
       double pivot = matrix[i * stride + i];
       diagonal[i] = pivot <= SINGULAR * diagonal[i] ? 0 : 1 / pivot;
-      eliminate(i, -diagonal[i]);
+      eliminate(i, -diagonal[i], count);
     }
-    for (int i = size - 1; i >= 0; i--) {
+    for (int i = count - 1; i >= 0; i--) {
       double sum = right[i];
-      for (int j = size - 1; j > i; j--) {
+      for (int j = count - 1; j > i; j--) {
         sum -= matrix[i * stride + j] * x[j];
       }
       x[i] = sum * diagonal[i];
@@ -135,25 +140,29 @@ public final class NormalEquations {
 
   /** Returns bᵀx after {@link #solve}, by which the solution lowers xᵀA x − 2 bᵀx. */
   public double decrease() {
+    return decrease(size);
+  }
+
+  double decrease(int count) {
     double sum = 0;
-    for (int i = 0; i < size; i++) {
+    for (int i = 0; i < count; i++) {
       sum += right[i] * right[i] * diagonal[i];
     }
     return sum;
   }
 
   /** Adds scale · A_ij times row i to each later row j. */
-  private void eliminate(int i, double scale) {
+  private void eliminate(int i, double scale, int count) {
     int row = i * stride;
-    for (int j = i + 1; j < size; j++) {
+    for (int j = i + 1; j < count; j++) {
       right[j] += scale * matrix[row + j] * right[i];
       if (!Kernels.HAS_VECTORS) {
-        Kernels.axpy(scale * matrix[row + j], matrix, row + j, matrix, j * stride + j, size - j);
+        Kernels.axpy(scale * matrix[row + j], matrix, row + j, matrix, j * stride + j, count - j);
       }
     }
     if (Kernels.HAS_VECTORS) {
-      for (int f = (i + 1) & -VectorKernels.LANES; f < size; f += VectorKernels.LANES) {
-        VectorKernels.eliminate(this, i, f, scale);
+      for (int f = (i + 1) & -VectorKernels.LANES; f < count; f += VectorKernels.LANES) {
+        VectorKernels.eliminate(this, i, f, scale, count);
       }
     }
   }

@@ -56,11 +56,11 @@ final class VectorKernels {
   }
 
   /** Eliminates unknown i from one vector of the later rows, as far as it is on the diagonal. */
-  static void eliminate(NormalEquations equations, int i, int f, double scale) {
+  static void eliminate(NormalEquations equations, int i, int f, double scale, int count) {
     double[] matrix = equations.matrix;
     int stride = equations.stride;
     DoubleVector pivots = fromArray(S, matrix, i * stride + f).mul(scale);
-    for (int j = i + 1, end = Math.min(equations.size, f + LANES); j < end; j++) {
+    for (int j = i + 1, end = Math.min(count, f + LANES); j < end; j++) {
       int at = j * stride + f;
       pivots.mul(matrix[i * stride + j]).add(fromArray(S, matrix, at)).intoArray(matrix, at);
     }

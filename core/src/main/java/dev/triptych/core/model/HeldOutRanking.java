@@ -16,7 +16,8 @@ public final class HeldOutRanking {
    * Returns the NDCG, as MLlib defines it, of the users in a block of {@link
    * dev.triptych.core.data.RatingRows#withContext} who have items on both sides.
    */
-  public static double[] ndcg(ItemFactors model, ExampleBlock block, double[] weights) {
+  public static double[] ndcg(ItemFactors model, ExampleBlock block, double[] given) {
+    double[] weights = model.projected(given);
     float[][] items = new float[model.numFeatures()][];
     Arrays.setAll(items, i -> floats(weights, i * model.rank(), model.rank()));
     TopItems top = new TopItems(IntStream.range(0, items.length).toArray(), items);

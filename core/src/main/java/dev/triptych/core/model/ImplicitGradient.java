@@ -16,6 +16,7 @@ public final class ImplicitGradient {
   // Σ p pᵀ over each part's users.
   private final NormalEquations[] users;
   private @Nullable RatingSolverSetup items;
+  private double[] factors = {};
 
   private ImplicitGradient(ItemFactors model, int numParts) {
     this.model = model;
@@ -32,7 +33,8 @@ public final class ImplicitGradient {
   /** Begins a mini-batch. The caller must run the {@link RatingSolverSetup#stages} it returns. */
   public List<List<Runnable>> begin(double[] weights) {
     Arrays.setAll(users, part -> new NormalEquations(model.rank()));
-    items = new RatingSolverSetup(model.loss(), model.rank(), weights);
+    factors = model.projected(weights);
+    items = new RatingSolverSetup(model.loss(), model.rank(), factors);
     return items.stages();
   }
 
@@ -53,7 +55,10 @@ public final class ImplicitGradient {
 
   /** Returns the rest of the gradient, once all parts have been added. */
   public AllPairs allPairs(double scale) {
-    return model.allPairs(scale, users);
+    AllPairs term = model.allPairs(scale, users);
+    return model.loss().isNonnegative()
+        ? (weights, from, to, gradient) -> term.add(factors, from, to, gradient)
+        : term;
   }
 
   /** The term of all pairs of a user and an item. An item's depends only on its own weights. */

@@ -19,6 +19,10 @@ import java.util.stream.IntStream;
  * never stored or sent (variable projection; Golub, Pereyra 1973). The gradient of that minimum is
  * the partial one at the minimizer.
  *
+ * <p>Nonnegative item factors are q = max(0, w), so that trainers need no projection. The gradient
+ * is then that at q, except that the penalty pulls on w. This normal map (Robinson 1992) is zero
+ * only where q meets the KKT conditions, and unlike the slope in w, it can revive a factor at 0.
+ *
  * @param numFeatures the items
  * @param ratingsPerRow on average, which makes the objective a mean over ratings
  * @param startsAtOne whether the first factor of every item starts at 1 instead of near 0
@@ -27,6 +31,9 @@ public record ItemFactors(
     RatingLoss loss, int numFeatures, int rank, double ratingsPerRow, boolean startsAtOne)
     implements Model {
   private static final double INITIAL_SCALE = 0.01;
+
+  /** Of nonnegative factors of explicit ratings, relative to their common start. */
+  private static final double INITIAL_SPREAD = 0.25;
 
   public ItemFactors {
     check(rank >= 1, "at least 1 factor, got %s", rank);
@@ -62,14 +69,35 @@ public record ItemFactors(
     InitialWeights drawn =
         new InitialWeights.Drawn(
             seed, 0, 1, 0, List.of(new InitialWeights.Range(numParameters(), INITIAL_SCALE)));
-    if (!startsAtOne) {
+    if (!startsAtOne && !loss.isNonnegative()) {
       return drawn;
     }
     double[] weights = drawn.toArray(numParameters());
-    for (int at = 0; at < weights.length; at += parametersPerFeature()) {
+    if (loss.isNonnegative()) {
+      // Without biases, an item with few ratings must start as an average one, of length 1.
+      Arrays.setAll(
+          weights,
+          j ->
+              loss.isImplicit()
+                  ? Math.abs(weights[j])
+                  : (1 + INITIAL_SPREAD * weights[j] / INITIAL_SCALE) / Math.sqrt(rank));
+    }
+    for (int at = 0; startsAtOne && at < weights.length; at += parametersPerFeature()) {
       weights[at] = 1;
     }
     return new InitialWeights.Given(weights);
+  }
+
+  /** Returns the weights with the factors that they stand for; without a constraint, no copy. */
+  public double[] projected(double[] weights) {
+    if (!loss.isNonnegative()) {
+      return weights;
+    }
+    double[] factors = new double[weights.length];
+    for (int j = 0; j < factors.length; j++) {
+      factors[j] = Math.max(0, weights[j]);
+    }
+    return factors;
   }
 
   /** Returns the factor between a row's loss in the units of the weights and its share of F. */
@@ -88,7 +116,8 @@ public record ItemFactors(
   }
 
   @Override
-  public double[] scores(ExampleBlock block, double[] weights) {
+  public double[] scores(ExampleBlock block, double[] given) {
+    double[] weights = projected(given);
     RatingSolver solver = new RatingSolver(loss, rank, weights);
     double[] scores = new double[block.numRows()];
     double[] user = new double[parametersPerFeature()];
@@ -109,7 +138,8 @@ public record ItemFactors(
   }
 
   @Override
-  public double lossSum(ExampleBlock block, double[] weights) {
+  public double lossSum(ExampleBlock block, double[] given) {
+    double[] weights = projected(given);
     RatingSolver solver = new RatingSolver(loss, rank, weights);
     double sum = 0;
     for (int row = 0; row < block.numRows(); row++) {
@@ -141,12 +171,14 @@ public record ItemFactors(
       double[] weights,
       double scale,
       double[] gradient) {
-    RatingSolver solver = new RatingSolver(loss, rank, weights);
+    RatingSolver solver =
+        new RatingSolver(loss, rank, loss.isImplicit() ? projected(weights) : weights);
+    solver.projects = loss.isNonnegative() && !loss.isImplicit();
     double[] users = addObserved(solver, block, rows, from, to, weights, scale, gradient);
     if (loss.isImplicit()) {
       NormalEquations sums = new NormalEquations(rank);
       sums.addAll(users, to - from);
-      allPairs(scale, sums).add(weights, 0, numParameters(), gradient);
+      allPairs(scale, sums).add(solver.source, 0, numParameters(), gradient);
     }
   }
 
@@ -177,7 +209,7 @@ public record ItemFactors(
     for (int e = 0; e < solver.entries.count(); e++) {
       int at = solver.entries.offsets[e];
       double rating = solver.ratings[e];
-      double slope = loss.curvature(rating) * score(user, weights, at) - loss.target(rating);
+      double slope = loss.curvature(rating) * score(user, solver.source, solver.rows.offsets[e]) - loss.target(rating);
       solver.entries.first[e] = scale * slope;
       solver.entries.second[e] = loss.isPenalized(rating) ? decay : 0;
       if (loss.hasBiases()) {

@@ -17,6 +17,7 @@ import java.io.Serializable;
  * @param mean μ
  * @param unit of the ratings; weights refer to (r − μ)/unit, which does not change the predictions
  * @param priorRatings further ratings that the penalty of every row that is solved for counts
+ * @param isNonnegative whether all factors must be at least 0; only without biases
  */
 public record RatingLoss(
     boolean isImplicit,
@@ -25,11 +26,18 @@ public record RatingLoss(
     double mean,
     double unit,
     WeightDecay decay,
-    double priorRatings)
+    double priorRatings,
+    boolean isNonnegative)
     implements Serializable {
 
   /** Up to this rank, an exact solution takes about as long as conjugate gradients. */
   private static final int MAX_EXACT_RANK = 32;
+
+  /** Creates a loss without a constraint. */
+  public RatingLoss(
+      boolean isImplicit, double alpha, boolean hasBiases, double mean, double unit, WeightDecay decay, double priorRatings) {
+    this(isImplicit, alpha, hasBiases, mean, unit, decay, priorRatings, false);
+  }
 
   /** Returns the objective of MLlib's ALS. */
   public static RatingLoss ofMllib(boolean isImplicit, double alpha, double regParam) {
@@ -50,7 +58,12 @@ public record RatingLoss(
 
   /** Returns the same loss with another penalty. */
   public RatingLoss withPenalty(WeightDecay otherDecay, double otherPrior) {
-    return new RatingLoss(isImplicit, alpha, hasBiases, mean, unit, otherDecay, otherPrior);
+    return new RatingLoss(isImplicit, alpha, hasBiases, mean, unit, otherDecay, otherPrior, isNonnegative);
+  }
+
+  /** Returns the objective of MLlib's ALS over nonnegative factors, whose weights have a unit. */
+  public static RatingLoss nonnegative(boolean isImplicit, double alpha, double regParam, double unit) {
+    return new RatingLoss(isImplicit, alpha, false, 0, unit, new WeightDecay(regParam, 0), 0, true);
   }
 
   /** Returns the weights of a user or an item: its factors, followed by any bias. */
@@ -60,7 +73,7 @@ public record RatingLoss(
 
   /** Returns true if a user's or an item's equations are solved by conjugate gradients. */
   public boolean isSolvedIteratively(int rank) {
-    return isImplicit && rank > MAX_EXACT_RANK;
+    return isImplicit && !isNonnegative && rank > MAX_EXACT_RANK;
   }
 
   /** Predicts the rating of a user for an item, given the weights of all users and items. */

@@ -6,6 +6,8 @@ import dev.triptych.core.kernel.ConjugateGradients;
 import dev.triptych.core.kernel.DualEquations;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.kernel.MatrixRows;
+import dev.triptych.core.kernel.NonnegativeDual;
+import dev.triptych.core.kernel.NonnegativeEquations;
 import dev.triptych.core.kernel.NormalEquations;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -39,9 +41,18 @@ public final class RatingSolver {
   /** The latest row's entries. Callers may overwrite their coefficients. */
   final MatrixRows entries = new MatrixRows();
 
+  /** Whether negative weights of the other side count as 0; only for explicit ratings. */
+  boolean projects;
+
+  // What the latest row was solved from: the other side and the entries, or their projection.
+  double[] source;
+  MatrixRows rows = entries;
+
   double[] ratings = {};
   int numPenalized;
   private final DualEquations dual;
+  private final @Nullable NonnegativeEquations nonnegative;
+  private final @Nullable NonnegativeDual nonnegativeDual;
   private final double[] solution;
   private double decrease;
   @Nullable ConjugateGradients iterative;
@@ -70,10 +81,13 @@ public final class RatingSolver {
     this.rank = rank;
     this.width = loss.width(rank);
     this.others = others;
+    this.source = others;
     this.gram = gram;
     this.isConstant = isConstant;
     equations = new NormalEquations(width);
     dual = new DualEquations(width);
+    nonnegative = loss.isNonnegative() ? new NonnegativeEquations(width) : null;
+    nonnegativeDual = loss.isNonnegative() && !loss.isImplicit() ? new NonnegativeDual(width) : null;
     solution = new double[width];
   }
 
@@ -90,10 +104,20 @@ public final class RatingSolver {
     block.copyRow(row, entries.offsets, ratings);
     numPenalized = 0;
     weighEntries();
+    if (projects) {
+      project();
+    }
     double count = numPenalized + loss.priorRatings();
     double onFactors = count * loss.factorPenalty();
     double onBias = count * loss.decay().ofLinear();
+    if (nonnegativeDual != null && onFactors > 0) {
+      decrease = nonnegativeDual.solve(source, rows, onFactors, solution);
+      if (!Double.isNaN(decrease)) {
+        return solution;
+      }
+    }
     if (dual.suits(entries.count())
+        && !loss.isNonnegative()
         && !loss.isImplicit()
         && !isConstant
         && onFactors > 0
@@ -108,8 +132,26 @@ public final class RatingSolver {
       }
     }
     equations.reset(gram);
-    equations.add(others, entries, rank);
+    equations.add(source, rows, rank);
     return finish();
+  }
+
+  /** Copies only the entries' weights, because a mini-batch has few of all items. */
+  private void project() {
+    int count = entries.count();
+    if (rows == entries || source.length < count * width) {
+      rows = new MatrixRows();
+      source = new double[Math.multiplyExact(count + count / 2, width)];
+    }
+    rows.resize(count);
+    for (int e = 0; e < count; e++) {
+      rows.offsets[e] = e * width;
+      rows.first[e] = entries.first[e];
+      rows.second[e] = entries.second[e];
+      for (int f = 0, at = entries.offsets[e]; f < width; f++) {
+        source[e * width + f] = Math.max(0, others[at + f]);
+      }
+    }
   }
 
   /** Makes room for the columns and the ratings of so many entries. */
@@ -145,7 +187,9 @@ public final class RatingSolver {
     double count = numPenalized + loss.priorRatings();
     equations.addToDiagonal(0, rank, count * loss.factorPenalty());
     equations.addToDiagonal(rank, width, count * loss.decay().ofLinear());
-    if (!isConstant) {
+    if (nonnegative != null) {
+      decrease = nonnegative.solve(equations, solution);
+    } else if (!isConstant) {
       equations.solve(solution);
       decrease = equations.decrease();
     }

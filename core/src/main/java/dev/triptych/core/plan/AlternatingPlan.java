@@ -45,6 +45,7 @@ public record AlternatingPlan(
     if (isValidated
         && safeguards.isActive()
         && !asked.isPenaltySet()
+        && !mllib.loss.isNonnegative()
         && mllib.rank >= MIN_RANK_WITH_BIASES) {
       List<Candidate> both =
           List.of(
@@ -64,6 +65,7 @@ public record AlternatingPlan(
     // Without validation, a comparison ranks by the objective, which all modes must share.
     boolean hasBiases =
         !mllib.loss.isImplicit()
+ && !mllib.loss.isNonnegative()
             && (frontEnd == Request.FrontEnd.TRAIN || (frontEnd.isTimed() && !isValidated));
     Choice<List<Candidate>> only =
         hasBiases
@@ -115,7 +117,7 @@ public record AlternatingPlan(
     return RatingsFamily.withRowSolver(
         first.loss,
         first.rank,
-        RatingsPlan.line(RatingsPlan.ofSync(false)),
+        RatingsPlan.line(RatingsPlan.ofSync()),
         new Decision(
             "Data", text("%,d ratings, %,d users, %,d items", numRatings, numUsers, numItems), ""),
         heldOut.line("Validation", isValidated ? validation : "none"),

@@ -18,6 +18,9 @@ import dev.triptych.core.optimizer.SmoothedAdaGrad;
 final class ItemSteps extends FlexibleSteps {
   private static final double STEP_SIZE = 0.3;
 
+  /** Nonnegative factors must also learn the biases, in a unit that includes the mean rating. */
+  private static final double UNBIASED_STEP_SIZE = 1;
+
   /** Of every worker. */
   private static final double MIN_STEPS_PER_EPOCH = 24;
 
@@ -106,7 +109,7 @@ final class ItemSteps extends FlexibleSteps {
   protected Choice<Double> stepSize(Workload work) {
     return model.startsAtOne()
         ? new Choice<>(CONFIDENT_STEP_SIZE, "high confidences need short steps")
-        : new Choice<>(STEP_SIZE, "suits ratings of any scale");
+        : new Choice<>(model.loss().isNonnegative() && !model.loss().isImplicit() ? UNBIASED_STEP_SIZE : STEP_SIZE, "suits ratings of any scale");
   }
 
   @Override

@@ -39,7 +39,9 @@ public interface ModelFamily {
     /** Trains on {@link dev.triptych.core.data.RatingRows}, so ratings are held out, not rows. */
     RATINGS,
     /** Has no loss on single examples; only comparisons validate it, by its top items. */
-    RANKS_ITEMS
+    RANKS_ITEMS,
+    /** Its factors are at least 0, so they cannot be rotated. */
+    NONNEGATIVE
   }
 
   /** Returns the family of a model. This is the only lookup by class. */

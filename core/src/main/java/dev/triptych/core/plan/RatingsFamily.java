@@ -28,7 +28,10 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
 
   @Override
   public Set<Trait> traits() {
-    return Set.of(Trait.RATINGS, model.loss().isImplicit() ? Trait.RANKS_ITEMS : Trait.OVERFITS);
+    Trait feedback = model.loss().isImplicit() ? Trait.RANKS_ITEMS : Trait.OVERFITS;
+    return model.loss().isNonnegative()
+        ? Set.of(Trait.RATINGS, feedback, Trait.NONNEGATIVE)
+        : Set.of(Trait.RATINGS, feedback);
   }
 
   @Override
@@ -37,8 +40,9 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
   }
 
   @Override
-  public double[] constantWeights(LabelSums labels) {
-    return new double[model.numParameters()];
+  public double @Nullable [] constantWeights(LabelSums labels) {
+    // Without biases, zeros do not predict the mean rating.
+    return model.loss().isNonnegative() && !model.loss().isImplicit() ? null : new double[model.numParameters()];
   }
 
   @Override
@@ -50,7 +54,7 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
 
   /** Returns the loss of ratings with biases, with the default penalty unless one is set. */
   static RatingLoss penalized(RatingLoss loss, Safeguards safeguards) {
-    return safeguards.isActive() && !safeguards.request().generalization().isPenaltySet()
+    return safeguards.isActive() && !loss.isNonnegative() && !safeguards.request().generalization().isPenaltySet()
         ? loss.withPenalty(new WeightDecay(DECAY * loss.unit(), DECAY), PRIOR_RATINGS)
         : loss;
   }
@@ -71,7 +75,7 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
             prior > 0 ? "few ratings say little about a user" : "MLlib's params"));
   }
 
-  /** Returns the lines, followed by how a user's factors are found unless that is exact. */
+  /** Returns the lines, followed by how a user's factors are found unless by elimination. */
   static List<Decision> withRowSolver(RatingLoss loss, int rank, Decision... lines) {
     List<Decision> all = new ArrayList<>(List.of(lines));
     if (loss.isSolvedIteratively(rank)) {
@@ -80,6 +84,9 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
               "Equations",
               "conjugate gradients, exact where they converge slowly",
               "an exact solution takes time cubic in the rank"));
+    }
+    if (loss.isNonnegative()) {
+      all.add(new Decision("Constraint", "nonnegative factors, without biases", Choice.SET));
     }
     return all;
   }
@@ -114,10 +121,11 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
 
   static String key(RatingLoss loss) {
     return text(
-        "%s, penalty %.6g, prior %.6g",
+        "%s, penalty %.6g, prior %.6g%s",
         loss.isImplicit() ? "implicit, alpha " + loss.alpha() : "explicit",
         loss.decay().ofFactors(),
-        loss.priorRatings());
+        loss.priorRatings(),
+ loss.isNonnegative() ? ", nonnegative" : "");
   }
 
   /** A fit ends by solving for all users. */

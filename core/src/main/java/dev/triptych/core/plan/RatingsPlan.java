@@ -30,10 +30,8 @@ public final class RatingsPlan {
   private RatingsPlan() {}
 
   /** Chooses the solver of sync mode, before the ratings are read. */
-  public static Choice<Solver> ofSync(boolean isNonnegative) {
-    return isNonnegative
-        ? new Choice<>(Solver.MLLIB, "nonnegative factors")
-        : new Choice<>(Solver.ALTERNATING, "exact steps need no tuning");
+  public static Choice<Solver> ofSync() {
+    return new Choice<>(Solver.ALTERNATING, "exact steps need no tuning");
   }
 
   /**
@@ -46,7 +44,7 @@ public final class RatingsPlan {
     // Spark collects at most 1 GB by default.
     return BYTES_PER_WEIGHT * numWeights > (double) heapBytes / 2 || numWeights > 1 << 27
         ? Choice.of(Solver.MLLIB, "%,.0f factors are too many to broadcast", numWeights)
-        : ofSync(false);
+        : ofSync();
   }
 
   /** Chooses the solver of sync mode once the size is known. The driver holds an initial model. */
@@ -61,7 +59,7 @@ public final class RatingsPlan {
             || EXECUTOR_BYTES * numWeights > (double) resources.executorHeapBytes() / 2
             || numWeights > 1 << 30
         ? Choice.of(Solver.MLLIB, "%,.0f item factors are too many to broadcast", numWeights)
-        : ofSync(false);
+        : ofSync();
   }
 
   /** Decides in every mode whether the user factors stay on the executors. */
@@ -126,6 +124,11 @@ public final class RatingsPlan {
     return family.usesServers() || family.isAdaptiveGossip()
         ? byUser(false)
         : new Choice<>(Solver.BY_RATING, "this algorithm takes plain steps");
+  }
+
+  /** Returns the solver of async and gossip modes for nonnegative factors, whatever the steps. */
+  public static Choice<Solver> ofNonnegative() {
+    return new Choice<>(Solver.BY_USER, "single ratings cannot keep the factors nonnegative");
   }
 
   /** Returns the usual solver of async and gossip modes. */

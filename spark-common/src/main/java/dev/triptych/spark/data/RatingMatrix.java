@@ -14,6 +14,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.HashPartitioner;
@@ -37,6 +39,10 @@ public final class RatingMatrix implements AutoCloseable {
   private final @Nullable Replicas replicas;
   private final Broadcast<IdIndex[]> indexes;
   private final List<JavaRDD<?>> caches = new ArrayList<>();
+  private final @Nullable RatingMatrix owner;
+
+  /** The ratings by user and by item, once a borrower has asked for them. */
+  private final Map<Integer, JavaRDD<ExampleBlock>> lent = new HashMap<>();
 
   /** Numbers the IDs of a valid table that is not empty. Runs no job. */
   public RatingMatrix(RatingTable table, int numWorkers, long seed) {
@@ -48,6 +54,7 @@ public final class RatingMatrix implements AutoCloseable {
     this.replicas = replicas;
     this.table = table;
     this.numWorkers = numWorkers;
+    this.owner = null;
     // Never destroyed, because lost blocks are computed again from it.
     indexes =
         JavaSparkContext.fromSparkContext(table.triples.context())
@@ -55,6 +62,28 @@ public final class RatingMatrix implements AutoCloseable {
                 new IdIndex[] {
                   new IdIndex(table.summary.users, seed), new IdIndex(table.summary.items, seed + 1)
                 });
+  }
+
+  private RatingMatrix(RatingMatrix owner, @Nullable Replicas replicas) {
+    this.owner = owner;
+    this.replicas = replicas;
+    table = owner.table;
+    numWorkers = owner.numWorkers;
+    indexes = owner.indexes;
+  }
+
+  /**
+   * Returns a matrix whose {@link #byUser()} and {@link #byItem()} belong to this one, and outlive
+   * it. Each thread may have its own.
+   *
+   * @param planned as many replicas as this matrix has
+   */
+  public RatingMatrix borrowed(@Nullable Replicas planned) {
+    return new RatingMatrix(this, planned);
+  }
+
+  private synchronized JavaRDD<ExampleBlock> lend(int side) {
+    return lent.computeIfAbsent(side, unused -> side == 0 ? byUser() : byItem());
   }
 
   /** Returns the IDs of the users by their numbers. */
@@ -87,7 +116,7 @@ public final class RatingMatrix implements AutoCloseable {
   }
 
   public JavaRDD<ExampleBlock> byUser() {
-    return shuffle(table, 0, "ratings by user");
+    return owner != null ? owner.lend(0) : shuffle(table, 0, "ratings by user");
   }
 
   /** Groups other ratings in the same way, without those of unknown users and items. */
@@ -96,7 +125,7 @@ public final class RatingMatrix implements AutoCloseable {
   }
 
   public JavaRDD<ExampleBlock> byItem() {
-    return shuffle(table, 1, "ratings by item");
+    return owner != null ? owner.lend(1) : shuffle(table, 1, "ratings by item");
   }
 
   /** Each worker gets the same number of blocks, if there are enough rows. */

@@ -9,8 +9,12 @@ import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
 import org.apache.spark.ml.recommendation.ALSModel;
-import org.apache.spark.sql.Row;
-import org.apache.spark.sql.RowFactory;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
+import org.apache.spark.sql.catalyst.expressions.UnsafeArrayData;
+import dev.triptych.spark.read.InternalRows;
+import dev.triptych.spark.rdd.GroupedRdd;
+import java.util.Collections;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
@@ -39,7 +43,7 @@ public final class AlsModels {
       Side items,
       SparkSession spark) {
 
-    JavaRDD<Row> rows =
+    JavaRDD<InternalRow> rows =
         users.flatMap(
             block ->
                 IteratorUtils.transformedIterator(
@@ -49,7 +53,7 @@ public final class AlsModels {
   }
 
   private static ALSModel of(
-      String uid, RatingLoss loss, JavaRDD<Row> users, Side items, SparkSession spark) {
+      String uid, RatingLoss loss, JavaRDD<InternalRow> users, Side items, SparkSession spark) {
     int width = items.weights.length / items.ids.length;
     StructType schema =
         new StructType()
@@ -58,11 +62,11 @@ public final class AlsModels {
     return new ALSModel(
         uid,
         loss.hasBiases() ? width + 1 : width,
-        spark.createDataFrame(users, schema),
-        spark.createDataFrame(factors(spark, loss, items, false), schema));
+        InternalRows.toTable(spark, users, schema),
+        InternalRows.toTable(spark, factors(spark, loss, items, false), schema));
   }
 
-  private static JavaRDD<Row> factors(
+  private static JavaRDD<InternalRow> factors(
       SparkSession spark, RatingLoss loss, Side side, boolean areUsers) {
     JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
     // The context cleaner frees them with the model.
@@ -71,19 +75,22 @@ public final class AlsModels {
 
     int numPartitions =
         Math.max(context.defaultParallelism(), side.weights.length / WEIGHTS_PER_PARTITION);
-    return spark
-        .sparkContext()
-        .range(0, side.ids.length, 1, numPartitions)
-        .toJavaRDD()
-        .map(
-            number ->
-                row(ids.value(), weights.value(), ((Long) number).intValue(), loss, areUsers));
+    long count = side.ids.length;
+    return GroupedRdd.mapPartitions(
+        context.parallelize(Collections.nCopies(numPartitions, 0), numPartitions),
+        (p, unused) ->
+            IteratorUtils.transformedIterator(
+                IntStream.range((int) (count * p / numPartitions), (int) (count * (p + 1) / numPartitions)).iterator(),
+                k -> row(ids.value(), weights.value(), k, loss, areUsers)));
   }
 
-  private static Row row(int[] ids, float[] weights, int k, RatingLoss loss, boolean isUser) {
+  private static InternalRow row(int[] ids, float[] weights, int k, RatingLoss loss, boolean isUser) {
     int width = weights.length / ids.length;
     float[] own = Arrays.copyOfRange(weights, k * width, (k + 1) * width);
-    return RowFactory.create(ids[k], loss.hasBiases() ? withBias(own, loss, isUser) : own);
+    for (int f = 0; !loss.hasBiases() && f < width; f++) {
+      own[f] *= (float) Math.sqrt(loss.unit());
+    }
+    return new GenericInternalRow(new Object[] {ids[k], UnsafeArrayData.fromPrimitiveArray(loss.hasBiases() ? withBias(own, loss, isUser) : own)});
   }
 
   private static float[] withBias(float[] weights, RatingLoss loss, boolean isUser) {

@@ -13,6 +13,7 @@ import org.apache.spark.Partition;
 import org.apache.spark.TaskContext;
 import org.apache.spark.TaskContext$;
 import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.function.Function2;
 import org.apache.spark.rdd.RDD;
 import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
@@ -57,6 +58,17 @@ public class GroupedRdd<T, U> extends RDD<U> {
   /** Concatenates the members of each group. */
   public static <T> JavaRDD<T> concat(JavaRDD<T> parent, int[][] groups) {
     return new GroupedRdd<T, T>(parent, groups, GroupedRdd::inSequence, List.of()).toJavaRDD();
+  }
+
+  /** Like {@code mapPartitionsWithIndex}, without the cost of Spark's closure cleaner. */
+  public static <T, U> JavaRDD<U> mapPartitions(
+      JavaRDD<T> parent, Function2<Integer, Iterator<T>, Iterator<U>> function) {
+    return new GroupedRdd<T, U>(
+            parent,
+            consecutive(parent.getNumPartitions(), 1),
+            (partition, members) -> function.call(partition, members.get(0).iterator()),
+            List.of())
+        .toJavaRDD();
   }
 
   /** A {@link Reader} that opens each member when the previous one is exhausted. */

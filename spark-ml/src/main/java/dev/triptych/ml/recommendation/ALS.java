@@ -6,6 +6,7 @@ import dev.triptych.ml.Incremental;
 import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RatingFits;
+import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.ValidationColumn;
@@ -15,6 +16,7 @@ import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.ml.util.MLWriter;
 import org.apache.spark.sql.Dataset;
 import org.jspecify.annotations.Nullable;
+import scala.collection.immutable.Seq;
 
 /**
  * Matrix factorization of ratings: MLlib's estimator with all its params. Sync mode runs
@@ -27,8 +29,7 @@ import org.jspecify.annotations.Nullable;
  * may choose the penalty. Otherwise each of the n ratings adds ((r̂ − r)² + regParam (b_u² + ‖p_u‖²
  * + b_i² + ‖q_i‖²))/(2n) to the objective, as in MLlib.
  *
- * <p>{@code fit} returns MLlib's own model, of rank {@code rank} + 2 where there are biases. {@code
- * nonnegative} needs sync mode.
+ * <p>{@code fit} returns MLlib's own model, of rank {@code rank} + 2 where there are biases. With {@code nonnegative}, every mode minimizes MLlib's objective, without biases.
  */
 public class ALS extends org.apache.spark.ml.recommendation.ALS
     implements ModeParams<ALS>, Trainable<ALSModel>, Incremental<ALSModel> {
@@ -50,6 +51,11 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
     return open(dataset).fit();
   }
 
+  @Override
+  public Seq<ALSModel> fit(Dataset<?> dataset, Seq<ParamMap> paramMaps) {
+    return SharedRows.fit(this, dataset, paramMaps);
+  }
+
   /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
   public String explain(Dataset<?> dataset) {
     return open(dataset).explain();
@@ -62,9 +68,6 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
   }
 
   private Solver<ALSModel> solver(Dataset<?> dataset, RatingFits fits) {
-    if (getNonnegative()) {
-      requireModeSync("nonnegative factors");
-    }
     transformSchema(dataset.schema());
     return fits.startingFrom(initialModel)
         .solver(() -> super.fit(ValidationColumn.training(this, dataset)))

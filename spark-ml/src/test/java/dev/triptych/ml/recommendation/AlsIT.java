@@ -101,17 +101,6 @@ class AlsIT {
   }
 
   @Test
-  void whatOnlyMllibCanDoNeedsModeSync() {
-    assertThatThrownBy(
-            () ->
-                new ALS("uid")
-                    .setNonnegative(true)
-                    .setMode("async")
-                    .fit(SparkSessions.local().range(1).toDF()))
-        .hasMessage("uid: nonnegative factors need mode sync, not async");
-  }
-
-  @Test
   @Tag("slow")
   void biasesPredictRatingsOfMovieLensBetterThanMllibsModel(@TempDir Path folder) {
     SparkSession spark = SparkSessions.local();

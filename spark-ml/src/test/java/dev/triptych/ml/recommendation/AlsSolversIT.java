@@ -45,8 +45,8 @@ class AlsSolversIT {
 
   /** Pairs repeat, and some ratings are 0 or negative. */
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void syncModeGivesTheFactorsOfMllib(boolean isImplicit) {
+  @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+  void syncModeGivesTheFactorsOfMllib(boolean isImplicit, boolean isNonnegative) {
     Dataset<Row> rows =
         ratings(0, 3000).withColumn("rating", functions.expr("round(2 * rating - 6)"));
     List<ALSModel> models =
@@ -56,6 +56,7 @@ class AlsSolversIT {
                     als.setRank(9)
                         .setRegParam(0.2)
                         .setImplicitPrefs(isImplicit)
+                        .setNonnegative(isNonnegative)
                         .setAlpha(2)
                         .setMaxIter(3)
                         .setNumBlocks(3)
@@ -257,7 +258,8 @@ class AlsSolversIT {
 
     assertThat(new ALS().explain(rows)).startsWith("Solver:      alternating least squares (");
     assertThat(new ALS().setNonnegative(true).explain(rows))
-        .isEqualTo("Solver:      MLlib (nonnegative factors)");
+        .startsWith("Solver:      alternating least squares (")
+        .contains("Constraint:  nonnegative factors");
     assertThat(new ALS().setMode("async").explain(rows)).contains("user factors then never travel");
     assertThat(new ALS().setMode("async").setBatchSize(8).explain(rows))
         .startsWith("Solver:      gradients of single ratings (");
