@@ -73,10 +73,12 @@ public final class RatingFits implements AutoCloseable {
     Choice<RatingsPlan.Solver> choice =
         params.getMode().equals("sync")
             ? RatingsPlan.ofSync()
-            : als.getNonnegative() ? RatingsPlan.ofNonnegative() : RatingsPlan.ofStochastic(
-                training.request(generalization()),
-                als.getImplicitPrefs(),
-                EarlierCheckpoints.haveUserFactors(params, spark()));
+            : als.getNonnegative()
+                ? RatingsPlan.ofNonnegative()
+                : RatingsPlan.ofStochastic(
+                    training.request(generalization()),
+                    als.getImplicitPrefs(),
+                    EarlierCheckpoints.haveUserFactors(params, spark()));
     Solver<ALSModel> solver =
         switch (choice.value()) {
           case MLLIB -> byMllib(choice.reason(), mllib);
@@ -142,7 +144,8 @@ public final class RatingFits implements AutoCloseable {
   }
 
   private Generalization generalization() {
-    return training.generalization(new ItemFactors(RatingProblem.mllibLoss(als), 1, als.getRank(), 1), null);
+    return training.generalization(
+        new ItemFactors(RatingProblem.mllibLoss(als), 1, als.getRank(), 1), null);
   }
 
   private Solver<ALSModel> byUser() {
@@ -168,7 +171,7 @@ public final class RatingFits implements AutoCloseable {
               RatingsPlan.workers(asked, spark().defaultParallelism(), table.numUsers()),
               training.request(generalization()),
               initial(),
- cache());
+              cache());
       releases.add(grouped::close);
     }
     return grouped;
@@ -322,9 +325,9 @@ public final class RatingFits implements AutoCloseable {
   @Override
   public void close() {
     try {
- releases.forEach(Runnable::run);
-} finally {
-releaseCache();
-}
+      releases.forEach(Runnable::run);
+    } finally {
+      releaseCache();
+    }
   }
 }

@@ -74,7 +74,7 @@ public final class RatingProblem implements AutoCloseable {
       Choice<Integer> workers,
       Request request,
       @Nullable InitialRatings initial,
- @Nullable RatingCache cache) {
+      @Nullable RatingCache cache) {
     SparkContext spark = table.context();
     Resources resources = TaskSlots.resources(spark, spark.defaultParallelism());
     keepsUsers =
@@ -88,12 +88,7 @@ public final class RatingProblem implements AutoCloseable {
             als.getRank(),
             keepsUsers.value(),
             resources);
-    ItemFactors model =
-        new ItemFactors(
-            mllibLoss(als),
-            table.numItems(),
-            als.getRank(),
-            1);
+    ItemFactors model = new ItemFactors(mllibLoss(als), table.numItems(), als.getRank(), 1);
     Replicas replicas =
         Replicas.ofRatings(request, model, table.numUsers(), table.numRatings(), resources);
     if (replicas != null && replicas.dependOnNetwork()) {
@@ -112,7 +107,10 @@ public final class RatingProblem implements AutoCloseable {
     this.initial = initial;
     // Concurrent fits spread their replicas over the executors, and each needs its ratings there.
     boolean mayShare = replicas == null || replicas.count().value() >= resources.numExecutors();
-    this.matrix = cache != null && mayShare ? cache.matrix(table, this.workers.value(), replicas, als.getSeed()) : new RatingMatrix(table, this.workers.value(), replicas, als.getSeed());
+    this.matrix =
+        cache != null && mayShare
+            ? cache.matrix(table, this.workers.value(), replicas, als.getSeed())
+            : new RatingMatrix(table, this.workers.value(), replicas, als.getSeed());
     this.byUser = matrix.byUser();
     this.given = validation == null ? null : matrix.byUser(validation);
   }
@@ -176,8 +174,7 @@ public final class RatingProblem implements AutoCloseable {
 
   /** Returns the item factors as a problem for gradient methods. */
   public TrainingProblem problem(Generalization generalization) {
-    ItemFactors model =
-        itemFactors(gradientLoss(), als.getRank());
+    ItemFactors model = itemFactors(gradientLoss(), als.getRank());
     Objective objective = new Objective(model, 0);
     KnownFactors known = known(model.loss(), model.rank());
     return new TrainingProblem(
@@ -190,7 +187,11 @@ public final class RatingProblem implements AutoCloseable {
         generalization,
         Stream.of(
                 earlier,
-                List.of(RatingsPlan.line(als.getNonnegative() ? RatingsPlan.ofNonnegative() : RatingsPlan.byUser(als.getImplicitPrefs()))),
+                List.of(
+                    RatingsPlan.line(
+                        als.getNonnegative()
+                            ? RatingsPlan.ofNonnegative()
+                            : RatingsPlan.byUser(als.getImplicitPrefs()))),
                 RatingsPlan.userLines(keepsUsers))
             .flatMap(List::stream)
             .toList(),

@@ -9,7 +9,6 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.classification.FMClassifier;
 import dev.triptych.ml.classification.LogisticRegression;
-import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.ml.regression.LinearRegression;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.testing.JobCounter;
@@ -155,7 +154,8 @@ class PlanIT {
     assertThat(new LinearRegression().explain(Frames.numbers(20, 1, 1)))
         .isEqualTo(
             "Solver:      normal equations (standard errors, up to 4096 features)\nMemory:      driver 600m");
-    assertThat(new LinearRegression().setLoss("huber").explain(Frames.numbers(20, 1, 1))).startsWith("Solver:      MLlib (");
+    assertThat(new LinearRegression().setLoss("huber").explain(Frames.numbers(20, 1, 1)))
+        .startsWith("Solver:      MLlib (");
     assertThat(new FMClassifier().setMode("gossip").explain(Frames.halves(50, 1)))
         .contains("Refinement:  none (the model is not convex)");
   }

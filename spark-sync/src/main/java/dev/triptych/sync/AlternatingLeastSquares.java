@@ -63,7 +63,8 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
   List<Part> solve(JavaRDD<ExampleBlock> rows, float[] others, Stragglers stragglers, long step) {
     Broadcast<Factors> shared = Factors.broadcast(rows, others);
     JavaRDD<Part> solved =
-        GroupedRdd.mapPartitions(rows,
+        GroupedRdd.mapPartitions(
+            rows,
             (worker, blocks) -> {
               Part part = new Part();
               RatingSolver solver = shared.value().solver(this);

@@ -130,7 +130,7 @@ public final class NonnegativeEquations {
     }
     Arrays.fill(x, 0);
     for (int k = 0; k < numFree; k++) {
-      x[free[k]] = candidate[k];
+      x[free[k]] = Math.abs(candidate[k]); // It can be -0.
     }
     return reduced.decrease(numFree);
   }

@@ -209,7 +209,9 @@ public record ItemFactors(
     for (int e = 0; e < solver.entries.count(); e++) {
       int at = solver.entries.offsets[e];
       double rating = solver.ratings[e];
-      double slope = loss.curvature(rating) * score(user, solver.source, solver.rows.offsets[e]) - loss.target(rating);
+      double slope =
+          loss.curvature(rating) * score(user, solver.source, solver.rows.offsets[e])
+              - loss.target(rating);
       solver.entries.first[e] = scale * slope;
       solver.entries.second[e] = loss.isPenalized(rating) ? decay : 0;
       if (loss.hasBiases()) {

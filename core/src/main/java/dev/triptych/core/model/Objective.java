@@ -214,6 +214,11 @@ public final class Objective implements Serializable {
     return start == null ? model.initialWeights(seed) : new InitialWeights.Given(start);
   }
 
+  /** Returns true after {@link #startingFrom}. */
+  public boolean hasGivenStart() {
+    return start != null;
+  }
+
   public Model model() {
     return model;
   }

@@ -35,7 +35,13 @@ public record RatingLoss(
 
   /** Creates a loss without a constraint. */
   public RatingLoss(
-      boolean isImplicit, double alpha, boolean hasBiases, double mean, double unit, WeightDecay decay, double priorRatings) {
+      boolean isImplicit,
+      double alpha,
+      boolean hasBiases,
+      double mean,
+      double unit,
+      WeightDecay decay,
+      double priorRatings) {
     this(isImplicit, alpha, hasBiases, mean, unit, decay, priorRatings, false);
   }
 
@@ -58,11 +64,13 @@ public record RatingLoss(
 
   /** Returns the same loss with another penalty. */
   public RatingLoss withPenalty(WeightDecay otherDecay, double otherPrior) {
-    return new RatingLoss(isImplicit, alpha, hasBiases, mean, unit, otherDecay, otherPrior, isNonnegative);
+    return new RatingLoss(
+        isImplicit, alpha, hasBiases, mean, unit, otherDecay, otherPrior, isNonnegative);
   }
 
   /** Returns the objective of MLlib's ALS over nonnegative factors, whose weights have a unit. */
-  public static RatingLoss nonnegative(boolean isImplicit, double alpha, double regParam, double unit) {
+  public static RatingLoss nonnegative(
+      boolean isImplicit, double alpha, double regParam, double unit) {
     return new RatingLoss(isImplicit, alpha, false, 0, unit, new WeightDecay(regParam, 0), 0, true);
   }
 

@@ -87,7 +87,8 @@ public final class RatingSolver {
     equations = new NormalEquations(width);
     dual = new DualEquations(width);
     nonnegative = loss.isNonnegative() ? new NonnegativeEquations(width) : null;
-    nonnegativeDual = loss.isNonnegative() && !loss.isImplicit() ? new NonnegativeDual(width) : null;
+    nonnegativeDual =
+        loss.isNonnegative() && !loss.isImplicit() ? new NonnegativeDual(width) : null;
     solution = new double[width];
   }
 

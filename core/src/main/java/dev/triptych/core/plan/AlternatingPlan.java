@@ -65,7 +65,7 @@ public record AlternatingPlan(
     // Without validation, a comparison ranks by the objective, which all modes must share.
     boolean hasBiases =
         !mllib.loss.isImplicit()
- && !mllib.loss.isNonnegative()
+            && !mllib.loss.isNonnegative()
             && (frontEnd == Request.FrontEnd.TRAIN || (frontEnd.isTimed() && !isValidated));
     Choice<List<Candidate>> only =
         hasBiases

@@ -119,7 +119,10 @@ public record Finish(
             && work.objective().prior() == null
             && hasCanonicalIntercept(work.objective().model()),
         // It rotates the factors, away from those that an initial model has for other IDs.
-        isRatings && validation != null && !hasTrainedStart && !work.family().has(ModelFamily.Trait.NONNEGATIVE),
+        isRatings
+            && validation != null
+            && !hasTrainedStart
+            && !work.family().has(ModelFamily.Trait.NONNEGATIVE),
         (isCheap
                 || (needsLbfgs
                     && fitsDriver

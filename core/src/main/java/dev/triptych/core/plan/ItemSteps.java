@@ -21,6 +21,9 @@ final class ItemSteps extends FlexibleSteps {
   /** Nonnegative factors must also learn the biases, in a unit that includes the mean rating. */
   private static final double UNBIASED_STEP_SIZE = 1;
 
+  /** Long steps rescale all items, which only the users that are solved again can follow. */
+  private static final double CONTINUED_STEP_SIZE = 0.1;
+
   /** Of every worker. */
   private static final double MIN_STEPS_PER_EPOCH = 24;
 
@@ -107,9 +110,14 @@ final class ItemSteps extends FlexibleSteps {
 
   @Override
   protected Choice<Double> stepSize(Workload work) {
+    if (model.loss().isNonnegative() && !model.loss().isImplicit()) {
+      return work.objective().hasGivenStart()
+          ? new Choice<>(CONTINUED_STEP_SIZE, "the items must still suit the initial model's users")
+          : new Choice<>(UNBIASED_STEP_SIZE, "nonnegative factors also learn the biases");
+    }
     return model.startsAtOne()
         ? new Choice<>(CONFIDENT_STEP_SIZE, "high confidences need short steps")
-        : new Choice<>(model.loss().isNonnegative() && !model.loss().isImplicit() ? UNBIASED_STEP_SIZE : STEP_SIZE, "suits ratings of any scale");
+        : new Choice<>(STEP_SIZE, "suits ratings of any scale");
   }
 
   @Override

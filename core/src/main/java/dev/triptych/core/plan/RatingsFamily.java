@@ -42,7 +42,9 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
   @Override
   public double @Nullable [] constantWeights(LabelSums labels) {
     // Without biases, zeros do not predict the mean rating.
-    return model.loss().isNonnegative() && !model.loss().isImplicit() ? null : new double[model.numParameters()];
+    return model.loss().isNonnegative() && !model.loss().isImplicit()
+        ? null
+        : new double[model.numParameters()];
   }
 
   @Override
@@ -54,7 +56,9 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
 
   /** Returns the loss of ratings with biases, with the default penalty unless one is set. */
   static RatingLoss penalized(RatingLoss loss, Safeguards safeguards) {
-    return safeguards.isActive() && !loss.isNonnegative() && !safeguards.request().generalization().isPenaltySet()
+    return safeguards.isActive()
+            && !loss.isNonnegative()
+            && !safeguards.request().generalization().isPenaltySet()
         ? loss.withPenalty(new WeightDecay(DECAY * loss.unit(), DECAY), PRIOR_RATINGS)
         : loss;
   }
@@ -125,7 +129,7 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
         loss.isImplicit() ? "implicit, alpha " + loss.alpha() : "explicit",
         loss.decay().ofFactors(),
         loss.priorRatings(),
- loss.isNonnegative() ? ", nonnegative" : "");
+        loss.isNonnegative() ? ", nonnegative" : "");
   }
 
   /** A fit ends by solving for all users. */

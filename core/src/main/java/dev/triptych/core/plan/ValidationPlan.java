@@ -46,7 +46,10 @@ public record ValidationPlan(
   static ValidationPlan of(Request request, Workload work, Size size) {
     // Factors can rest near their start for a few epochs, and small data has few steps in each.
     long pass = work.data().numStored() * work.objective().model().parametersPerFeature();
-    boolean startsLarge = work.family().has(ModelFamily.Trait.NONNEGATIVE) && !work.family().has(ModelFamily.Trait.RANKS_ITEMS);
+    // Nonnegative factors of explicit ratings start at full length.
+    boolean startsLarge =
+        work.family().has(ModelFamily.Trait.NONNEGATIVE)
+            && !work.family().has(ModelFamily.Trait.RANKS_ITEMS);
     boolean isImpatient =
         request.method().family().drawsMiniBatches()
             && (work.isConvex() || startsLarge || CostModel.isLongPass(pass));

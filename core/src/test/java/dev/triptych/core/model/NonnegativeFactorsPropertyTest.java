@@ -66,7 +66,9 @@ class NonnegativeFactorsPropertyTest {
   /** The problem is convex, so these conditions prove a minimum, also where it is not unique. */
   @Property(tries = 1000, seed = "1")
   void everySolutionMeetsTheKktConditions(
-      @ForAll long seed, @ForAll @IntRange(min = 1, max = 40) int rank, @ForAll boolean isImplicit) {
+      @ForAll long seed,
+      @ForAll @IntRange(min = 1, max = 40) int rank,
+      @ForAll boolean isImplicit) {
     Random random = new Random(seed + rank);
     RatingLoss loss =
         RatingLoss.nonnegative(isImplicit, ALPHA, PENALTIES[random.nextInt(PENALTIES.length)], 1);

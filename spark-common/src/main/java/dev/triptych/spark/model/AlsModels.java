@@ -1,7 +1,10 @@
 package dev.triptych.spark.model;
 
 import dev.triptych.core.model.RatingLoss;
+import dev.triptych.spark.rdd.GroupedRdd;
+import dev.triptych.spark.read.InternalRows;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.api.java.JavaPairRDD;
@@ -9,13 +12,10 @@ import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
 import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.catalyst.expressions.UnsafeArrayData;
-import dev.triptych.spark.read.InternalRows;
-import dev.triptych.spark.rdd.GroupedRdd;
-import java.util.Collections;
-import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
 
@@ -80,17 +80,24 @@ public final class AlsModels {
         context.parallelize(Collections.nCopies(numPartitions, 0), numPartitions),
         (p, unused) ->
             IteratorUtils.transformedIterator(
-                IntStream.range((int) (count * p / numPartitions), (int) (count * (p + 1) / numPartitions)).iterator(),
+                IntStream.range(
+                        (int) (count * p / numPartitions), (int) (count * (p + 1) / numPartitions))
+                    .iterator(),
                 k -> row(ids.value(), weights.value(), k, loss, areUsers)));
   }
 
-  private static InternalRow row(int[] ids, float[] weights, int k, RatingLoss loss, boolean isUser) {
+  private static InternalRow row(
+      int[] ids, float[] weights, int k, RatingLoss loss, boolean isUser) {
     int width = weights.length / ids.length;
     float[] own = Arrays.copyOfRange(weights, k * width, (k + 1) * width);
     for (int f = 0; !loss.hasBiases() && f < width; f++) {
       own[f] *= (float) Math.sqrt(loss.unit());
     }
-    return new GenericInternalRow(new Object[] {ids[k], UnsafeArrayData.fromPrimitiveArray(loss.hasBiases() ? withBias(own, loss, isUser) : own)});
+    return new GenericInternalRow(
+        new Object[] {
+          ids[k],
+          UnsafeArrayData.fromPrimitiveArray(loss.hasBiases() ? withBias(own, loss, isUser) : own)
+        });
   }
 
   private static float[] withBias(float[] weights, RatingLoss loss, boolean isUser) {

@@ -37,7 +37,8 @@ public final class UnboundedCollect {
     BlockStore store = BlockStore.create(rdd.context()).onDriver();
     boolean mayHaveBlocks = true;
     try {
-      // Unlike collect, this passes no lambda, whose class file Spark's closure cleaner would parse.
+      // Unlike collect, this passes no lambda, whose class file Spark's closure cleaner would
+      // parse.
       List<Object> results =
           Arrays.asList(
               (Object[])

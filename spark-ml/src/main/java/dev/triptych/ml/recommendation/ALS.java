@@ -29,7 +29,8 @@ import scala.collection.immutable.Seq;
  * may choose the penalty. Otherwise each of the n ratings adds ((r̂ − r)² + regParam (b_u² + ‖p_u‖²
  * + b_i² + ‖q_i‖²))/(2n) to the objective, as in MLlib.
  *
- * <p>{@code fit} returns MLlib's own model, of rank {@code rank} + 2 where there are biases. With {@code nonnegative}, every mode minimizes MLlib's objective, without biases.
+ * <p>{@code fit} returns MLlib's own model, of rank {@code rank} + 2 where there are biases. With
+ * {@code nonnegative}, every mode minimizes MLlib's objective, without biases.
  */
 public class ALS extends org.apache.spark.ml.recommendation.ALS
     implements ModeParams<ALS>, Trainable<ALSModel>, Incremental<ALSModel> {
