@@ -18,6 +18,12 @@ import dev.triptych.core.optimizer.SmoothedAdaGrad;
 final class ItemSteps extends FlexibleSteps {
   private static final double STEP_SIZE = 0.3;
 
+  /** Nonnegative factors must also learn the biases, in a unit that includes the mean rating. */
+  private static final double UNBIASED_STEP_SIZE = 1;
+
+  /** Long steps rescale all items, which only the users that are solved again can follow. */
+  private static final double CONTINUED_STEP_SIZE = 0.1;
+
   /** Of every worker. */
   private static final double MIN_STEPS_PER_EPOCH = 24;
 
@@ -104,6 +110,11 @@ final class ItemSteps extends FlexibleSteps {
 
   @Override
   protected Choice<Double> stepSize(Workload work) {
+    if (model.loss().isNonnegative() && !model.loss().isImplicit()) {
+      return work.objective().hasGivenStart()
+          ? new Choice<>(CONTINUED_STEP_SIZE, "the items must still suit the initial model's users")
+          : new Choice<>(UNBIASED_STEP_SIZE, "nonnegative factors also learn the biases");
+    }
     return model.startsAtOne()
         ? new Choice<>(CONFIDENT_STEP_SIZE, "high confidences need short steps")
         : new Choice<>(STEP_SIZE, "suits ratings of any scale");
