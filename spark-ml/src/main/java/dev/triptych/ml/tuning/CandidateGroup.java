@@ -10,6 +10,7 @@ import org.apache.spark.ml.Transformer;
 import org.apache.spark.ml.evaluation.Evaluator;
 import org.apache.spark.ml.feature.IndexToString;
 import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.jspecify.annotations.Nullable;
@@ -55,13 +56,24 @@ final class CandidateGroup {
     SharedStage.Output fold = input().output();
     ParamMap params = tree.params(candidate);
     Model<?> fitted = tree.lastEstimator().fit(training(fold), params);
-    results.offerModel(candidate, () -> tree.wholeModel(candidate, fold.stages(), fitted));
+    try {
+      score(candidate, fitted.copy(params), fold.validation());
+    } finally {
+      if (results.keepsModels()) {
+        results.setModel(candidate, tree.wholeModel(candidate, fold.stages(), fitted));
+      } else if (fitted instanceof ALSModel als) {
+        CachedFactors.release(als);
+      }
+    }
+    finish().score(fold.validation(), results);
+  }
 
-    Model<?> model = fitted.copy(params);
+  /** Computes a model's metric, or adds the model to the batch. */
+  private void score(int candidate, Model<?> model, Dataset<Row> validation) {
     List<Transformer> trailing = tree.trailingStages(candidate);
     DoubleSupplier byEvaluator =
         () -> {
-          Dataset<Row> predictions = model.transform(fold.validation());
+          Dataset<Row> predictions = model.transform(validation);
           for (Transformer stage : trailing) {
             predictions = stage.transform(predictions);
           }
@@ -70,14 +82,13 @@ final class CandidateGroup {
     // IndexToString adds only a string column, which no metric reads.
     Scoring scoring =
         trailing.stream().allMatch(stage -> stage.getClass() == IndexToString.class)
-            ? Scoring.of(model, evaluator, fold.validation())
+            ? Scoring.of(model, evaluator, validation)
             : null;
     if (scoring == null) {
       results.setMetric(candidate, byEvaluator.getAsDouble());
     } else {
-      add(new ModelBatch.Member(candidate, scoring, byEvaluator)).score(fold.validation(), results);
+      add(new ModelBatch.Member(candidate, scoring, byEvaluator)).score(validation, results);
     }
-    finish().score(fold.validation(), results);
   }
 
   private synchronized SharedStage input() {

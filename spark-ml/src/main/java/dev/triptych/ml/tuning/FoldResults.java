@@ -1,6 +1,5 @@
 package dev.triptych.ml.tuning;
 
-import java.util.function.Supplier;
 import org.apache.spark.ml.Model;
 
 /** The results of one fold, by candidate. Each entry is written by one thread. */
@@ -26,9 +25,11 @@ final class FoldResults {
     metrics[candidate] = metric;
   }
 
-  void offerModel(int candidate, Supplier<Model<?>> model) {
-    if (models.length > 0) {
-      models[candidate] = model.get();
-    }
+  boolean keepsModels() {
+    return models.length > 0;
+  }
+
+  void setModel(int candidate, Model<?> model) {
+    models[candidate] = model;
   }
 }

@@ -46,6 +46,10 @@ import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Encoders;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.RowFactory;
+import org.apache.spark.TaskContext;
+import org.apache.spark.ml.evaluation.RegressionEvaluator;
+import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.sql.types.StructType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -194,11 +198,11 @@ class ValidatorsIT {
         SparkSessions.local()
             .createDataFrame(
                 List.of(
-                    org.apache.spark.sql.RowFactory.create(
+                    RowFactory.create(
                         0.0, Vectors.sparse(numFeatures, new int[] {1}, new double[] {1}))),
                 rows().select("label", "features").schema());
     List<ParamMap> grid = Stream.generate(ParamMap::empty).limit(20).toList();
-    var evaluator = new org.apache.spark.ml.evaluation.RegressionEvaluator();
+    var evaluator = new RegressionEvaluator();
 
     try (Search search = new Search("", rows.sparkSession(), wide, grid, evaluator, 1, 1, false)) {
       assertThat(search.evaluate(rows, rows)).startsWith(1, 2, 3, 4, 5).endsWith(19, 20);
@@ -237,6 +241,24 @@ class ValidatorsIT {
     cached.unpersist();
   }
 
+  @Test
+  void theFactorsOfScoredRecommendersAreReleased() {
+    Dataset<Row> ratings =
+        SparkSessions.local()
+            .range(0, 100, 1, 1)
+            .selectExpr("id % 7 AS user", "id % 11 AS item", "float(id % 5) AS rating");
+    ALS mllib = new ALS().setMaxIter(1).setRank(1).setNumBlocks(1);
+    var evaluator = new RegressionEvaluator().setLabelCol("rating");
+    Set<Integer> before = cachedRdds();
+    List<ParamMap> grid = List.of(ParamMap.empty());
+
+    try (Search search =
+        new Search("", ratings.sparkSession(), mllib, grid, evaluator, 1, 1, false)) {
+      assertThat(search.evaluate(ratings, ratings)[0]).isBetween(0.1, 3.0);
+      assertThat(cachedRdds()).isSubsetOf(before);
+    }
+  }
+
   private static volatile CountDownLatch blocked = new CountDownLatch(1);
 
   /** Runs a job that ends only when it is cancelled. */
@@ -249,7 +271,7 @@ class ValidatorsIT {
               await()
                   .pollInSameThread()
                   .atMost(Duration.ofMinutes(2))
-                  .until(() -> org.apache.spark.TaskContext.get().isInterrupted());
+                  .until(() -> TaskContext.get().isInterrupted());
             });
   }
 
