@@ -4,7 +4,6 @@ import dev.triptych.core.plan.Replicas;
 import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.data.RatingTable;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.spark.sql.Dataset;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class RatingCache {
   private record Layout(RatingTable table, int numWorkers, int numReplicas, long seed) {}
 
-  private final Map<Dataset<Row>, RatingTable> tables = new IdentityHashMap<>();
+  private final Map<Dataset<Row>, RatingTable> tables = new HashMap<>();
   private final Map<Layout, RatingMatrix> matrices = new HashMap<>();
   private final AtomicInteger numHolders = new AtomicInteger(1);
 

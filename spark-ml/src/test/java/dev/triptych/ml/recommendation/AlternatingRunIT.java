@@ -128,6 +128,19 @@ class AlternatingRunIT {
         .isLessThan(0.25);
   }
 
+  @Test
+  void usersThatStayOnTheExecutorsKeepTheFactorsNonnegative() {
+    ALS als = new ALS().setNonnegative(true).setRank(4).setRegParam(0.01).setMaxIter(3).setSeed(1);
+
+    ALSModel model = withSmallResults(() -> als.fit(manyUsers()));
+
+    assertThat(RunSummary.of(model).plan()).contains("kept on the executors");
+    assertThat(RunSummary.of(model).run().finalObjective()).isLessThan(0.1);
+    assertThat(
+            model.userFactors().union(model.itemFactors()).where("array_min(features) < 0").count())
+        .isZero();
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void theTraceFallsToMllibsObjectiveOfTheModel(boolean isImplicit) {

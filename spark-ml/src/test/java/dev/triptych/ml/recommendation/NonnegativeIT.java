@@ -90,6 +90,11 @@ class NonnegativeIT {
     assertNonnegative(als("async").setBatchSize(8).setMaxIter(1).fit(ratings(0, 2000)));
   }
 
+  @Test
+  void theIncrementalLearnerRefusesTheConstraint() {
+    assertThatThrownBy(() -> als("sync").learnable()).hasMessageContaining("nonnegative factors");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async"})
   void anInitialModelIsContinuedAndKeepsItsUnratedUsers(String mode) {
