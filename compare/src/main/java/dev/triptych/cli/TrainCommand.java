@@ -24,6 +24,7 @@ final class TrainCommand extends Subcommand {
       return printUsage();
     }
     ExperimentJob job = new ExperimentJob(this, options, options.experiment(null));
+    Preloading.start();
     return explain ? job.explain() : job.run();
   }
 }
