@@ -39,6 +39,24 @@ def test_bad_input_gives_one_line_and_status_2(variables, message):
     assert message in line
 
 
+def test_train_starts_silently_without_a_class_archive_and_with_a_damaged_one(tmp_path):
+    environment = os.environ | {"XDG_CACHE_HOME": str(tmp_path / "my cache")}
+    environment.pop("JAVA_TOOL_OPTIONS", None)
+
+    def print_help():
+        command = [COMMAND, "train", "--help"]
+        result = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=120, check=True)
+        assert result.stderr == ""
+        assert result.stdout.startswith("Usage: triptych train")
+
+    print_help()
+    [folder] = tmp_path.glob("my cache/triptych/classes/*")
+    (folder / "classes.jsa").write_text("damaged" * 1000)
+    print_help()
+
+    assert not list(folder.iterdir())
+
+
 def test_server_stops_cleanly_on_sigterm():
     server = subprocess.Popen([COMMAND, "server", "--port", "0"], stdout=subprocess.PIPE, text=True)
     try:

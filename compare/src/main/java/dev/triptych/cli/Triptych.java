@@ -58,6 +58,7 @@ public final class Triptych extends Subcommand {
     if (status != ExitStatus.OK) { // YARN takes a driver that calls exit for a failed one.
       System.exit(status);
     }
+    ClassArchive.update();
   }
 
   /** Returns how long this process has run, if it was started for the command; else zero. */

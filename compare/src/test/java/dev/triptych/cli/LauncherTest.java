@@ -36,6 +36,7 @@ class LauncherTest {
   private String run(Path launcher) throws Exception {
     ProcessBuilder builder = new ProcessBuilder(launcher.toString()).redirectErrorStream(true);
     builder.environment().remove("JAVA_HOME");
+    builder.environment().put("XDG_CACHE_HOME", home.resolve("cache").toString());
     builder.environment().merge("PATH", home.resolve("tools") + ":", (path, tools) -> tools + path);
     Process process = builder.start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
