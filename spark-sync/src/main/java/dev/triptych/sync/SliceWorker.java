@@ -79,7 +79,7 @@ abstract class SliceWorker implements Workers {
     Coordinates own =
         moments == null
             ? new Coordinates.Weights()
-            : TrainingPlan.preconditioner(slice.objective(), moments);
+            : whole.preconditioner(slice.objective(), moments);
     return isFirst ? own : new FixedIntercepts(own, model.numFeatureParameters());
   }
 

@@ -35,7 +35,9 @@ import org.jspecify.annotations.Nullable;
  * @param localStart what comes before L-BFGS, if anything
  * @param curvature what L-BFGS asks for on its way, if it is cheap
  * @param coordinates in which L-BFGS works if nothing better is found out on the way
+ * @param classWeights the summed row weights by class, if the preconditioner uses them
  */
+@SuppressWarnings("ArrayRecordComponent")
 public record TrainingPlan(
     SyncSettings settings,
     MiniBatches batches,
@@ -43,7 +45,8 @@ public record TrainingPlan(
     long numRows,
     @Nullable LocalStart localStart,
     @Nullable Curvature curvature,
-    Coordinates coordinates)
+    Coordinates coordinates,
+    double @Nullable [] classWeights)
     implements Serializable {
   public static TrainingPlan of(Objective objective, TrainingData data, SyncSettings settings) {
     check(objective, settings);
@@ -71,7 +74,10 @@ public record TrainingPlan(
         data.numRows(),
         warmStartPasses == 0 ? null : LocalStart.of(objective, data, settings, warmStartPasses),
         lbfgs.hessian(),
-        lbfgs.isDiagonal() ? preconditioner(objective, data, run) : new Coordinates.Weights());
+        lbfgs.isDiagonal()
+            ? plain.preconditioner(objective, statistics(data, run))
+            : new Coordinates.Weights(),
+        plain.classWeights);
   }
 
   /** Throws {@link InvalidInputException} if the algorithm cannot minimize the objective. */
@@ -88,7 +94,7 @@ public record TrainingPlan(
     }
   }
 
-  /** Returns a plan without local passes, Hessian estimate or preconditioner; runs no job. */
+  /** Returns a plan without local passes, Hessian estimate or coordinates. */
   public static TrainingPlan unprepared(
       Objective objective, TrainingData data, SyncSettings settings) {
     MiniBatches all = MiniBatches.of(objective, data, settings, 0);
@@ -100,36 +106,42 @@ public record TrainingPlan(
         data.numRows(),
         null,
         null,
-        new Coordinates.Weights());
+        new Coordinates.Weights(),
+        classWeights(objective, data, settings));
   }
 
   /** Returns the same steps for one model-parallel worker's slice of the objective. */
   public TrainingPlan ofSlice(Objective slice, Coordinates own) {
     return new TrainingPlan(
-        settings, batches.with(slice), all.with(slice), numRows, null, null, own);
+        settings, batches.with(slice), all.with(slice), numRows, null, null, own, classWeights);
   }
 
-  private static Coordinates preconditioner(
-      Objective objective, TrainingData data, RunSettings run) {
-    Model model = objective.model();
-    boolean weighsClasses =
-        model.labelKind() == LabelKind.CLASS
-            && model.hasIntercepts()
-            && objective.interceptCurvature() == 0;
+  private static FeatureStatistics statistics(TrainingData data, RunSettings run) {
     return WatchedJob.run(
         JavaSparkContext.fromSparkContext(data.blocks().context()),
         "statistics of " + data.numFeatures() + " features",
         run.maxWait(),
-        () -> {
-          Preconditioned plain = diagonal(objective, data.featureStatistics());
-          return weighsClasses
-              ? plain.withClassWeights(classWeights(data, model.parametersPerFeature()))
-              : plain;
-        });
+        data::featureStatistics);
   }
 
-  /** Sums the row weights by class; a Spark job. */
-  private static double[] classWeights(TrainingData data, int numClasses) {
+  /** Runs a Spark job if L-BFGS preconditions a softmax model whose intercepts have no prior. */
+  private static double @Nullable [] classWeights(
+      Objective objective, TrainingData data, SyncSettings settings) {
+    Model model = objective.model();
+    if (!isPreconditioned(model, settings)
+        || model.labelKind() != LabelKind.CLASS
+        || !model.hasIntercepts()
+        || objective.interceptCurvature() != 0) {
+      return null;
+    }
+    return WatchedJob.run(
+        JavaSparkContext.fromSparkContext(data.blocks().context()),
+        "sizes of the classes",
+        settings.run().maxWait(),
+        () -> sumByClass(data, model.parametersPerFeature()));
+  }
+
+  private static double[] sumByClass(TrainingData data, int numClasses) {
     return data.summarize(
         blocks -> {
           double[] sums = new double[numClasses];
@@ -153,23 +165,18 @@ public record TrainingPlan(
         && LbfgsPlan.hasDiagonalPreconditioner(model, settings.localPasses());
   }
 
-  public static Coordinates preconditioner(Objective objective, FeatureStatistics features) {
-    return preconditioner(objective, (FeatureMoments) features);
-  }
-
-  public static Coordinates preconditioner(Objective objective, FeatureMoments features) {
-    return diagonal(objective, features);
-  }
-
-  private static Preconditioned diagonal(Objective objective, FeatureMoments features) {
+  /** Returns the diagonal preconditioner of this plan's objective, or of a slice of it. */
+  public Coordinates preconditioner(Objective objective, FeatureMoments features) {
     Model model = objective.model();
-    return new Preconditioned(
-        features,
-        model.parametersPerFeature(),
-        model.curvatureBound(model.hasIntercepts() ? 0 : 1),
-        objective::penaltyCurvature,
-        model.hasIntercepts(),
-        objective.interceptCurvature());
+    Preconditioned plain =
+        new Preconditioned(
+            features,
+            model.parametersPerFeature(),
+            model.curvatureBound(model.hasIntercepts() ? 0 : 1),
+            objective::penaltyCurvature,
+            model.hasIntercepts(),
+            objective.interceptCurvature());
+    return classWeights == null ? plain : plain.withClassWeights(classWeights);
   }
 
   /** Runs the algorithm on these workers, from the initial weights unless a point is given. */

@@ -154,7 +154,8 @@ class SynchronousTrainingTest {
         WORKERS * ROWS,
         null,
         null,
-        new Coordinates.Weights());
+        new Coordinates.Weights(),
+        null);
   }
 
   /** One worker whose mini-batches are those of all workers. */
