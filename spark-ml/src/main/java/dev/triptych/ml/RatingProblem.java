@@ -106,7 +106,7 @@ public final class RatingProblem implements AutoCloseable {
     this.workers = replicas == null ? workers : replicas.workers();
     this.initial = initial;
     // Concurrent fits spread their replicas over the executors, and each needs its ratings there.
-    boolean mayShare = replicas == null || replicas.count().value() >= resources.numExecutors();
+    boolean mayShare = replicas == null || replicas.areOnEveryExecutor();
     this.matrix =
         cache != null && mayShare
             ? cache.matrix(table, this.workers.value(), replicas, als.getSeed())

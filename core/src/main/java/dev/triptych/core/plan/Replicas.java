@@ -176,6 +176,11 @@ public record Replicas(
         && costs.gainFromFreeLinks(count.value()) > MEASURING_NANOS;
   }
 
+  /** Returns true if there is no choice of executors. */
+  public boolean areOnEveryExecutor() {
+    return count.value() >= costs.resources().numExecutors();
+  }
+
   /** Returns the same replicas for another run on their rows, or null if that cannot use them. */
   @Nullable Replicas inRun(Request request) {
     return suit(request) && Objects.requireNonNull(request.replicas()).conflict() == null

@@ -23,12 +23,14 @@ import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.worker.LinkProbe;
 import dev.triptych.spark.worker.TaskSlots;
+import java.nio.LongBuffer;
 import java.util.List;
 import java.util.Objects;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.rdd.DeterministicLevel;
 import org.apache.spark.storage.StorageLevel;
+import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
@@ -43,10 +45,17 @@ public final class PackedRows implements AutoCloseable {
   private final int aggregationDepth;
 
   private final boolean ownsCache;
+  private final PreparedCache copies;
+  private final PreparedCache.Lease lease;
 
   private PackedRows(
-      JavaRDD<InputBlock> cached, InputIndex index, int aggregationDepth, boolean ownsCache) {
-    this.ownsCache = ownsCache;
+      JavaRDD<InputBlock> cached,
+      InputIndex index,
+      int aggregationDepth,
+      @Nullable PackedRows owner) {
+    this.ownsCache = owner == null;
+    this.copies = owner == null ? new PreparedCache() : owner.copies;
+    this.lease = copies.new Lease();
     this.cached = cached;
     this.index = index;
     this.aggregationDepth = aggregationDepth;
@@ -66,12 +75,12 @@ public final class PackedRows implements AutoCloseable {
       int aggregationDepth) {
     blocks.setName("input rows").persist(StorageLevel.MEMORY_AND_DISK());
     InputIndex index = Caching.fill(blocks.rdd(), () -> scan.apply(blocks));
-    return new PackedRows(blocks, index, aggregationDepth, true);
+    return new PackedRows(blocks, index, aggregationDepth, null);
   }
 
   /** Returns the same rows for one of several fits, which leaves the cache in place. */
   public PackedRows borrowed() {
-    return new PackedRows(cached, index, aggregationDepth, false);
+    return new PackedRows(cached, index, aggregationDepth, this);
   }
 
   /** Returns these rows and some more, in a cache that replaces this one; a Spark job. */
@@ -242,7 +251,8 @@ public final class PackedRows implements AutoCloseable {
 
   /**
    * Returns the rows of an estimator, whose profile is known, for the planner to prepare. Runs no
-   * job.
+   * job. Borrowers share what they prepare, so equal options and statistics must imply an equal
+   * transform.
    *
    * @param isCostly whether the transform is too slow to repeat in every pass
    */
@@ -273,6 +283,19 @@ public final class PackedRows implements AutoCloseable {
     Assignment assignment =
         assign(layout, options, transform, numFeatures, isDense(numFeatures, 0), isCostly);
     WorkerBlocks blocks = assignment.blocks;
+    Replicas replicas = layout.replicas();
+    // Concurrent fits spread their replicas over the executors, and each needs its rows there.
+    if (!ownsCache && (replicas == null || replicas.areOnEveryExecutor())) {
+      blocks.preparedCopies =
+          lease.forRows(
+              List.of(
+                  options,
+                  layout.inPlace().value(),
+                  layout.numTrainers(),
+                  LongBuffer.wrap(blocks.layout.rowsPerWorker()),
+                  numFeatures,
+                  features));
+    }
     TrainingData data =
         TrainingData.of(
             blocks.toJavaRDD(),
@@ -286,6 +309,10 @@ public final class PackedRows implements AutoCloseable {
 
   @Override
   public void close() {
+    lease.close();
+    if (ownsCache) {
+      copies.close();
+    }
     if (ownsCache && cached.getStorageLevel().isValid()) {
       cached.unpersist(false);
     }

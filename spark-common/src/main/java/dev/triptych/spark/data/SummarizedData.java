@@ -257,11 +257,34 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
   }
 
   /**
-   * Transforms and caches the rows as planned.
+   * Transforms and caches the rows as planned, or reuses the copy of another fit on the same rows.
    *
    * @param replacesSource whether to release the cache from which they are computed
    */
   public SummarizedData prepared(
+      Preparation preparation, boolean withSample, boolean replacesSource) {
+    PreparedCache.Access copies = data.grouped().preparedCopies;
+    if (copies == null) {
+      return newCopy(preparation, withSample, replacesSource);
+    }
+    SummarizedData shared =
+        copies.get(preparation, withSample, () -> newCopy(preparation, withSample, replacesSource));
+    TrainingData rows = shared.data;
+    return of(
+        TrainingData.of(
+                rows.grouped().borrowed().toJavaRDD(),
+                rows.numFeatures(),
+                rows.rowsPerWorker(),
+                rows.numStored(),
+                rows.meanSquaredNorm())
+            .with(rows.test(), rows.known()),
+        summary.layout(),
+        shared.summary.profile(),
+        shared.summary.sample(),
+        0);
+  }
+
+  private SummarizedData newCopy(
       Preparation preparation, boolean withSample, boolean replacesSource) {
     FeatureTransform transform = preparation.transform().value();
     if (preparation.storage() != Preparation.Storage.SCALED_ON_READ) {

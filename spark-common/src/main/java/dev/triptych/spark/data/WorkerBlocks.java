@@ -36,6 +36,9 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
   private final transient List<RDD<?>> storage;
   private transient @Nullable WorkerBlocks byCore;
 
+  /** Null unless other fits have the same rows. Views do not inherit it. */
+  transient PreparedCache.@Nullable Access preparedCopies;
+
   /** Groups {@code parts}, which is one of the cached RDDs in {@code storage} or a view of them. */
   WorkerBlocks(JavaRDD<ExampleBlock> parts, BlockLayout layout, List<RDD<?>> storage) {
     super(parts, layout.groups(), GroupedRdd::inSequence, storage);
@@ -56,6 +59,11 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
         blocks,
         new BlockLayout(kind, consecutive(count, 1), rowsPerWorker, TreeReduction.DEFAULT_DEPTH),
         List.of(blocks.rdd()));
+  }
+
+  /** Returns the same blocks, whose {@link #unpersist} leaves the cache in place. */
+  WorkerBlocks borrowed() {
+    return new WorkerBlocks(parts, layout, List.of());
   }
 
   /** Returns a view that transforms each block whenever it is read. */
