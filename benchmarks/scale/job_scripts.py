@@ -1,4 +1,4 @@
-"""PySpark scripts from a CSV file to a test metric. Run as: JOB SOLVER FOLDER SEED MASTER; prints the result as JSON."""
+"""PySpark scripts from a CSV file to a test metric. Takes JOB SOLVER FOLDER SEED MASTER, and prints JSON."""
 
 from __future__ import annotations
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from pyspark.ml import tuning as _mllib
 from pyspark.sql import DataFrame
@@ -47,4 +47,4 @@ class TrainValidationSplit(SavedValidator, _mllib.TrainValidationSplit):
 
 inherit_names(__name__)
 if TYPE_CHECKING:  # Last, because mypy keeps the first definition of a name.
-    from pyspark.ml.tuning import *  # type: ignore[assignment]  # noqa: F403
+    from pyspark.ml.tuning import *  # type: ignore[assignment, unused-ignore]
