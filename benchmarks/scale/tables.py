@@ -16,8 +16,10 @@ SECTIONS = {
     "jobs": ["benchmark-scale jobs flights glosses movies fashion --seeds 61"],
     "large-jobs": ["benchmark-scale jobs flights glosses --solvers mllib sync --copies 10 --seeds 61"],
     "nonnegative": [
-        "benchmark-scale held-out movielens sync --seeds 61 --runs 5"
-        " --param rank=30 --param regParam=0.1 --param nonnegative=false,true,false,true"
+        (
+            "benchmark-scale held-out movielens sync --seeds 61 --runs 5"
+            " --param rank=30 --param regParam=0.1 --param nonnegative=false,true,false,true"
+        )
     ],
     "native": ["benchmark-scale held-out all --seeds 31 --runs 3"],
     "high-rank": ["benchmark-scale held-out plays-128 implicit async gossip --seeds 31"],
