@@ -21,13 +21,16 @@ final class TaskRecovery {
   private static final int TRAINING_PER_SAVING = 20;
   private static final int MAX_MEETING_GROWTH = 4;
 
+  /** Estimates the time of the first save; the later ones are measured. */
+  private static final int NANOS_PER_BYTE = 5;
+
   private final TaskRun here;
   private final TrainingPlan plan;
   private final CheckpointSchedule checkpoints;
   private long met;
   private long nextMeeting;
   private long metNanos = System.nanoTime();
-  private long nextSaveNanos = metNanos + MIN_INTERVAL_NANOS;
+  private long nextSaveNanos;
 
   TaskRecovery(TaskRun here, Progress start) {
     this.here = here;
@@ -36,6 +39,11 @@ final class TaskRecovery {
         new CheckpointSchedule(plan.settings().checkpoints(), start.epochs(), metNanos);
     this.met = start.updates();
     this.nextMeeting = met + 1;
+    this.nextSaveNanos = metNanos + interval(NANOS_PER_BYTE * plan.recoveryBytes());
+  }
+
+  private static long interval(long savingNanos) {
+    return Math.max(MIN_INTERVAL_NANOS, TRAINING_PER_SAVING * savingNanos);
   }
 
   /** Called by all tasks after every update. */
@@ -65,7 +73,7 @@ final class TaskRecovery {
       long start = System.nanoTime();
       save(updates, epochs, vectors, isCheckpoint);
       long end = System.nanoTime();
-      nextSaveNanos = end + Math.max(MIN_INTERVAL_NANOS, TRAINING_PER_SAVING * (end - start));
+      nextSaveNanos = end + interval(end - start);
     }
     met = updates;
     metNanos = System.nanoTime();
