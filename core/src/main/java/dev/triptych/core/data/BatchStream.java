@@ -64,6 +64,11 @@ public final class BatchStream {
     return (double) batchSize / (double) numRows;
   }
 
+  /** Returns a seed for random draws on the rows of a mini-batch. */
+  public long seedOf(long step) {
+    return IndexPermutation.mix(IndexPermutation.mix(IndexPermutation.mix(seed) + worker) + step);
+  }
+
   /** Passes the rows of a mini-batch to the consumer, in one call for each block that it spans. */
   public void forEach(long step, RowsConsumer consumer) {
     if (batchSize == numRows) {

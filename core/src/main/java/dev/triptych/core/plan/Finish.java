@@ -102,6 +102,7 @@ public record Finish(
       stop = need != null ? stop : stop.withTrial(MIN_GAIN);
     }
     boolean isRatings = work.family().has(ModelFamily.Trait.RATINGS);
+    boolean hasVectorRows = !isRatings && !work.family().has(ModelFamily.Trait.SENTENCES);
     // Pruning needs several dense copies of the model on the driver.
     boolean prunes =
         !request.method().isLbfgs()
@@ -127,9 +128,9 @@ public record Finish(
                 || (needsLbfgs
                     && fitsDriver
                     && work.numWeights() <= CostModel.MAX_COLLECTED_WEIGHTS))
-            && !isRatings
+            && hasVectorRows
             && !request.method().isSharded(),
-        !request.method().isLbfgs() && !isRatings && Preparation.isOutOfReach(work));
+        !request.method().isLbfgs() && hasVectorRows && Preparation.isOutOfReach(work));
   }
 
   /** L-BFGS may take a quarter of the driver's heap. */

@@ -38,7 +38,7 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
         && (!request.method().isLbfgs() || request.frontEnd() != Request.FrontEnd.ESTIMATOR)) {
       return new Choice<>((double) MAX_VALIDATED_EPOCHS, "default with early stopping");
     } else if (!request.method().isLbfgs()) {
-      return new Choice<>(limits.defaultEpochs(), "default");
+      return work.family().defaultEpochs(request, work.data());
     } else if (maxIterations < Integer.MAX_VALUE
         || request.frontEnd() == Request.FrontEnd.ESTIMATOR) {
       return new Choice<>(1 + PASSES_PER_ITERATION * maxIterations, "MLlib's params");

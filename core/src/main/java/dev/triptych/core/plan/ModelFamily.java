@@ -1,5 +1,7 @@
 package dev.triptych.core.plan;
 
+import dev.triptych.core.data.BatchStream;
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.metrics.LabelSums;
 import dev.triptych.core.model.FactorizationMachine;
@@ -8,8 +10,13 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.SkipGram;
 import dev.triptych.core.model.Softmax;
+import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.LocalTrainer;
+import dev.triptych.core.training.ModelReplica;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,6 +45,8 @@ public interface ModelFamily {
     OVERFITS,
     /** Trains on {@link dev.triptych.core.data.RatingRows}, so ratings are held out, not rows. */
     RATINGS,
+    /** Trains on {@link dev.triptych.core.data.TokenRows}, and is validated on their pairs. */
+    SENTENCES,
     /** Has no loss on single examples; only comparisons validate it, by its top items. */
     RANKS_ITEMS,
     /** Its factors are at least 0, so they cannot be rotated. */
@@ -56,6 +65,8 @@ public interface ModelFamily {
       return new MachineFamily(machine);
     } else if (model instanceof MultilayerPerceptron network) {
       return new NetworkFamily(network);
+    } else if (model instanceof SkipGram words) {
+      return new SkipGramFamily(words);
     }
     return model instanceof ItemFactors items ? new RatingsFamily(items) : Set::of;
   }
@@ -98,6 +109,32 @@ public interface ModelFamily {
   /** Returns the family's own step rules, or null for those of convex models. */
   default @Nullable FlexibleSteps steps(Safeguards safeguards) {
     return safeguards.smoothsSteps() ? new FlexibleSteps() : null;
+  }
+
+  /** Returns the epochs of mini-batches that neither the user nor early stopping limits. */
+  default Choice<Double> defaultEpochs(Request request, DataSummary data) {
+    return new Choice<>(request.limits().defaultEpochs(), "default");
+  }
+
+  /** Creates a replica of the objective, whose own mini-batches these are. */
+  default LocalTrainer replica(
+      Objective objective, LocalSteps local, BatchStream batches, Cores cores) {
+    return new ModelReplica(objective, local, batches, cores);
+  }
+
+  /** Returns false if a {@link #replica} needs no squared gradients. */
+  default boolean hasLocalOptimizerState() {
+    return true;
+  }
+
+  /** Turns held-out rows into those that validation scores. */
+  default ExampleBlock forValidation(ExampleBlock heldOut) {
+    return heldOut;
+  }
+
+  /** Returns the lines of a plan in the family's own terms. */
+  default List<Decision> describe(Plan plan, List<Decision> usual) {
+    return usual;
   }
 
   /** Returns why a gradient is dense whatever the rows store, or null. */

@@ -141,6 +141,9 @@ public record Plan(
     if (validation != null) {
       return validation.objectiveStride();
     }
+    if (family().has(ModelFamily.Trait.SENTENCES)) {
+      return ValidationPlan.stride(request(), data.numRows());
+    }
     return family().has(ModelFamily.Trait.RATINGS)
             && !request().frontEnd().isTimed()
             && CostModel.isLongPass(
@@ -165,6 +168,6 @@ public record Plan(
 
   /** Returns the plan as the lines that users read. */
   public List<Decision> decisions() {
-    return new PlanText(this).lines();
+    return family().describe(this, new PlanText(this).lines());
   }
 }

@@ -35,6 +35,9 @@ public final class Planner {
 
   /** The same for a model, with the weights that the layout counted. */
   public static Safeguards safeguards(Request request, Model model, long numRows, long numStored) {
+    if (ModelFamily.of(model).has(ModelFamily.Trait.SENTENCES)) {
+      return Safeguards.ofSentences(request, numRows, numStored);
+    }
     return ModelFamily.of(model).has(ModelFamily.Trait.RATINGS)
         ? Safeguards.ofRatings(
             request,

@@ -1,6 +1,7 @@
 package dev.triptych.core.plan;
 
 import dev.triptych.core.model.ItemFactors;
+import dev.triptych.core.model.SkipGram;
 import dev.triptych.core.training.ModelReplica;
 import org.jspecify.annotations.Nullable;
 
@@ -134,6 +135,24 @@ public record ReplicaCosts(
         MemoryPlan.BYTES_PER_VALUE * numRatings,
         isSparse,
         isSparse ? TouchedFeatures.UNKNOWN : null);
+  }
+
+  /** A token has several pairs, and a step a turn for each core. Messages hold all vectors. */
+  static ReplicaCosts ofSentences(
+      Method.Family family, SkipGram model, long numRows, long numTokens, Resources resources) {
+    int width = model.parametersPerFeature();
+    return new ReplicaCosts(
+        family,
+        numRows,
+        numTokens,
+        model.numFeatures(),
+        width,
+        model.pairsPerToken() * (40 + 1.2 * width),
+        BARRIERS * (1 + resources.slotsPerExecutor()) / 2,
+        resources,
+        MemoryPlan.BYTES_PER_VALUE * numTokens,
+        true,
+        null);
   }
 
   ReplicaCosts inMode(Method.Family other) {

@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.Setting;
 import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.model.SkipGram;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -35,6 +36,10 @@ public record Replicas(
     long numStored = Math.round((double) sample.numStored() / share);
     if (ModelFamily.of(model).has(ModelFamily.Trait.RATINGS)) {
       return ofRatings(request, (ItemFactors) model, (int) sample.numRows(), numStored, resources);
+    } else if (ModelFamily.of(model).has(ModelFamily.Trait.SENTENCES)) {
+      SkipGramFamily words = new SkipGramFamily((SkipGram) model);
+      long numRows = Math.round((double) sample.numRows() / share);
+      return words.layout(request, numRows, numStored, resources).replicas();
     }
     Layout.Input whole =
         new Layout.Input(
@@ -55,6 +60,13 @@ public record Replicas(
     if (asked == null || !areWanted(request, resources) || obstacle(request, costs) != null) {
       return null;
     }
+    return required(request, costs);
+  }
+
+  /** Returns the replicas of a request that has no conflict with them. */
+  static Replicas required(Request request, ReplicaCosts costs) {
+    ReplicaRequest asked = Objects.requireNonNull(request.replicas());
+    Resources resources = costs.resources();
     Choice<Integer> count = count(request, costs);
     require(
         count.value() <= costs.numRows(),

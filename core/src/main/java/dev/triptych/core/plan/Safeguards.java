@@ -43,6 +43,23 @@ public record Safeguards(
     return of(given, numRatings, 10 * numRatings, numWeights, 1.0 / 500);
   }
 
+  /** Only comparisons hold out sentences by default. */
+  static Safeguards ofSentences(Request given, long numRows, long numTokens) {
+    Request request = SkipGramFamily.withReplicas(given);
+    Generalization asked = request.generalization();
+    boolean validates =
+        request.frontEnd().isTimed()
+            || asked.hasValidationRows()
+            || asked.validationFraction() != null;
+    // The pairs of a sentence store about twice as much as its tokens.
+    return new Safeguards(
+        request,
+        validates
+            ? heldOut(request, true, numRows, 2 * numTokens, 1.0 / 50)
+            : new Choice<>(0L, "rare words need all their sentences"),
+        true);
+  }
+
   static Safeguards of(Request given, long numRows, long numStored, long numWeights) {
     return of(given, numRows, numStored, numWeights, 1.0 / 50);
   }

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * sums and applies all parts for some ranges of the features. The result therefore depends on the
  * number of parts, but not on how many threads run them. Not thread-safe.
  */
-public final class ModelReplica {
+public final class ModelReplica implements LocalTrainer {
   private static final Logger LOG = LoggerFactory.getLogger(ModelReplica.class);
 
   /** Frequent features lie close together, so each core gets ranges from all over the model. */
@@ -118,6 +118,7 @@ public final class ModelReplica {
   }
 
   /** The same on any mini-batches of that size. */
+  @Override
   public void train(
       BatchStream batches,
       long round,

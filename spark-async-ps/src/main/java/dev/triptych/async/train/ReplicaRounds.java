@@ -3,8 +3,10 @@ package dev.triptych.async.train;
 import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.stealing.LeasedSteps;
 import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.LocalTrainer;
 import dev.triptych.core.training.ModelReplica;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.rdd.BlockStore;
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
   private final LocalSteps local;
 
-  private final ModelReplica replica;
+  private final LocalTrainer replica;
   private final BatchStream own;
   private final double[] weights;
   private final double[] sums;
@@ -51,12 +53,14 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
 
     int batchSize = local.steps().batchSize();
     this.own = new BatchStream(worker.rows(), batchSize, run.seed(), worker.index());
-    this.replica = new ModelReplica(objective, local, own, new LentCores(run.maxWait()));
+    ModelFamily family = ModelFamily.of(objective.model());
+    this.replica = family.replica(objective, local, own, new LentCores(run.maxWait()));
 
     this.weights = new double[objective.model().numParameters()];
 
-    this.isWarm = saved != null;
-    this.sums = saved != null ? saved[0] : new double[weights.length];
+    boolean hasSums = family.hasLocalOptimizerState();
+    this.isWarm = saved != null || !hasSums;
+    this.sums = saved != null ? saved[0] : new double[hasSums ? weights.length : 0];
     this.velocity =
         saved != null ? saved[1] : new double[local.merge().hasVelocity() ? weights.length : 0];
   }
@@ -68,7 +72,8 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
 
   @Override
   public MiniBatch make(BatchStream batches, long position, long round) {
-    int[] keys = replica.parametersOf(batches, position);
+    int[] keys =
+        replica instanceof ModelReplica sparse ? sparse.parametersOf(batches, position) : null;
     nextKeys = keys;
     if (keys == null && allPulled.length == 0) {
       allPulled = new double[weights.length];
@@ -93,7 +98,7 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
     for (int k = 0; k < keys.length; k++) {
       weights[keys[k]] = pulled[k];
     }
-    replica.trainInPlace(batches, position, weights, sums, numSeen);
+    ((ModelReplica) replica).trainInPlace(batches, position, weights, sums, numSeen);
     double[] change = pulled; // No later round uses this array.
     Arrays.setAll(change, k -> pulled[k] - weights[keys[k]]);
     local.merge().accelerate(keys, change, velocity);

@@ -3,10 +3,11 @@ package dev.triptych.gossip.train;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.OptimizerState;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.stealing.LeasedSteps;
 import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.LocalSteps;
-import dev.triptych.core.training.ModelReplica;
+import dev.triptych.core.training.LocalTrainer;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.rounds.GossipNode;
@@ -45,15 +46,13 @@ final class LocalGradient implements GossipNode.Gradient {
   static GossipNode.Gradient ofReplica(
       Segment segment, WorkerRows rows, int number, Cores cores, Supplier<NodeState> node) {
     LocalSteps local = Objects.requireNonNull(segment.run().steps().local());
-    ModelReplica replica =
-        new ModelReplica(
-            segment.objective(),
-            local,
-            rows.batches(local.steps().batchSize(), segment.run().seed(), number),
-            cores);
+    BatchStream batches = rows.batches(local.steps().batchSize(), segment.run().seed(), number);
+    Objective objective = segment.objective();
+    LocalTrainer replica =
+        ModelFamily.of(objective.model()).replica(objective, local, batches, cores);
     return (round, weights, change) -> {
       OptimizerState state = node.get().optimizerState();
-      replica.train(round, weights, state.first(), state.numUpdates(), change);
+      replica.train(batches, round, weights, state.first(), state.numUpdates(), change);
       if (local.merge().hasVelocity()) {
         local.merge().accelerate(change, node.get().velocity());
       }

@@ -2,9 +2,13 @@ package dev.triptych.sync.algorithm;
 
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.kernel.Kernels;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.LocalTrainer;
 import dev.triptych.core.training.MergeRule;
 import dev.triptych.core.training.ModelReplica;
 import dev.triptych.spark.data.WorkerRows;
@@ -25,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaSgd extends AveragedSgd {
   private final Workers workers;
   private final MiniBatches batches;
+  private final int numSums;
   private final int roundsPerState;
   private final Rounds rounds;
   private final MergeRule merge;
@@ -43,11 +48,13 @@ final class ReplicaSgd extends AveragedSgd {
     super(workers, batches);
     this.workers = workers;
     this.batches = batches;
-    this.roundsPerState = keepsReplicas ? ReplicaPlan.EXCHANGES_PER_STATE : 1;
-    this.rounds = new Rounds(batches, workers.cores());
-    this.sums = new double[batches.objective().model().numParameters()];
+    Model model = batches.objective().model();
+    this.numSums = ModelFamily.of(model).hasLocalOptimizerState() ? model.numParameters() : 0;
+    this.roundsPerState = keepsReplicas && numSums > 0 ? ReplicaPlan.EXCHANGES_PER_STATE : 1;
+    this.rounds = new Rounds(batches, numSums, workers.cores());
+    this.sums = new double[numSums];
     this.merge = Objects.requireNonNull(batches.run().steps().local()).merge();
-    this.velocity = new double[merge.hasVelocity() ? sums.length : 0];
+    this.velocity = new double[merge.hasVelocity() ? model.numParameters() : 0];
   }
 
   @Override
@@ -56,16 +63,17 @@ final class ReplicaSgd extends AveragedSgd {
     long round = steps();
     Rounds each = rounds;
     double[] start = sums;
+    boolean sendsSums = (round + 1) % roundsPerState == 0;
     double[] sum =
         workers.sum(
             weights,
             batches.round(
-                (round + 1) % roundsPerState == 0 ? 2 * length : length,
+                sendsSums ? length + numSums : length,
                 round,
                 1,
                 (into, shared, worker, rows) ->
                     each.addChange(round, start, into, shared, worker, rows)));
-    sums = sum.length > length ? Arrays.copyOfRange(sum, length, sum.length) : null;
+    sums = sendsSums ? Arrays.copyOfRange(sum, length, sum.length) : null;
     merge.accelerate(sum, velocity);
     double stepSize = stepSize();
     // The first weights belong to the caller. After them, the result of a run is the average.
@@ -97,31 +105,34 @@ final class ReplicaSgd extends AveragedSgd {
     private static final long serialVersionUID = 1L;
 
     private final MiniBatches batches;
+    private final int numSums;
     private final transient @Nullable Cores cores;
     private transient @Nullable Map<Integer, Kept> replicas;
 
     @SuppressWarnings("ArrayRecordComponent")
-    private record Kept(ModelReplica replica, double[] sums) {}
+    private record Kept(LocalTrainer replica, BatchStream rows, double[] sums) {}
 
-    Rounds(MiniBatches batches, Cores cores) {
+    Rounds(MiniBatches batches, int numSums, Cores cores) {
+      this.numSums = numSums;
       this.batches = batches;
       this.cores = cores;
     }
 
-    private synchronized Kept of(int worker, WorkerRows rows, int length) {
+    private synchronized Kept of(int worker, WorkerRows rows) {
       LocalSteps local = Objects.requireNonNull(batches.run().steps().local());
       replicas = replicas == null ? new HashMap<>() : replicas;
       return replicas.computeIfAbsent(
           worker,
-          key ->
-              new Kept(
-                  new ModelReplica(
-                      batches.objective(),
-                      local,
-                      new BatchStream(
-                          rows, local.steps().batchSize(), batches.run().seed(), worker),
-                      Objects.requireNonNullElse(cores, Cores.ONE)),
-                  new double[length]));
+          key -> {
+            Objective objective = batches.objective();
+            BatchStream own =
+                new BatchStream(rows, local.steps().batchSize(), batches.run().seed(), worker);
+            Cores used = Objects.requireNonNullElse(cores, Cores.ONE);
+            return new Kept(
+                ModelFamily.of(objective.model()).replica(objective, local, own, used),
+                own,
+                new double[numSums]);
+          });
     }
 
     void addChange(
@@ -132,12 +143,12 @@ final class ReplicaSgd extends AveragedSgd {
         int worker,
         WorkerRows rows) {
       int length = weights.length;
-      Kept kept = of(worker, rows, length);
+      Kept kept = of(worker, rows);
       if (sums != null) {
-        System.arraycopy(sums, 0, kept.sums, 0, length);
+        System.arraycopy(sums, 0, kept.sums, 0, numSums);
       }
       double[] change = new double[length];
-      kept.replica.train(round, weights, kept.sums, round, change);
+      kept.replica.train(kept.rows, round, weights, kept.sums, round, change);
       double share = batches.shares()[worker];
       Kernels.axpy(share, change, 0, into, 0, length);
       if (into.length > length) {

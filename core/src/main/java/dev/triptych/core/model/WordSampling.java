@@ -1,0 +1,60 @@
+package dev.triptych.core.model;
+
+import dev.triptych.core.data.AliasTable;
+import java.util.Arrays;
+import java.util.SplittableRandom;
+
+/**
+ * Which tokens {@link SkipGram} trains on, and which words it draws as negatives (Mikolov et al.,
+ * NIPS 2013). Immutable.
+ */
+public final class WordSampling {
+  private static final double SUBSAMPLED_FREQUENCY = 1e-3;
+  private static final double NOISE_EXPONENT = 0.75;
+
+  private final long[] counts;
+  private final float[] keptShares;
+  private final double[] noise;
+  private final AliasTable noiseTable;
+
+  WordSampling(long[] counts) {
+    this.counts = counts;
+    // A word of average frequency is never subsampled, however small the vocabulary.
+    double threshold =
+        (double) Arrays.stream(counts).sum() * Math.max(SUBSAMPLED_FREQUENCY, 1.0 / counts.length);
+    keptShares = new float[counts.length];
+    for (int word = 0; word < counts.length; word++) {
+      double ratio = threshold / (double) counts[word];
+      keptShares[word] = (float) Math.min(1, Math.sqrt(ratio) + ratio);
+    }
+    double[] powers = Arrays.stream(counts).mapToDouble(n -> Math.pow(n, NOISE_EXPONENT)).toArray();
+    double sum = Arrays.stream(powers).sum();
+    noise = Arrays.stream(powers).map(power -> power / sum).toArray();
+    noiseTable = new AliasTable(noise);
+  }
+
+  /** Drops some tokens of frequent words, moves the others to the front, and returns how many. */
+  public int subsample(int[] words, SplittableRandom random) {
+    int length = 0;
+    for (int word : words) {
+      if (keptShares[word] == 1 || random.nextFloat() < keptShares[word]) {
+        words[length++] = word;
+      }
+    }
+    return length;
+  }
+
+  /** Returns the expected tokens of a word that {@link #subsample} keeps in an epoch. */
+  public double numKept(int word) {
+    return keptShares[word] * (double) counts[word];
+  }
+
+  /** Returns the probability that a negative is this word. */
+  public double noise(int word) {
+    return noise[word];
+  }
+
+  int drawNegative(SplittableRandom random) {
+    return noiseTable.draw(random);
+  }
+}

@@ -1,0 +1,194 @@
+package dev.triptych.core.plan;
+
+import static dev.triptych.core.InvalidInputException.require;
+import static dev.triptych.core.plan.Choice.text;
+
+import dev.triptych.core.Setting;
+import dev.triptych.core.data.BatchStream;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.kernel.PairKernel;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.SkipGram;
+import dev.triptych.core.training.Cores;
+import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.LocalTrainer;
+import dev.triptych.core.training.SkipGramReplica;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Word embeddings, which only replicas train. Internal; public for the loader of sentences. */
+public record SkipGramFamily(SkipGram model) implements ModelFamily {
+  /** The default epochs show the average word this many times. */
+  private static final double TOKENS_PER_WORD = 100;
+
+  /** More would only memorize a small corpus. */
+  private static final int MAX_DEFAULT_EPOCHS = 20;
+
+  private static final String SHRINK = "lower vectorSize, or raise minCount";
+
+  @Override
+  public Set<Trait> traits() {
+    return Set.of(Trait.SENTENCES, Trait.OVERFITS);
+  }
+
+  /** Returns the request with mini-batches in sync mode, and refuses the settings of workers. */
+  static Request withReplicas(Request given) {
+    ReplicaRequest asked = given.replicas();
+    String conflict = asked == null ? "model parallelism" : asked.conflict();
+    require(
+        conflict == null && !given.generalization().isAlgorithmSet(),
+        "%s: not supported by Word2Vec, whose replicas take their own steps; clear it, and set %s to choose their number",
+        Objects.requireNonNullElse(conflict, "syncAlgorithm or localPasses"),
+        Setting.MODEL_REPLICAS);
+    return given.method().isLbfgs()
+        ? given.with(new Method(Method.Family.SGD, "sync, sgd", false, 1), given.generalization())
+        : given;
+  }
+
+  /** Refuses a vocabulary whose input and output vectors do not fit into one array. */
+  public static void checkSize(int numWords, int vectorSize) {
+    require(
+        2L * numWords * vectorSize <= ExampleBlock.MAX_ENTRIES,
+        "%s: expected at most %d values in all; %s",
+        size(numWords, vectorSize),
+        ExampleBlock.MAX_ENTRIES / 2,
+        SHRINK);
+  }
+
+  private static String size(int numWords, int vectorSize) {
+    return text("%,d words with vectors of size %,d", numWords, vectorSize);
+  }
+
+  /** Checks lower bounds, in float64 copies of the weights. The plan's estimate has a margin. */
+  private void checkHeaps(Replicas replicas, Resources resources) {
+    Method.Family mode = replicas.costs().family();
+    int perExecutor = (replicas.count().value() - 1) / resources.numExecutors() + 1;
+    int ofReplicas = perExecutor * (mode.isAdaptiveGossip() ? 10 : 6);
+    if (resources.isLocal()) {
+      checkHeap("driver", ofReplicas + (mode.usesServers() ? 8 : 2), resources.driverHeapBytes());
+    } else {
+      checkHeap("driver", 3, resources.driverHeapBytes());
+      checkHeap("executor", ofReplicas, resources.executorHeapBytes());
+    }
+  }
+
+  private void checkHeap(String process, int numCopies, long heapBytes) {
+    long bytes = (long) numCopies * Double.BYTES * model.numParameters();
+    require(
+        bytes <= heapBytes,
+        "%s need at least %d MiB of %s memory, got %d MiB; raise spark.%s.memory, or %s",
+        size(model.numWords(), model.parametersPerFeature()),
+        (bytes >> 20) + 1,
+        process,
+        heapBytes >> 20,
+        process,
+        SHRINK);
+  }
+
+  /** Assigns the sentences to replicas. */
+  public Layout layout(Request given, long numRows, long numTokens, Resources resources) {
+    Request request = withReplicas(given);
+    Replicas replicas =
+        Replicas.required(
+            request,
+            ReplicaCosts.ofSentences(
+                request.method().family(), model, numRows, numTokens, resources));
+    checkHeaps(replicas, resources);
+    return new Layout(
+        replicas.workers(),
+        new Choice<>(false, "mini-batches need a random sample on each replica"),
+        replicas);
+  }
+
+  @Override
+  public FlexibleSteps steps(Safeguards safeguards) {
+    return new WordSteps();
+  }
+
+  @Override
+  public Choice<Double> defaultEpochs(Request request, DataSummary data) {
+    double perWord = (double) data.numStored() / model.numWords();
+    return Choice.of(
+        Math.max(1, Math.min(MAX_DEFAULT_EPOCHS, Math.rint(TOKENS_PER_WORD / perWord))),
+        "the average word occurs %.0f times and needs about %.0f",
+        perWord,
+        TOKENS_PER_WORD);
+  }
+
+  @Override
+  public LocalTrainer replica(
+      Objective objective, LocalSteps local, BatchStream batches, Cores cores) {
+    return new SkipGramReplica(model, local, batches.shareOfEpoch(), cores);
+  }
+
+  @Override
+  public boolean hasLocalOptimizerState() {
+    return false;
+  }
+
+  @Override
+  public ExampleBlock forValidation(ExampleBlock heldOut) {
+    return model.pairs(heldOut);
+  }
+
+  @Override
+  public String obstacleToSparse() {
+    return "negatives come from the whole vocabulary";
+  }
+
+  @Override
+  public Map<String, String> fingerprint() {
+    return Map.of(
+        "vector-size", String.valueOf(model.parametersPerFeature()),
+        "window", String.valueOf(model.window()));
+  }
+
+  @Override
+  public List<Decision> describe(Plan plan, List<Decision> usual) {
+    List<Decision> lines = new ArrayList<>(usual);
+    lines.removeIf(line -> Set.of("Refinement", "Check").contains(line.topic()));
+    lines.replaceAll(line -> Objects.requireNonNullElse(replacement(plan, line), line));
+    return lines;
+  }
+
+  private @Nullable Decision replacement(Plan plan, Decision line) {
+    int cores = Objects.requireNonNull(plan.replicas()).replicas().cores().value();
+    int busy = SkipGramReplica.numGroups(model, cores);
+    return switch (line.topic()) {
+      case "Mode" -> new Decision("Mode", line.value(), "");
+      case "Data" ->
+          new Decision(
+              "Data",
+              text(
+                  "%,d sentences, %,d tokens, %,d words",
+                  plan.data().numRows(), plan.data().numStored(), model.numWords()),
+              "");
+      case "Cores" ->
+          busy == cores
+              ? null
+              : new Decision("Cores", busy + " per replica", "each needs its own group of words");
+      case "Features" ->
+          new Decision(
+              "Loss", "skip-gram with " + PairKernel.NUM_NEGATIVES + " negatives per pair", "");
+
+      case "Step size" ->
+          plan.steps()
+              .stepSize()
+              .line("Step size", PlanText.number(plan.steps().stepSize().value()));
+      case "Merge" ->
+          new Decision(
+              "Merge",
+              "sums the changes of rare words, and averages those of frequent ones",
+              "only frequent words converge between two exchanges");
+      case "Result" -> new Decision("Result", "the vectors with the lowest validation loss", "");
+      case "Validation" ->
+          new Decision("Validation", line.value().replace(" rows", " pairs"), line.reason());
+      default -> null;
+    };
+  }
+}

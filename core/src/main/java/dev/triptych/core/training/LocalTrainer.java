@@ -1,0 +1,22 @@
+package dev.triptych.core.training;
+
+import dev.triptych.core.data.BatchStream;
+
+/** Takes the local steps of one replica. Internal; public for the trainers. */
+public interface LocalTrainer {
+  /**
+   * Takes the steps of a round.
+   *
+   * @param start the weights; not changed
+   * @param sums the optimizer's squared gradients, updated in place
+   * @param numRounds that this replica has trained, or that its sums have seen
+   * @param change receives the start minus the trained weights
+   */
+  void train(
+      BatchStream batches,
+      long round,
+      double[] start,
+      double[] sums,
+      long numRounds,
+      double[] change);
+}
