@@ -15,8 +15,9 @@ from triptych.ml.classification import LogisticRegression
 
 # The names that are not PySpark's objects, by module.
 OWN = {
-    "ml": {"classification", "recommendation", "regression", "tuning"},
+    "ml": {"classification", "feature", "recommendation", "regression", "tuning"},
     "ml.classification": {"FMClassifier", "LinearSVC", "LogisticRegression", "MultilayerPerceptronClassifier"},
+    "ml.feature": {"Word2Vec"},
     "ml.recommendation": {"ALS"},
     "ml.regression": {"FMRegressor", "GeneralizedLinearRegression", "LinearRegression"},
     "ml.tuning": {"CrossValidator", "TrainValidationSplit"},
@@ -65,7 +66,7 @@ def test_module_has_pysparks_names(name):
     assert original.__spec__.name == f"pyspark.{name}"
 
 
-@pytest.mark.parametrize("name", sorted({*OWN, "ml.feature", "ml.param.shared"}))
+@pytest.mark.parametrize("name", sorted({*OWN, "ml.clustering", "ml.param.shared"}))
 def test_star_import_prefers_our_names(name):
     theirs, ours = star_import(f"pyspark.{name}"), star_import(f"triptych.{name}")
 

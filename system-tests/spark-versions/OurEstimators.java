@@ -26,6 +26,7 @@ public final class OurEstimators {
           "classification/LinearSVC",
           "classification/FMClassifier",
           "classification/MultilayerPerceptronClassifier",
+          "feature/Word2Vec",
           "regression/LinearRegression",
           "regression/FMRegressor",
           "regression/GeneralizedLinearRegression",

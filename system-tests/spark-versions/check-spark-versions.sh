@@ -51,7 +51,7 @@ own_tests() {
     return 1
   }
   for name in classification.{LogisticRegression,LinearSVC,FMClassifier,MultilayerPerceptronClassifier} regression.{LinearRegression,FMRegressor,GeneralizedLinearRegression} \
-    tuning.{CrossValidator,TrainValidationSplit}; do
+    feature.Word2Vec tuning.{CrossValidator,TrainValidationSplit}; do
     suites+=(-s "org.apache.spark.ml.${name}Suite")
   done
   mapfile -t opens < <(grep -o -- '--add-opens=[^ )]*' bin/triptych)

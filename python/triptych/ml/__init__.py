@@ -2,7 +2,7 @@
 import sys
 from typing import TYPE_CHECKING
 
-from triptych.ml import _fallback, classification, recommendation, regression, tuning
+from triptych.ml import _fallback, classification, feature, recommendation, regression, tuning
 from triptych.ml._incremental import IncrementalLearner as IncrementalLearner
 from triptych.ml._mode import ModeParams as ModeParams
 
@@ -21,5 +21,5 @@ _fallback.alias_modules()
 _fallback.inherit_names(__name__, extra=["IncrementalLearner", "ModeParams"])
 
 # PySpark looks for the Python class of a saved estimator under the name of its Java class.
-for _module in (classification, recommendation, regression, tuning):
+for _module in (classification, feature, recommendation, regression, tuning):
     sys.modules["dev." + _module.__name__] = _module

@@ -1,6 +1,6 @@
 """Makes PySpark's modules and names available under ``triptych.ml`` wherever Triptych has none.
 
-To add classes to a module such as ``feature``, replace its stub by a module that ends like ``regression``.
+To add classes to a module such as ``clustering``, replace its stub by a module that ends like ``regression``.
 """
 
 from __future__ import annotations

@@ -29,6 +29,7 @@ final class IgnoredParams {
           "maxBlockSizeInMB",
           "numUserBlocks",
           "numItemBlocks",
+          "numPartitions",
           "checkpointInterval",
           "intermediateStorageLevel",
           "finalStorageLevel");

@@ -18,7 +18,7 @@ public interface Trainable<M> extends Params {
   static @Nullable Trainable<?> named(String className) {
     Matcher name =
         Pattern.compile(
-                "(?:dev\\.triptych|org\\.apache\\.spark)\\.ml\\.((?:classification|regression|recommendation)\\.\\w+)")
+                "(?:dev\\.triptych|org\\.apache\\.spark)\\.ml\\.((?:classification|feature|regression|recommendation)\\.\\w+)")
             .matcher(className);
     try {
       return !name.matches()

@@ -174,8 +174,10 @@ public final class TrainingSession implements AutoCloseable {
             objective.model(),
             input.data().numRows(),
             input.data().numStored());
-    boolean hasRatings = ModelFamily.of(objective.model()).has(ModelFamily.Trait.RATINGS);
-    if (safeguards.heldOut().value() > 0 && saved.allowsStratifying() && !hasRatings) {
+    ModelFamily family = ModelFamily.of(objective.model());
+    boolean hasRatings = family.has(ModelFamily.Trait.RATINGS);
+    boolean hasLabels = !hasRatings && !family.has(ModelFamily.Trait.SENTENCES);
+    if (safeguards.heldOut().value() > 0 && saved.allowsStratifying() && hasLabels) {
       safeguards =
           safeguards.stratified(
               labels(given).total().minoritySize(),
@@ -301,8 +303,10 @@ public final class TrainingSession implements AutoCloseable {
         key -> {
           Shared<FeatureTransform.Rows> change =
               new Shared<>(blocks.context(), transform.rows(), input.data().numFeatures());
-          return ReadFailure.unwrapped(
-              () -> ValidationRows.load(blocks.map(block -> change.get().apply(block))));
+          Model model = objective.model();
+          JavaRDD<ExampleBlock> rows =
+              blocks.map(block -> ModelFamily.of(model).forValidation(change.get().apply(block)));
+          return ReadFailure.unwrapped(() -> ValidationRows.load(rows));
         });
   }
 

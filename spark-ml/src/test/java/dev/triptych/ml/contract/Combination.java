@@ -24,6 +24,8 @@ record Combination(Subject subject, String mode, Layout layout) {
       }
     }
     all.removeIf(each -> each.has(Exemption.FULL_PASSES) && each.layout.numReplicas > 0);
+    all.removeIf(
+        each -> each.has(Exemption.ONLY_REPLICAS) && each.layout == Layout.EXPLICIT_WORKERS);
     return all;
   }
 

@@ -84,7 +84,8 @@ final class Contract {
     predictions = task.predict(model);
     assertNearReference(predictions);
     assertThat(model.uid()).isEqualTo(estimator.uid());
-    ParamMap renamed = new ParamMap().put(estimator.getParam("predictionCol"), "guess");
+    String output = estimator.hasParam("predictionCol") ? "predictionCol" : "outputCol";
+    ParamMap renamed = new ParamMap().put(estimator.getParam(output), "guess");
     assertThat(model.transform(rows, renamed).columns()).contains("guess");
   }
 

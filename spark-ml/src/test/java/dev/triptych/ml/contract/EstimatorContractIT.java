@@ -3,6 +3,7 @@ package dev.triptych.ml.contract;
 import static dev.triptych.ml.contract.Exemption.DIRECT_SOLVER;
 import static dev.triptych.ml.contract.Exemption.FULL_PASSES;
 import static dev.triptych.ml.contract.Exemption.NO_WEIGHT_COLUMN;
+import static dev.triptych.ml.contract.Exemption.ONLY_REPLICAS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.ml.ModeParams;
@@ -10,6 +11,7 @@ import dev.triptych.ml.classification.FMClassifier;
 import dev.triptych.ml.classification.LinearSVC;
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.ml.classification.MultilayerPerceptronClassifier;
+import dev.triptych.ml.feature.Word2Vec;
 import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.ml.regression.FMRegressor;
 import dev.triptych.ml.regression.GeneralizedLinearRegression;
@@ -49,7 +51,12 @@ class EstimatorContractIT {
               Task.CURVED_BOUNDARY,
               NO_WEIGHT_COLUMN),
           Subject.of(
-              new ALS().setRank(2).setRegParam(0.01), Task.RATINGS, FULL_PASSES, NO_WEIGHT_COLUMN));
+              new ALS().setRank(2).setRegParam(0.01), Task.RATINGS, FULL_PASSES, NO_WEIGHT_COLUMN),
+          Subject.of(
+              new Word2Vec().setInputCol("words").setVectorSize(16),
+              Task.TOPICS,
+              NO_WEIGHT_COLUMN,
+              ONLY_REPLICAS));
 
   private static final List<Combination> ALL = Combination.all(SUBJECTS);
   private static final List<Combination> PAIRWISE = Combination.pairwise(ALL);

@@ -12,9 +12,11 @@ enum Exemption {
   DIRECT_SOLVER,
 
   /** Rows have no weights: MLlib's estimator has no {@code setWeightCol}. */
-  NO_WEIGHT_COLUMN;
+  NO_WEIGHT_COLUMN,
+  /** There are no explicit workers: each of their steps would send all vectors. */
+  ONLY_REPLICAS;
 
   boolean appliesIn(String mode) {
-    return this == NO_WEIGHT_COLUMN || mode.equals("sync");
+    return this == NO_WEIGHT_COLUMN || this == ONLY_REPLICAS || mode.equals("sync");
   }
 }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.apache.spark.ml.Model;
+import org.apache.spark.ml.feature.Word2VecModel;
 import org.apache.spark.ml.linalg.SQLDataTypes;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.Vectors;
@@ -29,13 +30,18 @@ enum Task {
   PAIRWISE_PROBABILITIES(6, 0.08),
   PAIRWISE_NUMBERS(6, 0.05),
   CURVED_BOUNDARY(25, 0.15),
-  RATINGS(20, 0.05);
+  RATINGS(20, 0.05),
+  /** Each sentence has words of one topic, whose vectors must therefore be parallel. */
+  TOPICS(6, 0.05);
 
   private static final int NUM_ROWS = 1500;
   private static final int NUM_COPIES = 5;
+  private static final int NUM_WORDS = 200;
+  private static final int NUM_TOPICS = 5;
   private static final StructType SCHEMA =
       StructType.fromDDL("id INT, user INT, item INT, rating DOUBLE, label DOUBLE, weight DOUBLE")
-          .add("features", SQLDataTypes.VectorType());
+          .add("features", SQLDataTypes.VectorType())
+          .add("words", "ARRAY<STRING>");
 
   final int epochs;
 
@@ -47,9 +53,10 @@ enum Task {
     this.tolerance = tolerance;
   }
 
-  private record Example(int id, int user, int item, Vector features, double mean, double label) {
+  private record Example(
+      int id, int user, int item, Vector features, double mean, double label, String[] words) {
     Row row(double target, double weight) {
-      return RowFactory.create(id, user, item, target, target, weight, features);
+      return RowFactory.create(id, user, item, target, target, weight, features, words);
     }
   }
 
@@ -85,6 +92,9 @@ enum Task {
 
   /** Returns the predictions for the held-out rows; probabilities if the model has them. */
   double[] predict(Model<?> model) {
+    if (model instanceof Word2VecModel words) {
+      return similarities(words);
+    }
     boolean isProbabilistic = model.hasParam("probabilityCol");
     return model
         .transform(heldOut())
@@ -98,6 +108,26 @@ enum Task {
                     ? row.<Vector>getAs(1).apply(1)
                     : row.<Number>getAs(1).doubleValue())
         .toArray();
+  }
+
+  /** Returns the cosines of the centered vectors of each example's user and item, as words. */
+  private double[] similarities(Word2VecModel model) {
+    double[][] vectors = new double[NUM_WORDS][];
+    for (Row row : model.getVectors().collectAsList()) {
+      vectors[Integer.parseInt(row.getString(0))] = row.<Vector>getAs(1).toArray().clone();
+    }
+    for (int p : IntStream.range(0, vectors[0].length).toArray()) {
+      double mean = Arrays.stream(vectors).mapToDouble(each -> each[p]).sum() / NUM_WORDS;
+      Arrays.stream(vectors).forEach(each -> each[p] -= mean);
+    }
+    return heldOutExamples().stream()
+        .mapToDouble(
+            each -> cosine(Vectors.dense(vectors[each.user]), Vectors.dense(vectors[each.item])))
+        .toArray();
+  }
+
+  private static double cosine(Vector a, Vector b) {
+    return a.dot(b) / Math.sqrt(a.dot(a) * b.dot(b));
   }
 
   /** Returns the squared distance from the reference, relative to that of the best constant. */
@@ -139,6 +169,7 @@ enum Task {
             case PAIRWISE_NUMBERS -> 10 + pairwise;
             case CURVED_BOUNDARY -> sigmoid(6 * Math.abs(z[0]) - 4 + 2 * z[1]);
             case RATINGS -> 3 + 2 * Math.sin(user) * Math.cos(item);
+            case TOPICS -> (user - item) % NUM_TOPICS == 0 ? 1 : -1.0 / (NUM_TOPICS - 1);
           };
       double label =
           switch (this) {
@@ -152,7 +183,13 @@ enum Task {
               ? Vectors.sparse(
                   71, new int[] {user % 6, 6 + item % 5, 11 + id % 60}, new double[] {1, 1, 1})
               : Vectors.dense(z[0], 1 + 3 * z[1], z[2] / 2, 2 * z[3] - 1);
-      examples.add(new Example(id, user, item, features, mean, label));
+      String[] words = new String[this == TOPICS ? 8 : 0];
+      Arrays.setAll(
+          words,
+          k ->
+              String.valueOf(
+                  user % NUM_TOPICS + NUM_TOPICS * random.nextInt(NUM_WORDS / NUM_TOPICS)));
+      examples.add(new Example(id, user, item, features, mean, label, words));
     }
     return examples;
   }

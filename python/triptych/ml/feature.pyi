@@ -1,1 +1,0 @@
-from pyspark.ml.feature import *

@@ -1,0 +1,128 @@
+package dev.triptych.spark.data;
+
+import dev.triptych.core.conditioning.DataProfile;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.TokenRows;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.model.SkipGram;
+import dev.triptych.core.plan.Layout;
+import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Resources;
+import dev.triptych.core.plan.SkipGramFamily;
+import dev.triptych.spark.input.Input;
+import dev.triptych.spark.input.InputIndex;
+import dev.triptych.spark.rdd.TreeReduction;
+import dev.triptych.spark.read.InternalRows;
+import dev.triptych.spark.worker.LinkProbe;
+import dev.triptych.spark.worker.TaskSlots;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.apache.commons.collections4.IteratorUtils;
+import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.broadcast.Broadcast;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.storage.StorageLevel;
+
+/** A vocabulary, and its sentences as cached {@link TokenRows}. Internal. */
+public final class Corpus implements AutoCloseable {
+  private final Vocabulary vocabulary;
+  private final int maxLength;
+  private final SparkContext spark;
+
+  // Never destroyed, because lost blocks are computed again from it.
+  private final Broadcast<Map<String, Integer>> numbers;
+  private final PackedRows rows;
+
+  /**
+   * Reads a table of one column, an array of strings, in two Spark jobs.
+   *
+   * @param maxLength of a sentence, beyond which it is cut
+   */
+  public Corpus(Dataset<Row> table, int minCount, int maxLength) {
+    JavaRDD<TokenChunk> chunks =
+        chunks(table).setName("input sentences").persist(StorageLevel.MEMORY_AND_DISK());
+    try {
+      this.maxLength = Math.min(maxLength, TokenRows.MAX_LENGTH);
+      this.spark = chunks.context();
+      this.vocabulary = Vocabulary.of(chunks, minCount);
+      this.numbers = JavaSparkContext.fromSparkContext(spark).broadcast(vocabulary.numbers());
+      this.rows =
+          PackedRows.read(
+              Input.of(encode(chunks)).blocks(),
+              all -> InputIndex.scan(all, false, IteratorUtils::size, count -> {}),
+              TreeReduction.DEFAULT_DEPTH);
+    } finally {
+      chunks.unpersist(false);
+    }
+  }
+
+  private static JavaRDD<TokenChunk> chunks(Dataset<Row> table) {
+    return VectorRows.withoutTinyTasks(table, InternalRows.of(table)).mapPartitions(Corpus::chunks);
+  }
+
+  private static Iterator<TokenChunk> chunks(Iterator<InternalRow> rows) {
+    return Stream.generate(() -> rows.hasNext() ? new TokenChunk(rows) : null)
+        .takeWhile(Objects::nonNull)
+        .iterator();
+  }
+
+  private JavaRDD<ExampleBlock> encode(JavaRDD<TokenChunk> chunks) {
+    Broadcast<Map<String, Integer>> shared = numbers;
+    int limit = maxLength;
+    return chunks.map(chunk -> chunk.encode(shared.value(), limit)).filter(b -> b.numRows() > 0);
+  }
+
+  /** Encodes other sentences with this vocabulary; runs no job. */
+  public JavaRDD<ExampleBlock> encode(Dataset<Row> table) {
+    return encode(chunks(table));
+  }
+
+  public Vocabulary vocabulary() {
+    return vocabulary;
+  }
+
+  /** Counts the sentences with at least two words of the vocabulary. */
+  public long numSentences() {
+    return rows.index.numRows();
+  }
+
+  public long numTokens() {
+    return rows.index.numEntries();
+  }
+
+  /** Assigns the sentences to the replicas that the planner chooses. */
+  public SummarizedData assign(Request request, SkipGram model, long seed) {
+    SkipGramFamily family = new SkipGramFamily(model);
+    Resources resources = TaskSlots.resources(spark, spark.defaultParallelism());
+    Layout layout = family.layout(request, numSentences(), numTokens(), resources);
+    if (Objects.requireNonNull(layout.replicas()).dependOnNetwork()) {
+      layout =
+          family.layout(request, numSentences(), numTokens(), LinkProbe.measured(spark, resources));
+    }
+    LoadOptions options = LoadOptions.of(layout.workers().value(), seed, LabelKind.REAL);
+    PackedRows.Assignment assignment =
+        rows.assign(layout, options, block -> block, TokenRows.MAX_LENGTH, false, false);
+    return SummarizedData.of(
+        TrainingData.of(
+            assignment.blocks().toJavaRDD(),
+            TokenRows.MAX_LENGTH,
+            assignment.blocks().layout.rowsPerWorker(),
+            numTokens(),
+            1),
+        layout,
+        new DataProfile(0),
+        null,
+        assignment.uncachedBytes());
+  }
+
+  @Override
+  public void close() {
+    rows.close();
+  }
+}

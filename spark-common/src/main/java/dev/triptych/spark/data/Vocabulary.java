@@ -1,0 +1,90 @@
+package dev.triptych.spark.data;
+
+import dev.triptych.spark.rdd.UnboundedCollect;
+import java.io.Serializable;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.spark.HashPartitioner;
+import org.apache.spark.api.java.JavaRDD;
+import scala.Tuple2;
+
+/** Words with their counts. Not a record, because Kryo cannot read those. Internal. */
+public final class Vocabulary implements Serializable {
+  private static final long serialVersionUID = 1L;
+
+  private final String[] words;
+  private final long[] counts;
+
+  private Vocabulary(List<Map.Entry<String, Long>> entries) {
+    words = entries.stream().map(Map.Entry::getKey).toArray(String[]::new);
+    counts = entries.stream().mapToLong(Map.Entry::getValue).toArray();
+  }
+
+  /** Finds the words that occur often enough, by descending count and then by name; a Spark job. */
+  static Vocabulary of(JavaRDD<TokenChunk> chunks, int minCount) {
+    int numParts = Math.max(1, chunks.getNumPartitions());
+    // A shuffle record for each word would take longer than reading the text.
+    JavaRDD<Vocabulary> parts =
+        chunks
+            .flatMapToPair(chunk -> split(chunk, numParts))
+            .partitionBy(new HashPartitioner(numParts))
+            .values()
+            .mapPartitions(pieces -> List.of(merge(pieces, minCount)).iterator());
+    List<Map.Entry<String, Long>> all = new ArrayList<>();
+    UnboundedCollect.forEach(parts, part -> all.addAll(part.entries().toList()));
+    all.sort(
+        Map.Entry.<String, Long>comparingByValue(Comparator.reverseOrder())
+            .thenComparing(Map.Entry.comparingByKey()));
+    return new Vocabulary(all);
+  }
+
+  private static Iterator<Tuple2<Integer, Vocabulary>> split(TokenChunk chunk, int numParts) {
+    Map<Integer, List<Map.Entry<String, Long>>> parts = new HashMap<>();
+    int[] counts = chunk.counts();
+    for (int k = 0; k < counts.length; k++) {
+      parts
+          .computeIfAbsent(
+              Math.floorMod(chunk.words[k].hashCode(), numParts), p -> new ArrayList<>())
+          .add(Map.entry(chunk.words[k], (long) counts[k]));
+    }
+    return parts.entrySet().stream()
+        .map(part -> new Tuple2<>(part.getKey(), new Vocabulary(part.getValue())))
+        .iterator();
+  }
+
+  private static Vocabulary merge(Iterator<Vocabulary> pieces, int minCount) {
+    Map<String, Long> sums = new HashMap<>();
+    pieces.forEachRemaining(
+        piece -> piece.entries().forEach(e -> sums.merge(e.getKey(), e.getValue(), Long::sum)));
+    return new Vocabulary(sums.entrySet().stream().filter(e -> e.getValue() >= minCount).toList());
+  }
+
+  private Stream<Map.Entry<String, Long>> entries() {
+    return IntStream.range(0, words.length).mapToObj(k -> Map.entry(words[k], counts[k]));
+  }
+
+  public int size() {
+    return words.length;
+  }
+
+  /** Returns a copy of the counts. */
+  public long[] counts() {
+    return Arrays.copyOf(counts, counts.length);
+  }
+
+  /** Returns the position of each word. */
+  public Map<String, Integer> numbers() {
+    Map<String, Integer> numbers = new HashMap<>();
+    for (String word : words) {
+      numbers.put(word, numbers.size());
+    }
+    return numbers;
+  }
+}
