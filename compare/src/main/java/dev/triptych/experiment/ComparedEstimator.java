@@ -16,6 +16,7 @@ import dev.triptych.ml.RatingProblem;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.TrainingProblem;
+import dev.triptych.ml.feature.Word2Vec;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.SummarizedData;
@@ -111,7 +112,7 @@ public final class ComparedEstimator {
             : Trainable.named(estimator.getClass().getName());
     if (ours == null) {
       throw new InvalidInputException(
-          "estimator: expected a linear model, a factorization machine, a multilayer perceptron or ALS, got %s; of a pipeline, pass the last stage and transformed rows"
+          "estimator: expected a linear model, a factorization machine, a multilayer perceptron, ALS or Word2Vec, got %s; of a pipeline, pass the last stage and transformed rows"
               .formatted(estimator.getClass().getSimpleName()));
     }
     given = (ModeParams<?>) estimator.copyValues(ours, ParamMap.empty());
@@ -206,6 +207,11 @@ public final class ComparedEstimator {
     return OptionName.parse(Mode.class, given.getMode());
   }
 
+  /** Returns true if sync mode takes {@code stepSize} even without an explicit algorithm. */
+  boolean alwaysUsesStepSize() {
+    return given instanceof Word2Vec;
+  }
+
   /** Returns the plan of a mode that fits without a trainer, or no lines. */
   List<Decision> directPlan(Mode mode) {
     return directPlans.getOrDefault(mode, List.of());
@@ -220,7 +226,7 @@ public final class ComparedEstimator {
   private double costPerValue() {
     int width =
         given instanceof MultilayerPerceptronClassifier network ? network.getLayers()[1] : 1;
-    for (String name : List.of("rank", "factorSize")) {
+    for (String name : List.of("rank", "factorSize", "vectorSize")) {
       width = given.hasParam(name) ? (Integer) given.getOrDefault(given.getParam(name)) : width;
     }
     return ModelSpec.costPerValue(width);

@@ -75,8 +75,12 @@ public record LoadedProblem(
       Map<String, String> details) {
     long numRows =
         ModelFamily.of(model).has(ModelFamily.Trait.RATINGS) ? data.numStored() : data.numRows();
-    return new RunsFile.Data(
-        name, numRows, data.numFeatures(), data.numStored(), numTestRows, details);
+    // The columns of sentences are positions, and each word has two features.
+    int numFeatures =
+        ModelFamily.of(model).has(ModelFamily.Trait.SENTENCES)
+            ? model.numFeatures() / 2
+            : data.numFeatures();
+    return new RunsFile.Data(name, numRows, numFeatures, data.numStored(), numTestRows, details);
   }
 
   public Objective objective() {

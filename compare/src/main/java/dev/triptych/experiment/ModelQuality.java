@@ -3,10 +3,17 @@ package dev.triptych.experiment;
 import static org.apache.spark.sql.functions.col;
 import static org.apache.spark.sql.functions.lit;
 
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.kernel.PairKernel;
 import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.model.SkipGram;
+import dev.triptych.ml.RunSummary;
+import dev.triptych.ml.WordFits;
+import dev.triptych.ml.feature.Word2Vec;
 import dev.triptych.report.FitQuality;
 import dev.triptych.spark.evaluate.RankingQuality;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.Model;
 import org.apache.spark.ml.linalg.Vector;
@@ -68,7 +75,9 @@ final class ModelQuality {
   /** Returns null if no row can be scored. Changes the model's output columns. */
   static @Nullable FitQuality of(
       Estimator<?> estimator, Model<?> model, Dataset<Row> training, Dataset<Row> heldOut) {
-    if (estimator instanceof ALS als) {
+    if (estimator instanceof Word2Vec words) {
+      return ofPairs(words, RunSummary.of(model).run().collectedWeights(), training, heldOut);
+    } else if (estimator instanceof ALS als) {
       ALSModel factors = ((ALSModel) model).setColdStartStrategy("drop");
       if (als.getImplicitPrefs()) {
         Double ndcg =
@@ -92,6 +101,23 @@ final class ModelQuality {
             (sums, row) -> sums.add(row.getDouble(2) * kind.loss(row), row.getDouble(2)),
             FoldedLoss::merge)
         .quality(kind.metric, kind == Kind.SQUARED ? Math::sqrt : mean -> mean);
+  }
+
+  /** The loss needs the output vectors and the word counts, which MLlib's model lacks. */
+  private static @Nullable FitQuality ofPairs(
+      Word2Vec estimator, double[] weights, Dataset<Row> training, Dataset<Row> heldOut) {
+    try (WordFits fits = new WordFits(estimator, training)) {
+      SkipGram model = fits.model();
+      FoldedLoss sums = new FoldedLoss();
+      for (ExampleBlock pairs : fits.encode(heldOut).map(model::pairs).collect()) {
+        // Whole groups of a pair and its negatives, so that every fold has both labels.
+        for (int row = 0, size = 1 + PairKernel.NUM_NEGATIVES; row < pairs.numRows(); row += size) {
+          int[] group = IntStream.range(row, row + size).toArray();
+          sums.add(model.lossSum(pairs.pick(group), weights), size);
+        }
+      }
+      return sums.quality(Metric.LOG_LOSS.label, mean -> mean);
+    }
   }
 
   private static Dataset<Row> events(ALS als, Dataset<Row> rows) {

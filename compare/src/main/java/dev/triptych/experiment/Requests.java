@@ -70,6 +70,7 @@ record Requests(Experiment experiment, Generalization ofProblem) {
   private Request.StepSettings steps(Variant variant) {
     Request.StepSettings set = experiment.run().steps();
     return experiment.estimator() != null
+            && !experiment.estimator().alwaysUsesStepSize()
             && variant.mode() == Mode.SYNC
             && experiment.sync().algorithm(variant) == SyncSettings.Algorithm.LBFGS
         ? new Request.StepSettings(set.optimizer(), null, set.schedule(), set.batchSize())

@@ -121,6 +121,30 @@ class EstimatorComparisonIT {
     }
   }
 
+  @Test
+  void word2VecIsRankedByHeldOutPairs() {
+    Dataset<Row> sentences =
+        SparkSessions.local()
+            .range(0, 2000, 1, 2)
+            .selectExpr(
+                "transform(sequence(1, 8), k -> concat(pmod(hash(id, k), 10), id % 10)) AS words");
+    var mllib =
+        new org.apache.spark.ml.feature.Word2Vec()
+            .setInputCol("words")
+            .setVectorSize(12)
+            .setMaxIter(3);
+
+    Comparison done = Comparison.run(sentences, mllib, List.of("--seeds=1", "--no-control"));
+
+    assertThat(done.failures()).isEmpty();
+    assertThat(done.ranking().count()).isEqualTo(6);
+    assertThat(done.bestEstimator()).isInstanceOf(dev.triptych.ml.feature.Word2Vec.class);
+    // The best constant has 0.45, and knowing the topics gives 0.16.
+    assertThat(done.file().fits().candidates())
+        .hasSize(3)
+        .allSatisfy(each -> assertThat(each.quality().value()).isBetween(0.15, 0.2));
+  }
+
   static Stream<Estimator<?>> families() {
     List<Estimator<?>> all = estimators().toList();
     return Stream.of(3, 5, 7, 8).map(all::get);
