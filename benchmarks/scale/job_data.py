@@ -12,7 +12,7 @@ import problems
 FLIGHT_CATEGORIES = ["carrier", "origin", "dest", "hour", "day"]
 
 
-def _installed(path: str, package: str) -> Path:
+def installed(path: str, package: str) -> Path:
     if not Path(path).exists():
         raise SystemExit(f"{path}: expected the files of the Debian package {package}; install it")
     return Path(path)
@@ -30,7 +30,7 @@ def flights() -> pd.DataFrame:
 
 def glosses() -> pd.DataFrame:
     """The definitions of Princeton's WordNet 3.0, labelled by their lexicographer file."""
-    folder = _installed("/usr/share/wordnet", "wordnet-base")
+    folder = installed("/usr/share/wordnet", "wordnet-base")
     rows = []
     for part in ("noun", "verb", "adj", "adv"):
         for line in (folder / f"data.{part}").read_text().splitlines():
@@ -47,7 +47,7 @@ def movies() -> pd.DataFrame:
 
 def fashion() -> pd.DataFrame:
     """The first 20,000 images of Zalando's Fashion-MNIST."""
-    folder = _installed("/usr/share/datasets/fashion-mnist", "dataset-fashion-mnist")
+    folder = installed("/usr/share/datasets/fashion-mnist", "dataset-fashion-mnist")
     count, num_pixels = 20_000, 28 * 28
     images = gzip.decompress((folder / "train-images-idx3-ubyte.gz").read_bytes())
     labels = gzip.decompress((folder / "train-labels-idx1-ubyte.gz").read_bytes())

@@ -24,6 +24,12 @@ SOLVERS = ["mllib", "sync", "async", "gossip"]
 Rounds = dict[str, list[dict[str, float]]]
 
 
+def copy_package(jar: Path, folder: Path) -> None:
+    """Copies the Python package as pip would install it, with the jar inside."""
+    shutil.copytree(jar.parents[2] / "python" / "triptych", folder / "triptych")
+    shutil.copy(jar, folder / "triptych")
+
+
 def _write_data(job: str, folder: Path, seed: int, copies: int) -> int:
     """Holds out a fifth of the rows, and returns the number of training rows."""
     table = getattr(job_data, job)().sample(frac=1, random_state=seed)
@@ -66,9 +72,7 @@ def main(arguments: list[str], jar: Path) -> int:
     rows = []
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
-        # The package as pip would install it, with the jar inside.
-        shutil.copytree(jar.parents[2] / "python" / "triptych", folder / "triptych")
-        shutil.copy(jar, folder / "triptych")
+        copy_package(jar, folder)
         environment = {"SPARK_LOCAL_IP": "127.0.0.1", **os.environ, "PYTHONPATH": name}
         for job in options.jobs:
             rounds: Rounds = {solver: [] for solver in options.solvers}

@@ -17,7 +17,8 @@ import solvers
 HERE = Path(__file__).resolve().parent
 
 
-def _hosts() -> Any:
+def load() -> Any:
+    """Returns the module of the test hosts."""
     sys.path.insert(0, str(HERE.parents[1] / "system-tests" / "cluster"))
     hosts = importlib.import_module("network_hosts")
     if not hosts.is_supported():
@@ -25,6 +26,13 @@ def _hosts() -> Any:
         raise SystemExit(2)
     os.environ.update(SPARK_HOME=pyspark.__path__[0], PYSPARK_PYTHON=sys.executable)
     return hosts
+
+
+def pin(cluster: Any) -> None:
+    """Gives each host one core."""
+    cores = sorted(os.sched_getaffinity(0))
+    for host in cluster.workers:
+        cluster.pin(host, cores[(host - 1) % len(cores)])
 
 
 def _run(hosts: Any, cluster: Any, slots: int, arguments: list[str], jar: Path, driver: str) -> int:
@@ -50,13 +58,12 @@ def main(arguments: list[str], jar: Path) -> int:
     parser.add_argument("--driver-memory", default="2g")
     options, rest = parser.parse_known_args(arguments)
     held_out.parse(rest)
-    hosts = _hosts()
+    hosts = load()
     with hosts.Cluster(
         pyspark.__path__[0], 1e9 * options.gbps, None, options.hosts, options.slots, worker_memory="4g"
     ) as cluster:
-        cores = sorted(os.sched_getaffinity(0))
-        for host in cluster.workers if options.pin else []:
-            cluster.pin(host, cores[(host - 1) % len(cores)])
+        if options.pin:
+            pin(cluster)
         if options.slow_host > 1:
             cluster.slow_down(1 if options.slow_first else options.hosts, options.slow_host)
         rest += [f"--switch={cluster.switch.name}", f"--conf=spark.triptych.linkGbps={options.gbps}"]

@@ -237,6 +237,12 @@ def movielens_table() -> pd.DataFrame:
     return pd.read_csv(_fetch("ml_latest_small")[0]).iloc[:, :3].set_axis(["user", "item", "rating"], axis=1)
 
 
+def movielens_histories() -> list[list[int]]:
+    """Returns each user's movies in the order of their ratings."""
+    table = pd.read_csv(_fetch("ml_latest_small")[0]).set_axis(["user", "item", "rating", "time"], axis=1)
+    return list(table.sort_values(["time", "item"]).groupby("user")["item"].agg(list))
+
+
 def movielens(folder: Path, seed: int) -> Problem:
     """MovieLens latest-small; a random fifth is the test set, without the items that only it has."""
     table = movielens_table()

@@ -11,12 +11,14 @@ import incremental
 import jobs
 import on_hosts
 import tables
+import words
 
 HOME = Path(__file__).resolve().parents[2]
 JAR = HOME / "compare" / "target" / "triptych.jar"
 COMMANDS = {
     "tables": "produces the tables of docs/internals/benchmarks.md",
     "jobs": "times whole PySpark jobs on real data, beside MLlib",
+    "words": "times Word2Vec, beside MLlib and gensim",
     "held-out": "fits problems without tuning, beside a peer",
     "hosts": "the same on test hosts, whose bytes are counted",
     "incremental": "replays drifting days",
@@ -31,7 +33,8 @@ def main(arguments: list[str]) -> int:
         return tables.main(rest, HOME)
     if command == "incremental":
         return incremental.main(rest, JAR, HOME / "target" / "scale" / "data")
-    return {"jobs": jobs.main, "held-out": held_out.main, "hosts": on_hosts.main}[command](rest, JAR)
+    mains = {"jobs": jobs.main, "words": words.main, "held-out": held_out.main, "hosts": on_hosts.main}
+    return mains[command](rest, JAR)
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ MODES = "sync async gossip"
 HOSTS = "benchmark-scale hosts"
 # The commands of each section of the page.
 SECTIONS = {
-    "jobs": ["benchmark-scale jobs flights glosses movies fashion --seeds 61"],
+    "jobs": ["benchmark-scale jobs flights glosses movies fashion --seeds 61 62 63"],
     "large-jobs": ["benchmark-scale jobs flights glosses --solvers mllib sync --copies 10 --seeds 61"],
     "nonnegative": [
         (
