@@ -7,6 +7,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.classification.FMClassifier;
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.ml.classification.MultilayerPerceptronClassifier;
+import dev.triptych.ml.feature.Word2Vec;
 import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
@@ -64,6 +65,13 @@ class ReplicaFixturesIT {
     assertResumes(RELEASED.resolveSibling("momentum-1"), model, mode, tolerance);
   }
 
+  /** The rounding of float32 steps depends on the processor. */
+  @ParameterizedTest
+  @CsvSource({"sync, 0.02", "async, 0.2", "gossip, 0.02"})
+  void soDoesWord2Vec(String mode, double tolerance) throws IOException {
+    assertResumes(RELEASED.resolveSibling("skip-gram-1"), "words", mode, tolerance);
+  }
+
   private static void assertResumes(Path folder, String model, String mode, double tolerance)
       throws IOException {
     Path fixture = folder.resolve(model + "-" + mode).toAbsolutePath();
@@ -99,6 +107,12 @@ class ReplicaFixturesIT {
               .setMode(mode)
               .setLayers(new int[] {40, 3, 2})
               .setEpochs(4);
+      case "words" -> {
+        Word2Vec words =
+            new Word2Vec().setSeed(1).setMode(mode).setInputCol("words").setVectorSize(2);
+        // With long steps, timing would decide how async rotates the vectors.
+        yield isAsync ? words.setEpochs(100).setStepSize(2e-4) : words.setEpochs(epochs);
+      }
       case "ratings", "implicit" -> {
         ALS als = new ALS().setSeed(1).setMode(mode).setRank(2).setRegParam(0.05);
         als.setImplicitPrefs(model.equals("implicit"));
@@ -111,6 +125,11 @@ class ReplicaFixturesIT {
   private static Dataset<Row> rows(String model) {
     return switch (model) {
       case "ratings", "implicit" -> LearnerFixturesIT.ratings(0, 400);
+      case "words" ->
+          SparkSessions.local()
+              .range(0, 600, 1, 1)
+              .selectExpr(
+                  "transform(sequence(1, 6), k -> concat(pmod(hash(id, k), 5), id % 3)) AS words");
       // Large enough for replicas of two cores.
       case "mlp" ->
           SparkSessions.local()
