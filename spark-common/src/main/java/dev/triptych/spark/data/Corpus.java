@@ -9,6 +9,7 @@ import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.SkipGramFamily;
+import dev.triptych.core.plan.TouchedFeatures;
 import dev.triptych.spark.input.Input;
 import dev.triptych.spark.input.InputIndex;
 import dev.triptych.spark.rdd.TreeReduction;
@@ -105,6 +106,16 @@ public final class Corpus implements AutoCloseable {
       layout =
           family.layout(request, numSentences(), numTokens(), LinkProbe.measured(spark, resources));
     }
+    Layout.Input input =
+        new Layout.Input(
+            rows.index.rowsPerPartition(),
+            TokenRows.MAX_LENGTH,
+            numTokens(),
+            1,
+            false,
+            rows.numBytes(),
+            TouchedFeatures.UNKNOWN);
+    layout = rows.withCache(layout, input, resources);
     LoadOptions options = LoadOptions.of(layout.workers().value(), seed, LabelKind.REAL);
     PackedRows.Assignment assignment =
         rows.assign(layout, options, block -> block, TokenRows.MAX_LENGTH, false, false);

@@ -141,9 +141,14 @@ public final class PackedRows implements AutoCloseable {
         input = input.with(FeatureSamples.count(this, numFeatures));
       }
     }
+    return withCache(Planner.layout(request, input, resources), input, resources);
+  }
+
+  /** Tells the layout how much of Spark's storage memory these rows take. */
+  Layout withCache(Layout layout, Layout.Input input, Resources resources) {
     long storageBytes = cached.context().env().memoryManager().maxOnHeapStorageMemory();
-    return Planner.layout(request, input, resources)
-        .withCachedInput(input, resources, (double) index.numBytes() / (double) storageBytes);
+    return layout.withCachedInput(
+        input, resources, (double) index.numBytes() / (double) storageBytes);
   }
 
   /** Returns true if more than half of all values are stored, once a transform has added some. */
