@@ -30,7 +30,7 @@ def _parse(arguments: list[str]) -> argparse.Namespace:
     )
     parser.add_argument("corpus", choices=word_data.CORPORA)
     parser.add_argument(
-        "solvers", nargs="+", help="mllib, gensim or a mode, with integer params as in sync:maxIter=3,numReplicas=4"
+        "solvers", nargs="+", help="mllib, gensim or a mode, with params as in sync:maxIter=3,numReplicas=4"
     )
     parser.add_argument("--seeds", type=int, nargs="+", default=[1], help="one round of all solvers for each")
     parser.add_argument("--fits", type=int, default=1, help="in each JVM; the last one is timed")
@@ -62,7 +62,7 @@ def _run(
 
     name, _, settings = solver.partition(":")
     params = {"seed": seed, "minCount": 5 * options.copies}
-    params |= {key: int(value) for key, value in (each.split("=") for each in settings.split(",") if each)}
+    params |= {key: json.loads(value) for key, value in (each.split("=") for each in settings.split(",") if each)}
     done = subprocess.run(
         [*launcher, word_script.__file__, name, str(folder), str(options.fits), json.dumps(params)],
         env={**os.environ, "PYTHONPATH": str(folder)},
@@ -92,7 +92,7 @@ def main(arguments: list[str], jar: Path) -> int:
             for solver, results in runs.items():
                 results.append(_run(launcher, solver, folder, seed, score, options))
                 print(solver, f"seed {seed}:", json.dumps(results[-1]), flush=True)
-    columns = list(max((results[0] for results in runs.values()), key=len))
+    columns = list(dict.fromkeys(key for results in runs.values() for key in results[0]))
     rows = [
         [solver, *(f"{mean(run[key] for run in results):.3g}" if key in results[0] else "" for key in columns)]
         for solver, results in runs.items()

@@ -9,7 +9,7 @@ from conftest import classic_only
 ROOT = Path(__file__).parents[2]
 NUMBER = re.compile(r"\d+\.\d+")
 PAGES = ["start/tutorial", "models/linear", "models/factorization-machines", "models/mlp", "models/recommenders"]
-PAGES += ["tasks/tuning"]
+PAGES += ["models/word2vec", "tasks/tuning"]
 
 
 @classic_only

@@ -18,4 +18,4 @@ class Word2Vec(ModeParams, _mllib.Word2Vec):
 
 inherit_names(__name__)
 if TYPE_CHECKING:  # Last, because mypy keeps the first definition of a name.
-    from pyspark.ml.feature import *  # type: ignore[assignment]  # noqa: F403
+    from pyspark.ml.feature import *  # type: ignore[assignment, unused-ignore]

@@ -27,7 +27,8 @@ public final class WordSampling {
       double ratio = threshold / (double) counts[word];
       keptShares[word] = (float) Math.min(1, Math.sqrt(ratio) + ratio);
     }
-    double[] powers = Arrays.stream(counts).mapToDouble(n -> Math.pow(n, NOISE_EXPONENT)).toArray();
+    double[] powers =
+        Arrays.stream(counts).mapToDouble(n -> Math.pow((double) n, NOISE_EXPONENT)).toArray();
     double sum = Arrays.stream(powers).sum();
     noise = Arrays.stream(powers).map(power -> power / sum).toArray();
     noiseTable = new AliasTable(noise);

@@ -54,9 +54,10 @@ enum Task {
   }
 
   private record Example(
-      int id, int user, int item, Vector features, double mean, double label, String[] words) {
+      int id, int user, int item, Vector features, double mean, double label, List<String> words) {
     Row row(double target, double weight) {
-      return RowFactory.create(id, user, item, target, target, weight, features, words);
+      return RowFactory.create(
+          id, user, item, target, target, weight, features, words.toArray(String[]::new));
     }
   }
 
@@ -189,7 +190,7 @@ enum Task {
           k ->
               String.valueOf(
                   user % NUM_TOPICS + NUM_TOPICS * random.nextInt(NUM_WORDS / NUM_TOPICS)));
-      examples.add(new Example(id, user, item, features, mean, label, words));
+      examples.add(new Example(id, user, item, features, mean, label, List.of(words)));
     }
     return examples;
   }
