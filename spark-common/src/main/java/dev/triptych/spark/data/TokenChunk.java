@@ -21,8 +21,11 @@ import org.apache.spark.unsafe.types.UTF8String;
 final class TokenChunk implements Serializable {
   private static final long serialVersionUID = 1L;
 
-  /** A chunk ends with the sentence that exceeds this. */
-  private static final int MAX_TOKENS = 1 << 19;
+  /**
+   * A chunk ends with the sentence that exceeds this. It must be small, because Java serialization
+   * keeps up to 100 objects alive while Spark spills them.
+   */
+  private static final int MAX_TOKENS = 1 << 17;
 
   final String[] words;
   private final int[] tokens;
