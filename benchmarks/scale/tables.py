@@ -13,7 +13,16 @@ MODES = "sync async gossip"
 HOSTS = "benchmark-scale hosts"
 # The commands of each section of the page.
 SECTIONS = {
-    "jobs": ["benchmark-scale jobs flights glosses movies fashion --seeds 61 62 63"],
+    "jobs": [
+        "benchmark-scale jobs flights glosses movies fashion --seeds 61",
+        "benchmark-scale jobs flights glosses movies fashion --solvers mllib sync --seeds 61 62 63",
+    ],
+    "words": [
+        f"benchmark-scale words dictionary {MODES} mllib --seeds 61",
+        "benchmark-scale words dictionary gensim:maxIter=3 sync --fits 2 --seeds 61",
+        "benchmark-scale words dictionary sync --copies 10 --heap 1g --seeds 61",
+        "benchmark-scale words movies gensim sync --seeds 61 62 63",
+    ],
     "large-jobs": ["benchmark-scale jobs flights glosses --solvers mllib sync --copies 10 --seeds 61"],
     "nonnegative": [
         (
