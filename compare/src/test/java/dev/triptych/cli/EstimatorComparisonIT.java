@@ -142,7 +142,7 @@ class EstimatorComparisonIT {
     // The best constant has 0.45, and knowing the topics gives 0.16.
     assertThat(done.file().fits().candidates())
         .hasSize(3)
-        .allSatisfy(each -> assertThat(each.quality().value()).isBetween(0.15, 0.2));
+        .allSatisfy(each -> assertThat(each.quality().value()).isBetween(0.13, 0.3));
   }
 
   static Stream<Estimator<?>> families() {

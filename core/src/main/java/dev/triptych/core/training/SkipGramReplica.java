@@ -108,7 +108,6 @@ public final class SkipGramReplica implements LocalTrainer {
       double[] sums,
       long numRounds,
       double[] change) {
-
     double epochs = ((double) numRounds + 0.5) * epochsPerRound;
     forEachVector((row, at) -> load(row, start, at, epochs));
     for (int k = 0; k < local.count(); k++) {

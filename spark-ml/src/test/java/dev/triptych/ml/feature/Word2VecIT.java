@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.ml.RunSummary;
+import dev.triptych.testing.LoggedWarnings;
 import dev.triptych.testing.SparkSessions;
 import java.util.Arrays;
 import java.util.List;
@@ -135,6 +136,23 @@ class Word2VecIT {
   void aHugeStepSizeFailsInsteadOfReturningInfiniteVectors(String mode) {
     assertThatThrownBy(() -> estimator().setMode(mode).setStepSize(100).fit(topics()))
         .hasMessageContaining("try a smaller stepSize");
+  }
+
+  /** Rounding decides which of these step sizes diverge. */
+  @ParameterizedTest
+  @ValueSource(doubles = {0.1, 0.11, 0.12, 0.13})
+  void vectorsAreNeverSilentlyWorseThanUntrainedOnes(double stepSize)
+      throws ClassNotFoundException {
+    try (LoggedWarnings log = new LoggedWarnings(Class.forName("dev.triptych.ml.ModeTraining"))) {
+      double loss =
+          RunSummary.of(estimator().setStepSize(stepSize).fit(topics())).run().finalObjective();
+
+      assertThat(log.lines())
+          .hasSize(loss > 1.05 * Math.log(2) ? 1 : 0)
+          .allMatch(line -> line.endsWith("lower stepSize"));
+    } catch (IllegalStateException e) {
+      assertThat(e).hasMessageContaining("try a smaller stepSize");
+    }
   }
 
   @ParameterizedTest
