@@ -98,8 +98,8 @@
     <test.hideClasses>${test.quiet}</test.hideClasses>
     <!-- Short tests never become hot: the JVM's second compiler, and with it the vector API, would cost more than it saves.
          The initial sizes avoid full collections while Spark starts, and bytecode verification would add a tenth to that start.
-         Drills and the packaged tier still verify. -->
-    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
+         Drills and the packaged tier still verify. Huge pages save page faults, which are slow in virtual machines. -->
+    <test.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:+UseTransparentHugePages -Xms1g -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jit>
     <!-- CONTRIBUTING.md explains the tags. -->
     <test.groups/>
     <test.excludedGroups>slow,cluster,extended</test.excludedGroups>

@@ -25,6 +25,9 @@ unset SPARK_HOME PYSPARK_PYTHON PYSPARK_DRIVER_PYTHON
 # pip compiles nothing below, so without a bytecode cache every process would compile pandas and PySpark.
 unset PYTHONDONTWRITEBYTECODE
 export SPARK_LOCAL_IP=127.0.0.1 JAVA_TOOL_OPTIONS="${JAVA_TOOL_OPTIONS:-} -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xss4m" # compiles less: half the time; the stack that Spark's own tests have
+# Fewer full collections and page faults while Spark starts.
+JAVA_TOOL_OPTIONS+=" -XX:MetaspaceSize=256m"
+[[ $OSTYPE != linux* ]] || JAVA_TOOL_OPTIONS+=" -XX:+UseTransparentHugePages"
 
 # part NAME COMMAND: one program of this Spark's.
 part() {

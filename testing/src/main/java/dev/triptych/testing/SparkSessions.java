@@ -25,7 +25,7 @@ public final class SparkSessions {
   private static final String FOUR_SLOTS = "local[4,4]";
   private static final String TWO_SLOTS = "local[2,4]";
   private static final String INHERITED =
-      "-Duser\\.(language|country|timezone)=.*|-XX:.*(Tiered|CodeCache|Metaspace|Diagnostic|Verification).*";
+      "-Duser\\.(language|country|timezone)=.*|-XX:.*(Tiered|CodeCache|Metaspace|HugePages|Diagnostic|Verification).*";
 
   private static @Nullable SparkContext shared;
   private static Map<String, String> sharedConf = Map.of();
