@@ -3,6 +3,7 @@ package dev.triptych.core.data;
 import static dev.triptych.core.Arguments.check;
 
 import java.io.Serializable;
+import java.util.Objects;
 
 /**
  * A seeded pseudo-random permutation π of 0..n−1 that is never stored: a Feistel network of six
@@ -12,6 +13,7 @@ import java.io.Serializable;
  */
 public final class IndexPermutation implements Serializable {
   private static final int ROUNDS = 6;
+  private static final int WALKS_AT_ONCE = 1024;
 
   private final long size;
   private final int halfBits;
@@ -48,27 +50,79 @@ public final class IndexPermutation implements Serializable {
   public long invert(long position) {
     long value = position;
     do {
-      long left = value >>> halfBits;
-      long right = value & mask;
-      for (int r = ROUNDS - 1; r >= 0; r--) {
-        long previous = right ^ (mix(left ^ keys[r]) & mask);
-        right = left;
-        left = previous;
-      }
-      value = left << halfBits | right;
+      value = decipher(value);
     } while (value >= size);
     return value;
   }
 
-  private long encipher(long value) {
-    long left = value >>> halfBits;
-    long right = value & mask;
-    for (long key : keys) {
-      long next = left ^ (mix(right ^ key) & mask);
-      left = right;
-      right = next;
+  /** Replaces indices by π(index), several times faster than {@link #apply} on each. */
+  public void applyAll(long[] indices) {
+    walkAll(indices, false);
+  }
+
+  /** Replaces positions by π⁻¹(position). */
+  public void invertAll(long[] positions) {
+    walkAll(positions, true);
+  }
+
+  /** Takes one step of every unfinished walk per pass, so that the processor can overlap them. */
+  private void walkAll(long[] values, boolean isInverse) {
+    int[] pending = new int[Math.min(values.length, WALKS_AT_ONCE)];
+    long[] walking = new long[pending.length];
+    for (int first = 0; first < values.length; first += pending.length) {
+      int count = Math.min(pending.length, values.length - first);
+      for (int k = 0; k < count; k++) {
+        pending[k] = first + k;
+        walking[k] = Objects.checkIndex(values[first + k], size);
+      }
+      while (count > 0) {
+        step(walking, count, isInverse);
+        int unfinished = 0;
+        for (int k = 0; k < count; k++) {
+          long value = walking[k];
+          values[pending[k]] = value;
+          pending[unfinished] = pending[k];
+          walking[unfinished] = value;
+          unfinished += (int) ((size - 1 - value) >>> 63); // A branch would be unpredictable.
+        }
+        count = unfinished;
+      }
     }
-    return left << halfBits | right;
+  }
+
+  private void step(long[] values, int count, boolean isInverse) {
+    for (int r = 0; r < ROUNDS; r++) {
+      long key = keys[isInverse ? ROUNDS - 1 - r : r];
+      for (int k = 0; k < count; k++) {
+        values[k] = isInverse ? backward(values[k], key) : forward(values[k], key);
+      }
+    }
+  }
+
+  private long encipher(long value) {
+    long result = value;
+    for (long key : keys) {
+      result = forward(result, key);
+    }
+    return result;
+  }
+
+  private long decipher(long value) {
+    long result = value;
+    for (int r = ROUNDS - 1; r >= 0; r--) {
+      result = backward(result, keys[r]);
+    }
+    return result;
+  }
+
+  private long forward(long value, long key) {
+    long right = value & mask;
+    return (right << halfBits) | ((value >>> halfBits) ^ (mix(right ^ key) & mask));
+  }
+
+  private long backward(long value, long key) {
+    long left = value >>> halfBits;
+    return (((value ^ mix(left ^ key)) & mask) << halfBits) | left;
   }
 
   /** SplitMix64's finaliser (Steele, Lea and Flood, OOPSLA 2014). */

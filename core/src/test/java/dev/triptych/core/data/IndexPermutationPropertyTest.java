@@ -2,11 +2,14 @@ package dev.triptych.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Arrays;
 import java.util.BitSet;
+import java.util.SplittableRandom;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
+import net.jqwik.api.constraints.LongRange;
 
 class IndexPermutationPropertyTest {
   @Property(tries = 300, seed = "1")
@@ -19,6 +22,18 @@ class IndexPermutationPropertyTest {
     }
     assertThat(hit.cardinality()).isEqualTo(size);
     assertThat(hit.length()).isEqualTo(size);
+  }
+
+  @Property(tries = 50, seed = "1")
+  void arraysArePermutedLikeSingleIndices(
+      @ForAll @LongRange(min = 1, max = 1L << 62) long size, @ForAll long seed) {
+    IndexPermutation permutation = new IndexPermutation(size, seed);
+    long[] indices = new SplittableRandom(seed).longs(2500, 0, size).toArray();
+    long[] values = indices.clone();
+    permutation.applyAll(values);
+    assertThat(values).isEqualTo(Arrays.stream(indices).map(permutation::apply).toArray());
+    permutation.invertAll(values);
+    assertThat(values).isEqualTo(indices);
   }
 
   @Property(tries = 100, seed = "1")

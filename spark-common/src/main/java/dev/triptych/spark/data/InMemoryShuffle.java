@@ -9,13 +9,13 @@ import dev.triptych.spark.input.InputIndex;
 import dev.triptych.spark.input.RowNumbers;
 import dev.triptych.spark.rdd.GroupedRdd;
 import java.lang.ref.SoftReference;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +37,16 @@ final class InMemoryShuffle implements GroupedRdd.Reader<Tuple2<Long, ExampleBlo
 
   /** The input's blocks, and the ascending number of the first row of each. */
   @SuppressWarnings("ArrayRecordComponent")
-  private record Sources(List<ExampleBlock> blocks, long[] starts) {}
+  private record Sources(List<ExampleBlock> blocks, long[] starts) {
+    /** A binary search without branches, which random rows would mispredict. */
+    int blockOf(long row) {
+      int block = 0;
+      for (int count = starts.length; count > 1; count -= count / 2) {
+        block += (count / 2) & ~(int) ((row - starts[block + count / 2]) >> 63);
+      }
+      return block;
+    }
+  }
 
   private InMemoryShuffle(WorkerShuffle shape, IndexPermutation order, BlockTransform transform) {
     this.shape = shape;
@@ -95,11 +104,11 @@ final class InMemoryShuffle implements GroupedRdd.Reader<Tuple2<Long, ExampleBlo
     long first = shape.start(block);
     int[] sourceOf = new int[shape.numRows(block)];
     int[] rowOf = new int[sourceOf.length];
+    long[] numbers = LongStream.range(first, first + rowOf.length).toArray();
+    order.invertAll(numbers);
     for (int i = 0; i < rowOf.length; i++) {
-      long row = order.invert(first + i);
-      int found = Arrays.binarySearch(sources.starts, row);
-      sourceOf[i] = found < 0 ? -found - 2 : found;
-      rowOf[i] = (int) (row - sources.starts[sourceOf[i]]);
+      sourceOf[i] = sources.blockOf(numbers[i]);
+      rowOf[i] = (int) (numbers[i] - sources.starts[sourceOf[i]]);
     }
     ExampleBlock rows =
         ExampleBlock.gatherEncoded(

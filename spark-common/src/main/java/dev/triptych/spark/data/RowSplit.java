@@ -4,9 +4,9 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
 import java.io.Serializable;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
-import java.util.function.LongPredicate;
-import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
@@ -61,23 +61,34 @@ record RowSplit(long[] rows, long[] heldOut, @Nullable Strata strata, long seed,
               isOneBlockEach ? IteratorUtils.toList(members.get(0).iterator()) : members.get(0);
           IndexPermutation order =
               new IndexPermutation(Math.max(1, rows[p]), IndexPermutation.mix(seed) + p);
-          LongPredicate holdsOut =
+          long[] chosen =
               strata == null
-                  ? rank -> rank < heldOut[p]
-                  : strata.heldOutRanks(p, blocks, order, rows[p]);
+                  ? LongStream.range(0, heldOut[p]).map(order::invert).toArray()
+                  : strata.heldOutRows(p, blocks, order, rows[p]);
+          Arrays.sort(chosen);
           long[] next = {0};
           return IteratorUtils.transformedIterator(
               blocks.iterator(),
               block -> {
                 long first = next[0];
                 next[0] += block.numRows();
-                return pick(
-                    block,
-                    IntStream.range(0, block.numRows())
-                        .filter(r -> holdsOut.test(order.apply(first + r)) == isHeldOut)
-                        .toArray());
+                BitSet kept = within(chosen, first, next[0]);
+                if (!isHeldOut) {
+                  kept.flip(0, block.numRows());
+                }
+                return pick(block, kept.stream().toArray());
               });
         });
+  }
+
+  /** Returns those of the ascending rows that lie in first..end, counted from the first. */
+  private static BitSet within(long[] rows, long first, long end) {
+    BitSet found = new BitSet();
+    int at = Arrays.binarySearch(rows, first);
+    for (int k = at < 0 ? -at - 1 : at; k < rows.length && rows[k] < end; k++) {
+      found.set((int) (rows[k] - first));
+    }
+    return found;
   }
 
   private ExampleBlock pick(ExampleBlock block, int[] kept) {

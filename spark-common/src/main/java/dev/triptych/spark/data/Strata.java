@@ -6,8 +6,7 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.LabelSums;
 import java.io.Serializable;
 import java.util.Arrays;
-import java.util.BitSet;
-import java.util.function.LongPredicate;
+import java.util.stream.LongStream;
 
 /**
  * The held-out rows of a stratified split. Stratum 0 has the rows without weight, and stratum k + 1
@@ -58,21 +57,20 @@ record Strata(LabelKind kind, long[][] quotas) implements Serializable {
   }
 
   /** Reads a partition, and selects the rows of each stratum that come first in a random order. */
-  LongPredicate heldOutRanks(
+  long[] heldOutRows(
       int partition, Iterable<ExampleBlock> blocks, IndexPermutation order, long numRows) {
-    int[] stratumAt = new int[Math.toIntExact(numRows)];
-    long row = 0;
+    int[] stratumOf = new int[Math.toIntExact(numRows)];
+    int next = 0;
     for (ExampleBlock block : blocks) {
       for (int r = 0; r < block.numRows(); r++) {
-        stratumAt[(int) order.apply(row++)] =
-            block.weight(r) > 0 ? 1 + LabelSums.classOf(kind, block.label(r)) : 0;
+        stratumOf[next++] = block.weight(r) > 0 ? 1 + LabelSums.classOf(kind, block.label(r)) : 0;
       }
     }
     long[] wanted = quotas[partition].clone();
-    BitSet chosen = new BitSet();
-    for (int rank = 0; rank < stratumAt.length; rank++) {
-      chosen.set(rank, wanted[stratumAt[rank]]-- > 0);
-    }
-    return rank -> chosen.get((int) rank);
+    return LongStream.range(0, numRows)
+        .map(order::invert)
+        .filter(row -> wanted[stratumOf[(int) row]]-- > 0)
+        .limit(Arrays.stream(quotas[partition]).sum())
+        .toArray();
   }
 }

@@ -51,6 +51,23 @@ record WorkerShuffle(
   interface RowOrder extends Serializable {
     /** Where the row goes that is at {@code sorted} when rows are sorted by label. */
     long position(long sorted);
+
+    /** Replaces many such numbers by their positions. */
+    default void toPositions(long[] sorted) {
+      Arrays.setAll(sorted, k -> position(sorted[k]));
+    }
+  }
+
+  private record RandomOrder(IndexPermutation permutation) implements RowOrder {
+    @Override
+    public long position(long sorted) {
+      return permutation.apply(sorted);
+    }
+
+    @Override
+    public void toPositions(long[] sorted) {
+      permutation.applyAll(sorted);
+    }
   }
 
   static WorkerShuffle of(InputIndex index, LoadOptions options, int numFeatures, boolean dense) {
@@ -103,7 +120,7 @@ record WorkerShuffle(
       JavaRDD<InputBlock> input, InputIndex index, LoadOptions options, BlockTransform transform) {
     RowOrder order =
         switch (options.distribution().kind()) {
-          case IID -> new IndexPermutation(index.numRows(), options.seed())::apply;
+          case IID -> new RandomOrder(new IndexPermutation(index.numRows(), options.seed()));
           case BY_LABEL -> row -> row;
           case DIRICHLET ->
               new LabelSkew(
@@ -113,14 +130,7 @@ record WorkerShuffle(
         index.mapNumbered(
             input,
             (blocks, numbers) ->
-                GroupedRdd.flatMap(
-                    blocks,
-                    first ->
-                        cut(
-                            first,
-                            blocks,
-                            (block, row) -> order.position(numbers.next(block, row)),
-                            transform)));
+                GroupedRdd.flatMap(blocks, first -> cut(first, blocks, numbers, order, transform)));
     // The hash of an Integer is its value, so partition b receives block b.
     return JavaPairRDD.fromJavaRDD(pieces)
         .partitionBy(new HashPartitioner(numBlocks()))
@@ -150,7 +160,8 @@ record WorkerShuffle(
   private Iterator<Tuple2<Integer, Piece>> cut(
       ExampleBlock first,
       Iterator<ExampleBlock> rest,
-      RowNumbers positions,
+      RowNumbers numbers,
+      RowOrder order,
       BlockTransform transform) {
     List<ExampleBlock> sources = new ArrayList<>(List.of(first));
     long wanted =
@@ -165,8 +176,13 @@ record WorkerShuffle(
     // By destination, triples of source, row and place.
     Map<Integer, IntStream.Builder> moves = new HashMap<>();
     for (int s = 0; s < sources.size(); s++) {
-      for (int r = 0; r < sources.get(s).numRows(); r++) {
-        long position = positions.next(sources.get(s), r);
+      long[] positions = new long[sources.get(s).numRows()];
+      for (int r = 0; r < positions.length; r++) {
+        positions[r] = numbers.next(sources.get(s), r);
+      }
+      order.toPositions(positions);
+      for (int r = 0; r < positions.length; r++) {
+        long position = positions[r];
         int worker = workers.rangeOf(position);
         long inWorker = position - workers.start(worker);
         EvenRanges blocks = blocksOf(worker);

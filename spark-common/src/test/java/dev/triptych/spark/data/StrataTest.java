@@ -9,7 +9,6 @@ import dev.triptych.core.metrics.LabelSums;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntToDoubleFunction;
-import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -44,8 +43,10 @@ class StrataTest {
     for (int p = 0; p < numPartitions; p++) {
       ExampleBlock block = blocks.get(p);
       IndexPermutation order = new IndexPermutation(ROWS, p);
-      LongPredicate ranks = strata.heldOutRanks(p, List.of(block), order, ROWS);
-      int[] chosen = IntStream.range(0, ROWS).filter(r -> ranks.test(order.apply(r))).toArray();
+      int[] chosen =
+          Arrays.stream(strata.heldOutRows(p, List.of(block), order, ROWS))
+              .mapToInt(Math::toIntExact)
+              .toArray();
       assertThat(chosen).hasSize(ROWS / 5);
       Arrays.stream(chosen)
           .filter(r -> block.weight(r) > 0)
