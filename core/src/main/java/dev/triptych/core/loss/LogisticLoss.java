@@ -1,5 +1,6 @@
 package dev.triptych.core.loss;
 
+import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.loss.Loss.LabelKind;
 
 /** log(1 + exp(−ys)), y ∈ {−1, +1}; evaluated without overflow for either sign of the margin. */
@@ -20,13 +21,17 @@ public final class LogisticLoss extends NamedLoss {
    */
   private static double log1p(double e) {
     double twice = e / (1 + e / 2);
-    double z = twice * twice / 4;
+    return twice + twice * series(twice * twice / 4);
+  }
+
+  /** Returns artanh(x) / x − 1 for z = x². */
+  private static double series(double z) {
     double y = (z * z) * (z * z);
     double first = 1.0 / 3 + z * (1.0 / 5 + z * (1.0 / 7 + z * (1.0 / 9)));
     double second = 1.0 / 11 + z * (1.0 / 13 + z * (1.0 / 15 + z * (1.0 / 17)));
     double third = 1.0 / 19 + z * (1.0 / 21 + z * (1.0 / 23 + z * (1.0 / 25)));
     double fourth = 1.0 / 27 + z * (1.0 / 29 + z * (1.0 / 31 + z * (1.0 / 33)));
-    return twice + twice * z * (first + y * (second + y * (third + y * fourth)));
+    return z * (first + y * (second + y * (third + y * fourth)));
   }
 
   @Override
@@ -43,18 +48,33 @@ public final class LogisticLoss extends NamedLoss {
   @Override
   public void evaluate(
       double[] scores, double[] labels, int length, double[] values, double[] derivatives) {
-    // Calls in a loop of their own let the other loop keep its values in registers.
+    // Each loop is short enough for the JIT compiler to vectorize, and has no branch.
+    double[] e = derivatives;
     for (int k = 0; k < length; k++) {
-      values[k] = Math.exp(-Math.abs(labels[k] * scores[k]));
+      e[k] = -Math.abs(labels[k] * scores[k]);
+    }
+    Kernels.exp(e, length, values);
+    log1p(e, length, values);
+    for (int k = 0; k < length; k++) {
+      values[k] += Math.max(0, -labels[k] * scores[k]);
     }
     for (int k = 0; k < length; k++) {
-      double label = labels[k];
-      double margin = label * scores[k];
-      double e = values[k];
+      double oneIfWrong = Math.min(1, labels[k] * scores[k] * -Double.MAX_VALUE);
+      derivatives[k] = -labels[k] * Math.max(e[k], oneIfWrong) / (1 + e[k]);
+    }
+  }
 
-      // Without branches, because the margin's sign is unpredictable.
-      values[k] = log1p(e) + Math.max(0, -margin);
-      derivatives[k] = -label * Math.max(e, Math.copySign(1, -margin)) / (1 + e);
+  private static void log1p(double[] e, int length, double[] logs) {
+    for (int k = 0; k < length; k++) {
+      double twice = e[k] / (1 + e[k] / 2);
+      logs[k] = twice * twice / 4;
+    }
+    for (int k = 0; k < length; k++) {
+      logs[k] = series(logs[k]);
+    }
+    for (int k = 0; k < length; k++) {
+      double twice = e[k] / (1 + e[k] / 2);
+      logs[k] = twice + twice * logs[k];
     }
   }
 }

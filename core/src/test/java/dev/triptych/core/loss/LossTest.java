@@ -105,4 +105,27 @@ class LossTest {
     }
     assertThat(loss.value(0, 1)).isEqualTo(Math.log(2));
   }
+
+  @ParameterizedTest
+  @ValueSource(doubles = {0, 1e-320, 1e-17, 0.3, 2, 40, 700, 1e4, Double.MAX_VALUE, Double.NaN})
+  void logisticLossesOfSeveralRowsHaveFullPrecision(double score) {
+    double[] scores = {score, score, -score, -score};
+    double[] labels = {1, -1, 1, -1};
+    double[] values = new double[4];
+    double[] slopes = new double[4];
+    new LogisticLoss().evaluate(scores, labels, 4, values, slopes);
+    for (int k = 0; k < 4; k++) {
+      double margin = labels[k] * scores[k];
+      assertPrecise(values[k], margin < -40 ? -margin : Math.log1p(Math.exp(-margin)));
+      assertPrecise(slopes[k], -labels[k] / (1 + Math.exp(margin)));
+    }
+  }
+
+  private static void assertPrecise(double actual, double expected) {
+    if (Double.isNaN(expected)) {
+      assertThat(actual).isNaN();
+    } else {
+      assertThat(actual).isCloseTo(expected, within(1e-306 + 1e-15 * Math.abs(expected)));
+    }
+  }
 }
