@@ -34,6 +34,39 @@ public final class Kernels {
     }
   }
 
+  /**
+   * y[yAt + i] += x[xAt + i]. Short rows take no loop, whose setup would cost more than the sums.
+   */
+  public static void add(double[] x, int xAt, double[] y, int yAt, int length) {
+    if (length >= 16) {
+      axpy(1, x, xAt, y, yAt, length);
+      return;
+    }
+    if ((length & 8) != 0) {
+      addFour(x, xAt, y, yAt);
+      addFour(x, xAt + 4, y, yAt + 4);
+    }
+    if ((length & 4) != 0) {
+      addFour(x, xAt + (length & 8), y, yAt + (length & 8));
+    }
+    if ((length & 2) != 0) {
+      addTwo(x, xAt + (length & 12), y, yAt + (length & 12));
+    }
+    if ((length & 1) != 0) {
+      y[yAt + length - 1] += x[xAt + length - 1];
+    }
+  }
+
+  private static void addFour(double[] x, int xAt, double[] y, int yAt) {
+    addTwo(x, xAt, y, yAt);
+    addTwo(x, xAt + 2, y, yAt + 2);
+  }
+
+  private static void addTwo(double[] x, int xAt, double[] y, int yAt) {
+    y[yAt] += x[xAt];
+    y[yAt + 1] += x[xAt + 1];
+  }
+
   /** Returns Σ x[xAt + i] · y[yAt + i] over i below the length. */
   public static double dot(double[] x, int xAt, double[] y, int yAt, int length) {
     int i = vectorized(length);

@@ -53,7 +53,7 @@ final class CompactGradient implements PartGradient {
     int found = Arrays.binarySearch(features, first);
     for (int k = found < 0 ? -found - 1 : found; k < features.length && features[k] < end; k++) {
       touched[features[k] >>> 6] |= 1L << features[k];
-      Kernels.axpy(1, gradient, k * width, sum, features[k] * width, width);
+      Kernels.add(gradient, k * width, sum, features[k] * width, width);
     }
   }
 

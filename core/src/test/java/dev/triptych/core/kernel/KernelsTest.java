@@ -20,6 +20,20 @@ class KernelsTest {
   }
 
   @Test
+  void rowsOfAnyLengthAreAdded() {
+    for (int length = 0; length < 20; length++) {
+      double[] x = numbers(24);
+      double[] sums = numbers(24);
+      double[] expected = sums.clone();
+      for (int i = 0; i < length; i++) {
+        expected[3 + i] += x[1 + i];
+      }
+      Kernels.add(x, 1, sums, 3, length);
+      assertThat(sums).isEqualTo(expected);
+    }
+  }
+
+  @Test
   void theSigmoidHasTwelveDigitsAndKeepsNaN() {
     double[] values = IntStream.rangeClosed(-400, 400).mapToDouble(i -> i / 10.0).toArray();
     Kernels.sigmoid(values, values.length);

@@ -77,9 +77,9 @@ final class ReplicaSgd extends AveragedSgd {
     merge.accelerate(sum, velocity);
     double stepSize = stepSize();
     // The first weights belong to the caller. After them, the result of a run is the average.
-    double[] next = ownsWeights ? weights : new double[length];
+    double[] next = ownsWeights ? weights : weights.clone();
     ownsWeights = true;
-    Arrays.setAll(next, j -> weights[j] - stepSize * sum[j]);
+    Kernels.axpy(-stepSize, sum, 0, next, 0, length);
     return next;
   }
 
