@@ -8,6 +8,7 @@ import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import java.io.IOException;
 import java.io.Serializable;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,8 @@ public final class NodeState implements Serializable {
   // of the weights after each update, if the optimizer averages them
   private double @Nullable [] average;
   private long round;
+  // The latest result of recycledWeights, until it is shared.
+  private transient double @Nullable [] recyclable;
 
   /** Node {@code node} with zero weights. */
   public NodeState(int node, int numParameters, Optimizer optimizer) {
@@ -62,6 +65,7 @@ public final class NodeState implements Serializable {
    * @param optimizer the same as before, which did not travel
    */
   public NodeState copyFor(int node, Optimizer optimizer) {
+    recyclable = null;
     NodeState copy = new NodeState(node, optimizer, optimizerState.copy(), weights);
     memory.forEach((name, vector) -> copy.memory.put(name, vector.clone()));
     copy.average = average == null ? null : average.clone();
@@ -88,7 +92,7 @@ public final class NodeState implements Serializable {
     return round;
   }
 
-  /** x_i; never changed in place, so that neighbours may still read it. */
+  /** x_i; changed in place only through {@link #recycledWeights}. */
   public double[] weights() {
     return weights;
   }
@@ -105,6 +109,7 @@ public final class NodeState implements Serializable {
    * @param fromRound where all nodes go on, as if each had done the rounds before
    */
   public void restart(long fromRound) {
+    recyclable = null; // A joining neighbor may have taken the weights over.
     memory.clear();
     round = fromRound;
   }
@@ -118,6 +123,20 @@ public final class NodeState implements Serializable {
   public void moveTo(double[] newWeights, long fromRound) {
     weights = newWeights;
     restart(fromRound);
+  }
+
+  boolean takesOuterSteps() {
+    return takesOuterSteps;
+  }
+
+  /** Returns zeros for the next weights, in the array of the current ones unless that is shared. */
+  double[] recycledWeights() {
+    if (recyclable == weights) {
+      Arrays.fill(weights, 0);
+      return weights;
+    }
+    recyclable = new double[weights.length];
+    return recyclable;
   }
 
   /** Ends a round with new weights, which it takes over. */

@@ -1,7 +1,9 @@
 package dev.triptych.gossip.algorithm;
 
+import dev.triptych.core.kernel.Kernels;
 import dev.triptych.gossip.mixing.MixingSequence;
 import dev.triptych.gossip.topology.Topology;
+import dev.triptych.spark.transport.Values;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,12 @@ public record SinglePrecision(RoundAlgorithm algorithm) implements RoundAlgorith
 
   @Override
   public Message message(NodeState node, double[] gradient, double stepSize) {
+    if (worksInPlace(node)) {
+      double[] exact = node.keptOrZeros(ROUNDED_OFF);
+      Kernels.axpy(1, node.weights(), 0, exact, 0, exact.length);
+      node.adapt(exact, gradient, stepSize);
+      return roundOff(exact);
+    }
     Message message = algorithm.message(node, gradient, stepSize);
     if (!(message instanceof DenseMessage)) {
       return message;
@@ -37,10 +45,23 @@ public record SinglePrecision(RoundAlgorithm algorithm) implements RoundAlgorith
     } else {
       message.addTo(1, exact);
     }
-    DenseMessage rounded = DenseMessage.rounded(exact);
-    rounded.addTo(-1, exact);
     node.keep(ROUNDED_OFF, exact);
-    return rounded;
+    return roundOff(exact);
+  }
+
+  /** A replica's step does not depend on its weights, and only their rounded copy leaves it. */
+  private boolean worksInPlace(NodeState node) {
+    return algorithm instanceof AdaptThenCombine && node.takesOuterSteps();
+  }
+
+  /** Returns the nearest floats, and leaves the remainders in the array. */
+  private static DenseMessage roundOff(double[] exact) {
+    float[] floats = new float[exact.length];
+    for (int p = 0; p < floats.length; p++) {
+      floats[p] = (float) exact[p];
+      exact[p] -= floats[p];
+    }
+    return new DenseMessage(new Values.Floats(floats));
   }
 
   @Override
@@ -51,7 +72,13 @@ public record SinglePrecision(RoundAlgorithm algorithm) implements RoundAlgorith
   @Override
   public void mixAndFinish(
       NodeState node, double[] weights, Message[] messages, double[] gradient, double stepSize) {
-    algorithm.mixAndFinish(node, weights, messages, gradient, stepSize);
+    if (worksInPlace(node)) {
+      double[] mixed = node.recycledWeights();
+      Mixing.addDense(weights, messages, 0, mixed);
+      finish(node, mixed, gradient, stepSize);
+    } else {
+      algorithm.mixAndFinish(node, weights, messages, gradient, stepSize);
+    }
   }
 
   @Override

@@ -32,7 +32,8 @@ record SnapshotPlan(long interval, int maxKept, long curveInterval, long last)
     int maxKept = run.maxSnapshots(numValues);
     return run.numWorkers() > MOST_CURVES
             || numValues * Double.BYTES * CURVE_POINTS > MAX_CURVE_BYTES
-        ? new SnapshotPlan(interval, maxKept, 0, -1)
+        ? new SnapshotPlan(
+            first == 0 ? surviving(interval, maxKept, end) : interval, maxKept, 0, -1)
         : new SnapshotPlan(
             interval,
             maxKept,
@@ -43,6 +44,17 @@ record SnapshotPlan(long interval, int maxKept, long curveInterval, long last)
                         : TIMED_CURVE_SPACING,
                     run.snapshots() / CURVE_POINTS),
             end == total ? end : -1);
+  }
+
+  /**
+   * Returns the interval that thinning would leave, so that large weights are not copied in vain.
+   */
+  static long surviving(long interval, int maxKept, long end) {
+    long left = Math.max(1, interval);
+    while (2 + (end - 1) / left > maxKept) {
+      left *= 2;
+    }
+    return left;
   }
 
   <S> SnapshotSchedule<S> schedule() {
