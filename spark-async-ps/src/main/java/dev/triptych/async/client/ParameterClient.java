@@ -253,6 +253,9 @@ public final class ParameterClient implements WorkerLoop.Servers {
       read[shard] = answers.get(shard).version();
       if (progress == RunPhase.RUNNING) {
         byShard.collect(shard, answers.get(shard).values(), into);
+        // The result must not depend on whether the server is in this process.
+        weightFormat.round(
+            into, byShard.start(shard), byShard.start(shard) + byShard.length(shard));
       }
     }
     versions = read;

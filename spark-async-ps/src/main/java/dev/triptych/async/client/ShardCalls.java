@@ -8,6 +8,7 @@ import dev.triptych.async.protocol.Message;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.ShardId;
 import dev.triptych.async.protocol.ShardRequest;
+import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.ConnectionLostException;
 import dev.triptych.spark.transport.Endpoint;
@@ -61,7 +62,8 @@ public final class ShardCalls implements Shards {
    * Creates calls that may bypass the sockets.
    *
    * @param callsLocally whether {@link LocalServers} get requests as objects. Their keys must then
-   *     never change, and their values must be float64
+   *     never change. Values other than float64 must be rounded already and never change either,
+   *     and the caller rounds the weights that it pulls
    */
   public ShardCalls(Endpoint endpoint, RunLocation run, Duration maxWait, boolean callsLocally) {
     this.callsLocally = callsLocally;
@@ -107,9 +109,10 @@ public final class ShardCalls implements Shards {
     return result;
   }
 
-  /** The worker reuses a gradient's array, and a shard may keep it. */
+  /** The worker reuses the array of an unrounded gradient, and a shard may keep it. */
   private static Request withOwnValues(Request request) {
-    if (request instanceof Request.Push push) {
+    if (request instanceof Request.Push push
+        && push.gradient().selection().format() == ValueFormat.FLOAT64) {
       Gradient sent = push.gradient();
       return push.with(new Gradient(sent.selection(), sent.values().clone(), sent.numComputed()));
     }

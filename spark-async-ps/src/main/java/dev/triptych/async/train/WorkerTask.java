@@ -88,7 +88,7 @@ record WorkerTask(
     GradientCompressor compressor = traffic.compressor(location.numParameters(), kktBound(run));
     ParameterClient servers =
         new ParameterClient(
-            new ShardCalls(endpoint, location, run.maxWait().plus(SLACK), compressor == null),
+            new ShardCalls(endpoint, location, run.maxWait().plus(SLACK), true),
             location.partition(),
             worker.index(),
             attempt,

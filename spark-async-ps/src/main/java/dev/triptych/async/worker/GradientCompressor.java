@@ -86,7 +86,14 @@ public final class GradientCompressor {
     if (traffic.values() == ValueFormat.FLOAT64) {
       return;
     }
-    double[] exact = Arrays.copyOfRange(values, from, to);
+    double[] exact = new double[Math.min(to - from, ValueFormat.BLOCK)];
+    for (int start = from; start < to; start += exact.length) {
+      roundBlock(start, Math.min(to, start + exact.length), exact);
+    }
+  }
+
+  private void roundBlock(int from, int to, double[] exact) {
+    System.arraycopy(values, from, exact, 0, to - from);
     traffic.values().round(values, from, to);
     int[] current = keys;
     for (int k = from; k < to; k++) {
@@ -104,7 +111,7 @@ public final class GradientCompressor {
     return keys;
   }
 
-  /** What is sent of them; the caller's until the next {@link #take}. */
+  /** What is sent of them; a new array after every {@link #take}. */
   public double[] values() {
     return values;
   }

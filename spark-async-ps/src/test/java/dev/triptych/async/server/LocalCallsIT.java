@@ -14,6 +14,8 @@ import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.Selection;
 import dev.triptych.async.protocol.ShardSettings;
+import dev.triptych.async.protocol.ValueFormat;
+import dev.triptych.async.worker.Traffic;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.core.optimizer.StepSize;
@@ -26,6 +28,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two workers under bsp, so that the server keeps one's gradient until the other has pushed. */
 class LocalCallsIT {
@@ -96,6 +100,31 @@ class LocalCallsIT {
     assertThat(weights).containsExactly(8, 18);
     assertThat(before.values().get(0)).isEqualTo(10);
     assertThat(endpoint.bytesSent()).isEqualTo(bytesBefore);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void valuesAreRoundedWithAndWithoutSockets(boolean callsLocally) throws InterruptedException {
+    ParameterClient first =
+        new ParameterClient(
+            new ShardCalls(endpoint, run, MAX_WAIT, callsLocally),
+            run.partition(),
+            0,
+            0,
+            Traffic.plain().withValues(ValueFormat.INT8).compressor(2, 0));
+    ParameterClient second = worker(1, MAX_WAIT);
+    double[] weights = new double[2];
+    var waiting = first.pull(0, null, weights);
+    DriverClient.join(second.pull(0, null, new double[2]));
+    DriverClient.join(waiting);
+
+    double[] gradient = {127, 2.4};
+    waiting = first.pushPull(0, 1, null, gradient, null, weights);
+    gradient[0] = 0.1;
+    DriverClient.join(second.push(0, 1, null, gradient));
+    DriverClient.join(waiting);
+
+    assertThat(weights).containsExactly((float) (10 - 127.1 / 2), (float) (20 - 4.4 / 2));
   }
 
   @Test
