@@ -323,9 +323,10 @@ public record ReplicaCosts(
     return perRow() * (double) numRows / numReplicas / cores;
   }
 
-  double exchangesPerEpoch(int numReplicas, int cores) {
+  /** Returns the exchanges in an epoch that cost little time. A model may need more. */
+  double affordableExchanges(int numReplicas, int cores) {
     double affordable = COMMUNICATION_SHARE * computing(numReplicas, cores) / exchange(numReplicas);
-    return Math.rint(Math.max(MIN_EXCHANGES, Math.min(MAX_EXCHANGES, affordable)));
+    return Math.rint(Math.min(MAX_EXCHANGES, affordable));
   }
 
   /** The model is not known yet, but on dense rows only a network has weights enough to matter. */
@@ -345,7 +346,7 @@ public record ReplicaCosts(
             + EPOCHS_PER_DOUBLING * Math.min(2, doublings)
             + EPOCHS_WITH_MOMENTUM * Math.max(0, doublings - 2))
         * (computing(numReplicas, cores)
-            + Math.max(exchangesPerEpoch(numReplicas, cores), requiredExchanges(numReplicas))
+            + Math.max(affordableExchanges(numReplicas, cores), requiredExchanges(numReplicas))
                 * exchange(numReplicas)
             + (spreadsServers(numReplicas) ? SPREAD_OVERHEAD : 0)
             + PER_REPLICA * Math.sqrt(numReplicas));

@@ -88,7 +88,7 @@ public record ReplicaPlan(
       Method.Family mode = safeguards.request().stepMethod().family();
       double perEpoch =
           Math.max(
-              replicas.costs().inMode(mode).exchangesPerEpoch(count, cores),
+              replicas.costs().inMode(mode).affordableExchanges(count, cores),
               rules.minExchanges(mode, count));
       double exchanges = Math.floor(Math.min(steps, perEpoch / Math.min(1, epochs)));
       int each = (int) Math.round(steps / exchanges);

@@ -12,12 +12,15 @@ final class WordSteps extends FlexibleSteps {
   /** MLlib's default. */
   private static final double STEP_SIZE = 0.025;
 
+  private static final double MERGED_STEP_SIZE = 0.035;
   private static final double GOSSIP_LOSS_PER_DOUBLING = 0.15;
   private static final double MAX_GOSSIP_GAIN = 12;
 
   @Override
   protected Choice<Double> stepSize(Workload work) {
-    return new Choice<>(STEP_SIZE, "default");
+    return work.data().layout().numTrainers() == 1
+        ? new Choice<>(STEP_SIZE, "default")
+        : new Choice<>(MERGED_STEP_SIZE, "merging shortens the changes of frequent words");
   }
 
   @Override
@@ -48,7 +51,10 @@ final class WordSteps extends FlexibleSteps {
    */
   @Override
   protected double minExchanges(Method.Family mode, int numReplicas) {
-    return (mode.isAdaptiveGossip() ? 6 : 4) * doublings(numReplicas);
+    if (numReplicas == 1) {
+      return super.minExchanges(mode, numReplicas); // Step sizes change only between rounds.
+    }
+    return (mode.isAdaptiveGossip() && numReplicas > 2 ? 6 : 4) * doublings(numReplicas);
   }
 
   /** Plain steps, whose sizes the replica chooses by word. The trainer averages across rounds. */

@@ -104,6 +104,13 @@ class Word2VecIT {
   }
 
   @Test
+  void severalReplicasTakeLongerStepsByDefault() {
+    assertThat(estimator().explain(topics())).containsPattern("Step size: +0.025");
+    assertThat(estimator().setNumReplicas(2).explain(topics()))
+        .containsPattern("Step size: +0.035 .*merging");
+  }
+
+  @Test
   void aCorpusWithoutPairsIsRefused() {
     assertRefused(estimator(), sentences("array('a', 'b')"), "the vocabulary is empty");
     assertRefused(estimator(), topics().limit(0), "the vocabulary is empty");
