@@ -7,6 +7,7 @@ import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.classification.FMClassifier;
+import dev.triptych.ml.feature.Word2Vec;
 import dev.triptych.testing.Breakpoint;
 import dev.triptych.testing.Decommissions;
 import dev.triptych.testing.ExecutorCrash;
@@ -15,6 +16,7 @@ import dev.triptych.testing.TemporarySetting;
 import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
 import org.apache.spark.ml.classification.FMClassificationModel;
+import org.apache.spark.ml.feature.Word2VecModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
@@ -60,6 +62,29 @@ class ReplicaClusterIT {
     // An epoch has eight updates per replica, but a slow async replica makes fewer.
     int update = mode.equals("async") ? 3 : 10;
     assertSurvives(spark, mode, () -> ExecutorCrash.atUpdate(spark.sparkContext(), update));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sync", "async", "gossip"})
+  @Tag("extended")
+  void aWord2VecFitSurvivesAKilledExecutor(String mode) {
+    SparkSession spark = SharedCluster.session();
+    // The words of a sentence have the same last digit.
+    Dataset<Row> sentences =
+        spark
+            .range(0, 4000, 1, 4)
+            .selectExpr(
+                "transform(sequence(1, 8), k -> concat(pmod(hash(id, k), 10), id % 10)) AS words");
+    Word2Vec words = new Word2Vec().setInputCol("words").setVectorSize(12).setMaxIter(4);
+    words.setMode(mode).setNumReplicas(2).setSeed(1);
+    double expected = RunSummary.of(words.fit(sentences)).run().finalObjective();
+    Word2VecModel model;
+    try (var unused = ExecutorCrash.atUpdate(spark.sparkContext(), 2)) {
+      model = words.fit(sentences);
+    }
+    assertThat(RunSummary.of(model).run().finalObjective())
+        .isCloseTo(expected, withinPercentage(mode.equals("sync") ? 1e-4 : 5));
+    assertThat(model.findSynonymsArray("37", 9)).allMatch(near -> near._1().endsWith("7"));
   }
 
   @ParameterizedTest

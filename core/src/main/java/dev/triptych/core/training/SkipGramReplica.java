@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A replica of {@link SkipGram}, which takes one float32 SGD step per pair.
@@ -23,6 +25,8 @@ import java.util.stream.Stream;
  * optimizer, and tells the {@link WordMerge} how the changes of several replicas add up.
  */
 public final class SkipGramReplica implements LocalTrainer {
+  private static final Logger LOG = LoggerFactory.getLogger(SkipGramReplica.class);
+
   /** In smaller groups, negatives would depend too much on the true output. */
   private static final int MIN_GROUP_SIZE = 64;
 
@@ -122,6 +126,7 @@ public final class SkipGramReplica implements LocalTrainer {
               (row < groups.firstOutput() ? ofInputs : ofOutputs)
                   .scale(change, at, stepSizes[row] * pairsPerEpoch[row] * epochsPerRound));
     }
+    LOG.debug("finished round {}", round);
   }
 
   private interface VectorAction {
