@@ -7,6 +7,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.WorkerRows;
+import dev.triptych.spark.rdd.PlainCollect;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -82,7 +83,7 @@ public final class Fingerprint {
 
   private static String contentOf(TrainingData data) {
     CRC32C all = new CRC32C();
-    for (Long part : data.workers().map(Fingerprint::contentOf).collect()) {
+    for (Long part : PlainCollect.toList(data.workers().map(Fingerprint::contentOf))) {
       all.update(ByteBuffer.allocate(Long.BYTES).putLong(part).flip());
     }
     return "%08x".formatted(all.getValue());

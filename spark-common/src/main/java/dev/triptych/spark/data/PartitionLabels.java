@@ -4,6 +4,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.LabelSums;
 import dev.triptych.spark.rdd.GroupedRdd;
+import dev.triptych.spark.rdd.PlainCollect;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
@@ -17,7 +18,8 @@ public record PartitionLabels(LabelKind kind, List<LabelSums> partitions) {
     GroupedRdd.Reader<ExampleBlock, LabelSums> reader =
         (worker, members) -> members.stream().map(blocks -> sum(blocks, kind)).toList().iterator();
     Iterator<LabelSums> sums =
-        new GroupedRdd<>(all.parts, groups, reader, List.of()).toJavaRDD().collect().iterator();
+        PlainCollect.toList(new GroupedRdd<>(all.parts, groups, reader, List.of()).toJavaRDD())
+            .iterator();
     LabelSums[] byPartition = new LabelSums[all.parts.getNumPartitions()];
     Arrays.setAll(byPartition, p -> new LabelSums(kind));
     Arrays.stream(groups).flatMapToInt(Arrays::stream).forEach(p -> byPartition[p] = sums.next());

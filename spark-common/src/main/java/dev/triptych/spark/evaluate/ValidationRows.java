@@ -13,6 +13,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.plan.ValidationPlan;
 import dev.triptych.spark.rdd.Broadcasts;
+import dev.triptych.spark.rdd.PlainCollect;
 import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.spark.worker.WatchedJob;
 import java.io.Serializable;
@@ -60,7 +61,8 @@ public final class ValidationRows implements AutoCloseable {
                       })
               .fold(new long[2], (a, b) -> new long[] {a[0] + b[0], a[1] + b[1]});
       ValidationPlan.Size size = new ValidationPlan.Size(counts[0], counts[1]);
-      return new ValidationRows(cached, size, size.fitsDriver() ? cached.collect() : null);
+      return new ValidationRows(
+          cached, size, size.fitsDriver() ? PlainCollect.toList(cached) : null);
     } catch (Exception e) {
       cached.unpersist(false);
       throw e;

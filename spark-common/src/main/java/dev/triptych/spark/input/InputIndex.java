@@ -8,6 +8,7 @@ import dev.triptych.core.data.LabelReader;
 import dev.triptych.spark.data.BlockSummarizer;
 import dev.triptych.spark.input.InputBlock.Summary;
 import dev.triptych.spark.rdd.GroupedRdd;
+import dev.triptych.spark.rdd.PlainCollect;
 import dev.triptych.spark.read.ReadFailure;
 import java.io.Serializable;
 import java.util.Comparator;
@@ -66,11 +67,10 @@ public record InputIndex(
         blocks.context().isLocal()
             || blocks.rdd().outputDeterministicLevel().equals(DeterministicLevel.DETERMINATE());
     List<PartitionScan<T>> scans =
-        blocks
-            .mapPartitions(
+        PlainCollect.toList(
+            blocks.mapPartitions(
                 each ->
-                    List.of(new PartitionScan<>(each, byLabel, isOrdered, summarizer)).iterator())
-            .collect();
+                    List.of(new PartitionScan<>(each, byLabel, isOrdered, summarizer)).iterator()));
     scans.forEach(scan -> summaries.accept(scan.summary));
     List<Summary> ordered =
         scans.stream()

@@ -39,7 +39,7 @@ public final class TreeReduction {
   public static <T> T reduce(JavaRDD<T> values, Merge<T> merge, long bytesEach, int depth) {
     return bytesEach > PiecewiseCollect.maxResultBytes(values.context()) / 2
         ? reduceUnbounded(values, merge, bytesEach, depth)
-        : fold(lastLevel(values, merge, bytesEach, depth).collect().iterator(), merge);
+        : fold(PlainCollect.toList(lastLevel(values, merge, bytesEach, depth)).iterator(), merge);
   }
 
   /** Like {@link #reduce}, for values that may be much larger than estimated. */

@@ -1,8 +1,6 @@
 package dev.triptych.spark.rdd;
 
-import java.io.Serializable;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -11,8 +9,6 @@ import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.util.SizeEstimator;
-import scala.reflect.ClassTag$;
-import scala.runtime.AbstractFunction2;
 
 /**
  * Collects an RDD in one job, even beyond {@code spark.driver.maxResultSize}. A partition that
@@ -37,20 +33,11 @@ public final class UnboundedCollect {
     BlockStore store = BlockStore.create(rdd.context()).onDriver();
     boolean mayHaveBlocks = true;
     try {
-      // Unlike collect, this passes no lambda, whose class file Spark's closure cleaner would
-      // parse.
       List<Object> results =
-          Arrays.asList(
-              (Object[])
-                  rdd.context()
-                      .runJob(
-                          new GroupedRdd<>(
-                              rdd,
-                              GroupedRdd.consecutive(count, 1),
-                              new Sender<T>(store, share),
-                              List.of()),
-                          new First(),
-                          ClassTag$.MODULE$.apply(Object.class)));
+          PlainCollect.toList(
+              new GroupedRdd<>(
+                      rdd, GroupedRdd.consecutive(count, 1), new Sender<T>(store, share), List.of())
+                  .toJavaRDD());
       mayHaveBlocks = results.stream().anyMatch(Integer.class::isInstance);
       for (Object result : results) {
         Object elements = result instanceof Integer index ? store.get(index, List.class) : result;
@@ -62,17 +49,6 @@ public final class UnboundedCollect {
       if (mayHaveBlocks) {
         store.remove(rdd.context());
       }
-    }
-  }
-
-  private static final class First
-      extends AbstractFunction2<TaskContext, scala.collection.Iterator<Object>, Object>
-      implements Serializable {
-    private static final long serialVersionUID = 1L;
-
-    @Override
-    public Object apply(TaskContext task, scala.collection.Iterator<Object> partition) {
-      return partition.next();
     }
   }
 
