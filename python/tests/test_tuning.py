@@ -55,6 +55,17 @@ def test_split_has_pysparks_results_and_saves_as_pysparks(data, tmp_path):
     assert (loaded.uid, loaded.getTrainRatio()) == (ours.uid, 0.6)
 
 
+@classic_only
+@pytest.mark.parametrize("saved_by", [tuning, mllib], ids=["triptych", "pyspark"])
+def test_a_saved_cross_validator_loads_with_its_grid(spark, tmp_path, saved_by):
+    search(saved_by.CrossValidator, numFolds=4).save(f"{tmp_path}/search")
+    loaded = tuning.CrossValidator.load(f"{tmp_path}/search")
+
+    assert (type(loaded), loaded.getNumFolds()) == (tuning.CrossValidator, 4)
+    [logistic] = loaded.getEstimator().getStages()
+    assert [params[logistic.regParam] for params in loaded.getEstimatorParamMaps()] == [1, 0.05]
+
+
 class Negated(MulticlassClassificationEvaluator):
     def _evaluate(self, dataset):
         return -super()._evaluate(dataset)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from pyspark.ml.tuning import _ValidatorSharedReadWrite
-from pyspark.ml.util import MLReader
+from pyspark.ml.util import DefaultParamsReader, MLReader
 from pyspark.ml.wrapper import JavaParams
 from pyspark.sql.utils import is_remote
 
@@ -23,7 +23,13 @@ class _Reader(MLReader[Any]):
 
     def load(self, path: str) -> Any:
         _jar.attach()
-        return _converted(self._kind._ORIGINAL.read().session(self.sparkSession).load(path), self._kind)
+        original, spark = self._kind._ORIGINAL, self.sparkSession
+        name = f"dev.triptych.ml.tuning.{original.__name__}"
+        if is_remote() or DefaultParamsReader.loadMetadata(path, spark)["class"] != name:
+            return _converted(original.read().session(spark).load(path), self._kind)
+        # In Spark 4.0, MLlib's reader refuses the name of a subclass.
+        saved = getattr(spark._jvm, name).read().session(spark._jsparkSession).load(path)
+        return _converted(original._from_java(saved), self._kind)
 
 
 class SavedValidator:
