@@ -8,15 +8,12 @@ import java.util.stream.IntStream;
 import org.apache.spark.ml.Transformer;
 import org.apache.spark.ml.attribute.NominalAttribute;
 import org.apache.spark.ml.feature.FeatureHasher;
-import org.apache.spark.ml.feature.Imputer;
 import org.apache.spark.ml.feature.OneHotEncoder;
 import org.apache.spark.ml.feature.SQLTransformer;
 import org.apache.spark.ml.feature.StringIndexerModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
-import org.apache.spark.sql.RowFactory;
 import org.apache.spark.sql.SparkSession;
-import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
@@ -30,35 +27,21 @@ import org.apache.spark.sql.types.StructType;
 record EncodingStages(List<Transformer> stages, List<List<String>> byFeature, List<String> added) {
   private static final String HASHED = "triptych_hashed";
   private static final String ONE_HOT = "_onehot";
-  private static final int MAX_IMPUTER_COLUMNS = 64;
 
   /** Returns the name of the cleaned column of a feature. Hashing depends on it. */
   static String input(int f) {
     return "triptych_x" + f;
   }
 
-  /**
-   * Returns whether there are too many numeric columns for {@code Imputer} and for tolerant parsing
-   * in SQL: Spark would plan for minutes. A pipeline then fills gaps with {@code coalesce}.
-   */
-  static boolean isWide(InputSchema schema) {
-    return ofKind(schema, FeatureColumn.Kind.NUMERIC).count() > MAX_IMPUTER_COLUMNS;
-  }
-
-  /** The form in which numeric features arrive. */
+  /** The form in which numeric features arrive, with their gaps filled. */
   enum Numbers {
-    WITH_GAPS,
-    FILLED,
+    SEPARATE,
     /** As {@link PackedNumbers}. */
     PACKED
   }
 
   static EncodingStages of(SparkSession spark, InputSchema schema, Numbers numbers) {
     List<FeatureColumn> features = schema.features();
-    int[] imputed =
-        ofKind(schema, FeatureColumn.Kind.NUMERIC)
-            .filter(f -> numbers == Numbers.WITH_GAPS)
-            .toArray();
     int[] oneHot = ofKind(schema, FeatureColumn.Kind.ONE_HOT).toArray();
     int[] indexed =
         IntStream.concat(Arrays.stream(oneHot), ofKind(schema, FeatureColumn.Kind.TEXT_ID))
@@ -76,15 +59,6 @@ record EncodingStages(List<Transformer> stages, List<List<String>> byFeature, Li
                 .collect(Collectors.toCollection(ArrayList::new)),
             new ArrayList<>());
 
-    if (imputed.length > 0) {
-      Row means =
-          RowFactory.create(Arrays.stream(imputed).mapToObj(f -> features.get(f).mean()).toArray());
-      encoding.stages.add(
-          new Imputer()
-              .setInputCols(names(imputed, ""))
-              .setOutputCols(encoding.replace(imputed, "_imputed"))
-              .fit(table(spark, names(imputed, ""), DataTypes.DoubleType, List.of(means))));
-    }
     if (indexed.length > 0) {
       String[][] categories =
           Arrays.stream(indexed)
@@ -102,9 +76,7 @@ record EncodingStages(List<Transformer> stages, List<List<String>> byFeature, Li
             new OneHotEncoder()
                 .setInputCols(names(oneHot, "_index"))
                 .setOutputCols(encoding.replace(oneHot, ONE_HOT))
-                .fit(
-                    indexer.transform(
-                        table(spark, names(indexed, ""), DataTypes.StringType, List.of()))));
+                .fit(indexer.transform(emptyTable(spark, names(indexed, "")))));
       }
     }
     if (hashed.length > 0) {
@@ -194,13 +166,12 @@ record EncodingStages(List<Transformer> stages, List<List<String>> byFeature, Li
     return Arrays.stream(features).mapToObj(f -> input(f) + suffix).toArray(String[]::new);
   }
 
-  private static Dataset<Row> table(
-      SparkSession spark, String[] names, DataType type, List<Row> rows) {
+  private static Dataset<Row> emptyTable(SparkSession spark, String[] names) {
     return spark.createDataFrame(
-        rows,
+        List.<Row>of(),
         new StructType(
             Arrays.stream(names)
-                .map(name -> DataTypes.createStructField(name, type, true))
+                .map(name -> DataTypes.createStructField(name, DataTypes.StringType, true))
                 .toArray(StructField[]::new)));
   }
 }

@@ -39,6 +39,9 @@ public final class ServingPipeline {
   /** Spark resolves EXCEPT in quadratic time, so more intermediate columns stay in the output. */
   private static final int MAX_REMOVED_COLUMNS = 500;
 
+  /** Spark would plan the tolerant parsing of more numeric columns for minutes. */
+  private static final int MAX_PARSED_COLUMNS = 64;
+
   private final InputSchema schema;
   private final List<Transformer> stages = new ArrayList<>();
   private final List<String> temporary = new ArrayList<>();
@@ -51,14 +54,15 @@ public final class ServingPipeline {
   /** Adds the stages from raw columns to features. */
   private ServingPipeline encodeRaw(SparkSession spark) {
     Cells cells = new Cells(schema.missingValues());
-    boolean isWide = EncodingStages.isWide(schema);
+    long numNumeric =
+        schema.features().stream()
+            .filter(feature -> feature.kind() == FeatureColumn.Kind.NUMERIC)
+            .count();
     boolean castsOnly =
-        isWide && schema.decimal() == DecimalMark.POINT && cells.numericMarkers().isEmpty();
-    EncodingStages encoding =
-        EncodingStages.of(
-            spark,
-            schema,
-            isWide ? EncodingStages.Numbers.FILLED : EncodingStages.Numbers.WITH_GAPS);
+        numNumeric > MAX_PARSED_COLUMNS
+            && schema.decimal() == DecimalMark.POINT
+            && cells.numericMarkers().isEmpty();
+    EncodingStages encoding = EncodingStages.of(spark, schema, EncodingStages.Numbers.SEPARATE);
     Map<String, String> cleaned = new LinkedHashMap<>();
     Map<String, List<String>> elements = new HashMap<>();
     for (int f = 0; f < schema.features().size(); f++) {
@@ -71,8 +75,7 @@ public final class ServingPipeline {
               castsOnly && feature.unit().isEmpty()
                   ? CleaningSql.plainNumber(column)
                   : CleaningSql.number(column, schema.decimal(), cells, feature.unit());
-          cleaned.put(
-              name, isWide ? "coalesce(%s, %sD)".formatted(number, feature.mean()) : number);
+          cleaned.put(name, "coalesce(%s, %sD)".formatted(number, feature.mean()));
         }
         case INTEGER_ID ->
             cleaned.put(
