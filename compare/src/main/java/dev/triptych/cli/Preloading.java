@@ -25,7 +25,10 @@ final class Preloading {
     try {
       // Every session registers MLlib's SQL functions through Scala's reflection.
       scala.reflect.runtime.package$.MODULE$.universe();
-      Class.forName(CASE_MAPPINGS);
+      // Only some tables need it, and of two cores the JIT compilers keep one busy.
+      if (Runtime.getRuntime().availableProcessors() > 2) {
+        Class.forName(CASE_MAPPINGS);
+      }
     } catch (ClassNotFoundException | LinkageError ignored) {
       // Another version of Spark may do without these classes.
     }

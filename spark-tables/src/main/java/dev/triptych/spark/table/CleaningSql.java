@@ -6,6 +6,7 @@ import dev.triptych.spark.read.DecimalMark;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -170,10 +171,14 @@ final class CleaningSql {
   }
 
   private static String markers(Cells cells) {
+    return markerTexts(cells).stream().map(CleaningSql::literal).collect(Collectors.joining(", "));
+  }
+
+  /** Returns the lowercase texts that stand for a missing value. */
+  static List<String> markerTexts(Cells cells) {
     return Stream.concat(
             cells.markers().stream(), cells.numericMarkers().stream().map(String::valueOf))
-        .map(CleaningSql::literal)
-        .collect(Collectors.joining(", "));
+        .toList();
   }
 
   /** Writes any text so that no parser setting or substitution can change it. */

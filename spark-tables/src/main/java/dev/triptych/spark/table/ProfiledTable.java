@@ -19,6 +19,7 @@ import java.util.stream.IntStream;
 import org.apache.commons.lang3.StringUtils;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.functions;
+import org.apache.spark.sql.types.DataTypes;
 import org.jspecify.annotations.Nullable;
 
 /** A table whose cells have all been seen, so that a bad one can be reported with its row. */
@@ -233,7 +234,14 @@ record ProfiledTable(
 
   /** Returns the values from which {@link Spellings} makes categories. */
   Column written(int c, boolean inUtc) {
-    return functions.expr(CleaningSql.written(RawTable.column(c), cells, inUtc));
+    return isString(c)
+        ? new CategoryReader(cells, null).read(RawTable.column(c))
+        : functions.expr(CleaningSql.written(RawTable.column(c), cells, inUtc));
+  }
+
+  /** A string type with a collation compares differently. */
+  private boolean isString(int c) {
+    return raw.type(c).equals(DataTypes.StringType);
   }
 
   /** Returns a column in the form that the transformer of this feature takes. */
@@ -245,7 +253,10 @@ record ProfiledTable(
               ? functions.col(RawTable.column(c)).cast("array<double>")
               : functions.col(RawTable.column(c));
       case ONE_HOT, HASHED, TEXT_ID ->
-          functions.expr(CleaningSql.category(RawTable.column(c), cells, feature));
+          isString(c)
+              ? new CategoryReader(cells, Spellings.of(feature.categories()))
+                  .read(RawTable.column(c))
+              : functions.expr(CleaningSql.category(RawTable.column(c), cells, feature));
       case TEXT -> functions.expr(CleaningSql.words(RawTable.column(c)));
       case TAGS ->
           functions.expr(

@@ -1,0 +1,60 @@
+package dev.triptych.spark.table;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.triptych.spark.read.Cells;
+import dev.triptych.testing.SparkSessions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Encoders;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.functions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Training reads categories in Java, and the saved pipeline in SQL. They must agree. */
+@Tag("slow")
+@Tag("rows")
+class CategoryReaderIT {
+  private static final List<String> PIECES =
+      List.of(
+          "", " ", "\t", "\n", "\u00a0", "\ufeff", "\u2003", "0", "7", "10", ".", ".0", "-", "-999",
+          "NA", "n/a", "NaN", "Null", "\\N", "?", "TRUE", "False", "NIL", "nıl", "İ", "ΟΣ", "$1",
+          "é", "😀");
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "nil,-999,İ,ος"})
+  void agreesWithTheSqlOfASavedPipeline(String markers) {
+    Cells cells = new Cells(List.of(markers.split(",")));
+    Dataset<Row> table = SparkSessions.local().createDataset(cells(), Encoders.STRING()).toDF("c");
+    String written = CleaningSql.written("c", cells, false);
+
+    assertAgree(table, new CategoryReader(cells, null), written);
+    for (Spellings spellings : Spellings.values()) {
+      assertAgree(table, new CategoryReader(cells, spellings), spellings.sql(written));
+    }
+  }
+
+  private static void assertAgree(Dataset<Row> table, CategoryReader reader, String sql) {
+    assertThat(table.select(reader.read("c"), functions.expr(sql)).collectAsList())
+        .hasSizeGreaterThan(1000)
+        .allSatisfy(row -> assertThat(row.getString(0)).isEqualTo(row.getString(1)));
+  }
+
+  /** Returns null, every pair of pieces, and some longer combinations. */
+  private static List<String> cells() {
+    List<String> cells = new ArrayList<>();
+    cells.add(null);
+    PIECES.forEach(first -> PIECES.forEach(second -> cells.add(first + second)));
+    SplittableRandom random = new SplittableRandom(1);
+    for (int k = 0; k < 1000; k++) {
+      cells.add(
+          random.ints(4, 0, PIECES.size()).mapToObj(PIECES::get).collect(Collectors.joining()));
+    }
+    return cells;
+  }
+}
