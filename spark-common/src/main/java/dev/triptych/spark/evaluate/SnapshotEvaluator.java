@@ -146,8 +146,7 @@ public final class SnapshotEvaluator {
   private static double[] sumInOnePass(
       JavaRDD<ExampleBlock> blocks, List<double[]> weights, BlockSum blockSum) {
     Broadcast<double[][]> shared =
-        JavaSparkContext.fromSparkContext(blocks.context())
-            .broadcast(weights.toArray(new double[0][]));
+        Broadcasts.of(blocks.context(), weights.toArray(new double[0][]));
     return Broadcasts.destroyAfter(
         shared,
         () ->

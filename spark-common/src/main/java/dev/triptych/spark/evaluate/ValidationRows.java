@@ -106,8 +106,7 @@ public final class ValidationRows implements AutoCloseable {
     if (local != null) {
       return sum(model, local, (sums, block) -> sums.add(model, block, weights));
     }
-    Broadcast<double[]> shared =
-        JavaSparkContext.fromSparkContext(cached.context()).broadcast(weights);
+    Broadcast<double[]> shared = Broadcasts.of(cached.context(), weights);
     return Broadcasts.destroyAfter(
         shared, () -> sum(model, null, (sums, block) -> sums.add(model, block, shared.value())));
   }

@@ -63,15 +63,46 @@ public record BlockStore(int rddId, BlockManagerId driver, boolean isOnDriver)
             ? StorageLevel.DISK_ONLY_2()
             : StorageLevel.DISK_ONLY();
     try {
-      if (!blocks.putSingle(id, value, level, true, ANY)) {
-        throw new IllegalStateException("could not write block " + id + " to spark.local.dir");
-      }
+      write(blocks, id, value, level);
     } catch (Exception e) { // Scala throws checked exceptions without declaring them
       if (!Decommissioning.isRefusal(e)) {
         throw e;
       }
       upload(blocks, id, value);
     }
+  }
+
+  /**
+   * Stores a value for one {@link #take}; the caller must not use it afterward. In local mode, the
+   * object itself stays in Spark's storage memory if it fits.
+   */
+  public void handOver(int index, Object value) {
+    BlockManager blocks = SparkEnv.get().blockManager();
+    if (!blocks.blockManagerId().isDriver()) {
+      put(index, value);
+    } else {
+      write(blocks, new RDDBlockId(rddId, index), value, StorageLevel.MEMORY_AND_DISK());
+    }
+  }
+
+  private static void write(BlockManager blocks, RDDBlockId id, Object value, StorageLevel level) {
+    if (!blocks.putSingle(id, value, level, true, ANY)) {
+      throw new IllegalStateException("could not write block " + id + " to spark.local.dir");
+    }
+  }
+
+  /**
+   * Returns a value that the caller may modify, or null if it is lost. A second call may find it
+   * lost, but never modified.
+   */
+  public <T> @Nullable T take(int index, Class<T> type) {
+    T value = get(index, type);
+    BlockManager blocks = SparkEnv.get().blockManager();
+    RDDBlockId id = new RDDBlockId(rddId, index);
+    if (blocks.getStatus(id).exists(status -> status.storageLevel().deserialized())) {
+      blocks.removeBlock(id, true);
+    }
+    return value;
   }
 
   /** Sends a block the way Spark sends a replica. Spark's network timeout bounds the wait. */

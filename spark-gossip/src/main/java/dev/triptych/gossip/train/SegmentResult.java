@@ -63,7 +63,7 @@ final class SegmentResult implements Serializable {
   void storeSums(BlockStore store, int firstIndex) {
     for (int index = firstIndex; !sums.isEmpty(); index++) {
       addStoredSums(sums.firstKey(), List.of(index));
-      store.put(index, sums.pollFirstEntry().getValue());
+      store.handOver(index, sums.pollFirstEntry().getValue());
     }
   }
 

@@ -69,14 +69,14 @@ final class StoredSums {
   private static void merge(BlockStore from, List<Integer> group, BlockStore to) {
     RoundSum sum = sum(from, group);
     if (sum != null) {
-      to.put(group.get(0), sum);
+      to.handOver(group.get(0), sum);
     }
   }
 
   private static @Nullable RoundSum sum(BlockStore store, List<Integer> indices) {
     RoundSum total = null;
     for (int index : indices) {
-      RoundSum sum = store.get(index, RoundSum.class);
+      RoundSum sum = store.take(index, RoundSum.class);
       if (sum != null) {
         total = total == null ? sum : total.add(sum);
       }

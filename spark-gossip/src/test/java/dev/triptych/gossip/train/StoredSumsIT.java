@@ -21,7 +21,7 @@ class StoredSumsIT {
     BlockStore store = BlockStore.create(spark.sc());
     try {
       for (int node = 1; node <= 70; node++) {
-        store.put(
+        store.handOver(
             node, new RoundSum(new NodeSnapshot(node, 5, 5, 0, 0, new double[] {node}), false));
       }
       List<Integer> withLostBlock = IntStream.rangeClosed(0, 70).boxed().toList();
