@@ -63,6 +63,10 @@ final class RowKernels {
       multiplyDense(rows, "T", from, to, weights, 0, scores);
       return;
     }
+    if (ShortRows.suit(rows, from, to)) {
+      ShortRows.scores(rows, from, to, weights, scores);
+      return;
+    }
     for (int row = from; row < to; row++) {
       scores[row - from] = dot(rows, row, weights);
     }
@@ -71,6 +75,10 @@ final class RowKernels {
   static void addRows(RowStorage rows, int from, int to, double[] scales, double[] target) {
     if (rows.columns == null && rows.numFeatures > 0) {
       multiplyDense(rows, "N", from, to, scales, 1, target);
+      return;
+    }
+    if (ShortRows.suit(rows, from, to)) {
+      ShortRows.addRows(rows, from, to, scales, target);
       return;
     }
     for (int row = from; row < to; row++) {
