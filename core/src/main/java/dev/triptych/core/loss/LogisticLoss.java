@@ -5,6 +5,9 @@ import dev.triptych.core.loss.Loss.LabelKind;
 
 /** log(1 + exp(−ys)), y ∈ {−1, +1}; evaluated without overflow for either sign of the margin. */
 public final class LogisticLoss extends NamedLoss {
+  /** A product of so many factors of at most 2 cannot overflow. */
+  private static final int MAX_FACTORS = 1000;
+
   public LogisticLoss() {
     super("logistic", LabelKind.BINARY, 0.25);
   }
@@ -50,17 +53,51 @@ public final class LogisticLoss extends NamedLoss {
       double[] scores, double[] labels, int length, double[] values, double[] derivatives) {
     // Each loop is short enough for the JIT compiler to vectorize, and has no branch.
     double[] e = derivatives;
-    for (int k = 0; k < length; k++) {
-      e[k] = -Math.abs(labels[k] * scores[k]);
-    }
-    Kernels.exp(e, length, values);
+    exponentials(scores, labels, length, values, e);
     log1p(e, length, values);
     for (int k = 0; k < length; k++) {
       values[k] += Math.max(0, -labels[k] * scores[k]);
     }
+    toDerivatives(scores, labels, length, e);
+  }
+
+  /** Takes one logarithm for many examples, because Σ log(1 + e) = log Π (1 + e). */
+  @Override
+  public double evaluateSum(
+      double[] scores, double[] labels, int length, double[] work, double[] derivatives) {
+    double[] e = derivatives;
+    exponentials(scores, labels, length, work, e);
+    for (int k = 0; k < length; k++) {
+      work[k] = Math.max(0, -labels[k] * scores[k]);
+    }
+    double sum = 0;
+    for (int from = 0; from < length; from += MAX_FACTORS) {
+      // Leaving the 1 out of the product keeps the relative precision of tiny losses.
+      double productMinusOne = 0;
+      for (int k = from, to = Math.min(length, from + MAX_FACTORS); k < to; k++) {
+        productMinusOne = productMinusOne * (1 + e[k]) + e[k];
+        sum += work[k];
+      }
+      sum += productMinusOne > 1 ? Math.log(1 + productMinusOne) : log1p(productMinusOne);
+    }
+    toDerivatives(scores, labels, length, e);
+    return sum;
+  }
+
+  /** Sets e to exp(−|ys|). */
+  private static void exponentials(
+      double[] scores, double[] labels, int length, double[] work, double[] e) {
+    for (int k = 0; k < length; k++) {
+      e[k] = -Math.abs(labels[k] * scores[k]);
+    }
+    Kernels.exp(e, length, work);
+  }
+
+  /** Replaces the {@link #exponentials} by the derivatives. */
+  private static void toDerivatives(double[] scores, double[] labels, int length, double[] e) {
     for (int k = 0; k < length; k++) {
       double oneIfWrong = Math.min(1, labels[k] * scores[k] * -Double.MAX_VALUE);
-      derivatives[k] = -labels[k] * Math.max(e[k], oneIfWrong) / (1 + e[k]);
+      e[k] = -labels[k] * Math.max(e[k], oneIfWrong) / (1 + e[k]);
     }
   }
 

@@ -28,6 +28,20 @@ public interface Loss extends Serializable {
     }
   }
 
+  /**
+   * Like {@link #evaluate}, but returns only the sum of the losses, which can take less time.
+   * Overwrites as many entries of {@code work}.
+   */
+  default double evaluateSum(
+      double[] scores, double[] labels, int length, double[] work, double[] derivatives) {
+    evaluate(scores, labels, length, work, derivatives);
+    double sum = 0;
+    for (int k = 0; k < length; k++) {
+      sum += work[k];
+    }
+    return sum;
+  }
+
   /** About ∂²ℓ/∂s²: the slope of ∂ℓ/∂s over a short way. Not for a loss with a kink. */
   default double curvature(double score, double label) {
     double half = 1e-3;

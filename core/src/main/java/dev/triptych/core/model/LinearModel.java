@@ -107,11 +107,16 @@ public record LinearModel(Loss loss, int numFeatures, boolean hasIntercepts) imp
           scores[k] = tile[start - from + k] + offset;
           labels[k] = block.label(start + k);
         }
-        loss.evaluate(scores, labels, length, values, derivatives);
+        if (block.hasWeights()) {
+          loss.evaluate(scores, labels, length, values, derivatives);
+          for (int k = 0; k < length; k++) {
+            sum += block.weight(start + k) * values[k];
+          }
+        } else {
+          sum += loss.evaluateSum(scores, labels, length, values, derivatives);
+        }
         for (int k = 0; k < length; k++) {
-          double weight = block.weight(start + k);
-          double slope = derivatives[k] * (scale * weight);
-          sum += weight * values[k];
+          double slope = derivatives[k] * (scale * block.weight(start + k));
           interceptGradient += slope;
           tile[start - from + k] = slope;
         }

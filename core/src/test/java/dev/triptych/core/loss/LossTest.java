@@ -3,6 +3,7 @@ package dev.triptych.core.loss;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -119,6 +120,30 @@ class LossTest {
       assertPrecise(values[k], margin < -40 ? -margin : Math.log1p(Math.exp(-margin)));
       assertPrecise(slopes[k], -labels[k] / (1 + Math.exp(margin)));
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(doubles = {-1e4, -3, 0, 1e-9, 5, 8, 30, 600, Double.NEGATIVE_INFINITY, Double.NaN})
+  void theLogisticSumOfManyExamplesKeepsItsRelativePrecision(double margin) {
+    int length = 2500; // At margin 0, their product would overflow.
+    double[] labels = new double[length];
+    double[] scores = new double[length];
+    Arrays.setAll(labels, k -> k % 2 == 0 ? 1 : -1);
+    Arrays.setAll(scores, k -> labels[k] * margin * (1 + k / 1e4));
+    double[] values = new double[length];
+    double[] expectedSlopes = new double[length];
+    double[] slopes = new double[length];
+    new LogisticLoss().evaluate(scores, labels, length, values, expectedSlopes);
+    double expected = Arrays.stream(values).sum();
+
+    double sum = new LogisticLoss().evaluateSum(scores, labels, length, values, slopes);
+
+    if (Double.isFinite(expected)) {
+      assertThat(sum).isCloseTo(expected, within(1e-13 * expected));
+    } else {
+      assertThat(Double.valueOf(sum)).isEqualTo(Double.valueOf(expected));
+    }
+    assertThat(slopes).isEqualTo(expectedSlopes);
   }
 
   private static void assertPrecise(double actual, double expected) {
