@@ -89,22 +89,29 @@ public final class Kernels {
       double[] squares,
       double[] minima,
       double[] maxima) {
-    int j = vectorized(row.length);
-    boolean hasZero = false;
-    if (j > 0) {
-      VectorKernels.addMoments(row, j, weight, weights, means, squares);
-      hasZero = VectorKernels.addExtremes(row, j, minima, maxima);
-    }
-    for (; j < row.length; j++) {
-      double delta = row[j] - means[j];
+    // The JIT compiler vectorizes these loops. The Vector API would be emulated until then, which
+    // in a new JVM takes longer than this single pass over the data.
+    for (int j = 0; j < row.length; j++) {
       weights[j] += weight;
-      means[j] += delta * (weight / weights[j]);
-      squares[j] += weight * delta * (row[j] - means[j]);
-      minima[j] = row[j] < minima[j] ? row[j] : minima[j];
-      maxima[j] = row[j] > maxima[j] ? row[j] : maxima[j];
-      hasZero |= row[j] == 0;
     }
-    return hasZero;
+    for (int j = 0; j < row.length; j++) {
+      double delta = row[j] - means[j];
+      double mean = means[j] + delta * (weight / weights[j]);
+      squares[j] += weight * delta * (row[j] - mean);
+      means[j] = mean;
+    }
+    for (int j = 0; j < row.length; j++) {
+      minima[j] = Math.min(minima[j], row[j]);
+    }
+    for (int j = 0; j < row.length; j++) {
+      maxima[j] = Math.max(maxima[j], row[j]);
+    }
+    for (double value : row) {
+      if (value == 0) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns the part of a length that fills whole vectors. */

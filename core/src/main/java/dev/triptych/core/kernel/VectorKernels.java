@@ -75,34 +75,6 @@ final class VectorKernels {
     return sum.reduceLanes(VectorOperators.ADD);
   }
 
-  static void addMoments(
-      double[] row, int length, double weight, double[] weights, double[] means, double[] squares) {
-    DoubleVector own = broadcast(S, weight);
-    for (int j = 0; j < length; j += LANES) {
-      DoubleVector x = fromArray(S, row, j);
-      DoubleVector total = fromArray(S, weights, j).add(own);
-      DoubleVector old = fromArray(S, means, j);
-      DoubleVector delta = x.sub(old);
-      DoubleVector mean = old.add(delta.mul(own.div(total)));
-      fromArray(S, squares, j).add(own.mul(delta).mul(x.sub(mean))).intoArray(squares, j);
-      total.intoArray(weights, j);
-      mean.intoArray(means, j);
-    }
-  }
-
-  static boolean addExtremes(double[] row, int length, double[] minima, double[] maxima) {
-    boolean hasZero = false;
-    for (int j = 0; j < length; j += LANES) {
-      DoubleVector x = fromArray(S, row, j);
-      DoubleVector min = fromArray(S, minima, j);
-      DoubleVector max = fromArray(S, maxima, j);
-      min.blend(x, x.lt(min)).intoArray(minima, j);
-      max.blend(x, max.lt(x)).intoArray(maxima, j);
-      hasZero |= x.eq(0).anyTrue();
-    }
-    return hasZero;
-  }
-
   static int setRow(GramTile tile, int row, double factor, double[] source, int from, int length) {
     int j = 0;
     for (; j <= length - LANES; j += LANES) {
