@@ -58,15 +58,19 @@ class LargeStatesIT {
         };
     spark.sc().addSparkListener(listener);
     try {
-      problem.train(spark, problem.savingHalfway(folder.toString()));
+      TrainingRun run = problem.train(spark, problem.savingHalfway(folder.toString()));
+      assertThat(run.trace())
+          .as("what a cluster would also broadcast: three means, and no node's weights")
+          .hasSize(3)
+          .allMatch(point -> point.nodeObjectives().isEmpty());
       spark.sc().listenerBus().waitUntilEmpty(10_000);
     } finally {
       spark.sc().removeSparkListener(listener);
     }
     long vector = 8L * problem.numFeatures();
     assertThat(List.of(results.get() / vector, broadcasts.get() / vector))
-        .as("vectors in results and broadcasts: the warm start and three evaluated means")
-        .containsExactly(0L, 4L);
+        .as("vectors in results and broadcasts: the warm start")
+        .containsExactly(0L, 1L);
   }
 
   @ParameterizedTest
