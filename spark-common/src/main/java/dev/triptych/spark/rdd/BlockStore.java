@@ -143,7 +143,10 @@ public record BlockStore(int rddId, BlockManagerId driver, boolean isOnDriver)
     }
   }
 
-  /** Returns a copy of a value, or null if it is lost. Spark's network timeout bounds the wait. */
+  /**
+   * Returns a copy of a value from {@link #put}, or null if it is lost. Spark's network timeout
+   * bounds the wait.
+   */
   public <T> @Nullable T get(int index, Class<T> type) {
     RDDBlockId id = new RDDBlockId(rddId, index);
     List<BlockManagerId> tried = new ArrayList<>();
