@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.."
 # With --split, the last version runs the Python tests, and the others the spark-submit programs and Spark's own suites.
-# --split leaves out Spark Connect, Delta and Iceberg. It checks the imports of all PySpark's examples, but runs only one.
+# --split leaves out Spark Connect, Delta, Iceberg and PySpark's doctests. It checks the imports of all PySpark's examples, but runs only one.
 # It also leaves out one of Spark's tests, which takes a quarter of their time and varies a param that our solvers ignore.
 # --rest runs what --split leaves out.
 # --own-tests runs only Spark's suites, --connect only the Python tests over Spark Connect, and --install nothing.
@@ -108,7 +108,12 @@ our_tests() {
     part "saved models without our jar" spark-submit --master "local[4]" "$program" load "$out"
     part "PySpark's examples" python3 system-tests/spark-versions/pyspark_examples.py "$examples"
   fi
-  ! runs_python || part "the Python package" pytest -q "--junitxml=$reports/TEST-$version.xml" "--junit-prefix=$version" python/tests
+  local pytest=(pytest -q "--junitxml=$reports/TEST-$version.xml" "--junit-prefix=$version") doctests=python/tests/test_pyspark_doctests.py
+  if runs_python; then
+    part "the Python package" "${pytest[@]}" ${split:+"--ignore=$doctests"} python/tests
+  elif [[ $rest ]]; then
+    part "PySpark's doctests" "${pytest[@]}" "$doctests"
+  fi
   # Over Spark Connect on the last Spark only: it is the same Python.
   [[ $version != "$last" || $split ]] || part "the Python package over Spark Connect" env SPARK_REMOTE="local[4]" pytest -q "--junitxml=$reports/TEST-connect.xml" --junit-prefix=connect python/tests
 }

@@ -45,6 +45,7 @@ class PortsAndLogsIT {
   @Test
   @EnabledOnOs(OS.LINUX)
   @Tag("cluster")
+  @Tag("extended")
   void everyModeListensInItsRangeAndLogsNoError() throws IOException {
     Path executorLog = folder.resolve("executors.log");
     Map<String, String> conf =

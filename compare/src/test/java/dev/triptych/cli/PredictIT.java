@@ -158,6 +158,7 @@ class PredictIT {
 
   @Test
   @Tag("cluster")
+  @Tag("extended")
   void plainSparkGivesTheSamePredictionsForAwkwardNamesAndCells() throws Exception {
     String header = "a.b `c`,${env:HOME},__THIS__,prediction,zip";
     String data =

@@ -121,6 +121,7 @@ class ReplicaCommandsIT {
 
   @Test
   @Tag("cluster")
+  @Tag("extended")
   void aComparisonOnAClusterTimesAReplicaPerExecutorAndFullPassesOnEverySlot() throws IOException {
     Path out = folder.resolve("out");
     SparkSession spark = SharedCluster.session();

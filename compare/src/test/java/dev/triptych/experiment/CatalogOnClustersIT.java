@@ -71,6 +71,7 @@ class CatalogOnClustersIT {
   @Test
   @EnabledOnOs(OS.LINUX)
   @Tag("cluster")
+  @Tag("extended")
   void withoutSharedStorageTheExecutorsMustSeeTheDownload() throws IOException {
     Path driversOwn = Path.of("/proc/self/cwd/pom.xml");
     assertThat(driversOwn).exists();

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(300)
 @Tag("cluster")
+@Tag("extended")
 class MeasuredNetworkIT {
   @Test
   void onlyALargeFitWithoutASettingMeasuresTheLink() {

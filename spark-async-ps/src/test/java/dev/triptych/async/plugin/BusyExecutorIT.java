@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(300)
 @Tag("cluster")
+@Tag("extended")
 class BusyExecutorIT {
   private static final Duration WAIT = Duration.ofSeconds(90);
 

@@ -15,7 +15,6 @@ import dev.triptych.core.optimizer.Adam;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.worker.TaskSlots;
-import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -42,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Timeout(300)
 @Tag("cluster")
+@Tag("extended")
 class DynamicAllocationIT {
   private static final int WORKERS = 2;
   private static final int EPOCHS = 200;
@@ -50,7 +50,6 @@ class DynamicAllocationIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Sampled(1)
   void shardsMoveToAnExecutorThatComesAndAwayFromItWhenItIsRemoved(boolean decommission)
       throws IOException {
     try (SparkSession session =
