@@ -61,6 +61,9 @@ final class BlockTransforms {
     double[] values = new double[copiesValues ? offsets[numRows] : 0];
     int[] columns = new int[dense ? 0 : offsets[numRows]];
     for (int i = 0; i < numRows; i++) {
+      if (i % Prefetch.TILE_ROWS == 0) {
+        Prefetch.entries(sources, sourceOf, rowOf, i);
+      }
       RowStorage source = sources.get(sourceOf[i]).rows();
       int row = rowOf[i];
       if (!dense) {

@@ -3,6 +3,7 @@ package dev.triptych.core.model;
 import static dev.triptych.core.Arguments.check;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.Prefetch;
 import dev.triptych.core.kernel.FactorKernel;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Loss.LabelKind;
@@ -151,8 +152,13 @@ public record FactorizationMachine(
       double scale,
       double[] gradient) {
     Pass pass = new Pass(block, weights);
-    for (int i = from; i < to; i++) {
-      pass.addGradient(rows[i], pass.score(rows[i]), scale, gradient);
+    for (int start = from; start < to; start += Prefetch.TILE_ROWS) {
+      int end = Math.min(start + Prefetch.TILE_ROWS, to);
+      Prefetch.rowsAndParameters(
+          block, rows, start, end, parametersPerFeature(), weights, gradient);
+      for (int i = start; i < end; i++) {
+        pass.addGradient(rows[i], pass.score(rows[i]), scale, gradient);
+      }
     }
   }
 

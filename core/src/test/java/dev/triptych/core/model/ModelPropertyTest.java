@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 import dev.triptych.core.RandomBlocks;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
+import dev.triptych.core.data.Prefetch;
 import dev.triptych.core.data.SparseBatch;
 import dev.triptych.core.data.SparseBatcher;
 import dev.triptych.core.loss.LogisticLoss;
@@ -102,15 +103,18 @@ class ModelPropertyTest {
 
   @Property(tries = 200, seed = "2")
   void lossAndGradientInOnePassAreThoseOfTwo(
-      @ForAll Kind kind, @ForAll boolean dense, @ForAll long seed) {
+      @ForAll Kind kind,
+      @ForAll boolean dense,
+      @ForAll @IntRange(min = 1, max = 3 * Prefetch.TILE_ROWS) int numRows,
+      @ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     Model model = kind.model();
-    ExampleBlock block = block(random, model, 9, dense, false);
+    ExampleBlock block = block(random, model, numRows, dense, false);
     double[] weights = RandomBlocks.vector(random, model.numParameters(), 1);
     double[] together = new double[weights.length];
     double lossSum = model.addLossGradient(block, weights, 0.3, together);
     double[] apart = new double[weights.length];
-    model.addGradient(block, RandomBlocks.identity(9), 0, 9, weights, 0.3, apart);
+    model.addGradient(block, RandomBlocks.identity(numRows), 0, numRows, weights, 0.3, apart);
     assertThat(lossSum).isCloseTo(model.lossSum(block, weights), within(EXACT));
     assertThat(together).containsExactly(apart, within(EXACT));
   }
