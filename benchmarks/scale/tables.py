@@ -31,6 +31,10 @@ SECTIONS = {
         )
     ],
     "native": ["benchmark-scale held-out all --seeds 31 --runs 3"],
+    "pairs": [
+        "benchmark-scale held-out pairs native sync --seeds 71 72 73 --runs 7",
+        "benchmark-scale held-out many-pairs native sync gossip --seeds 71 72 73 --runs 1",
+    ],
     "high-rank": ["benchmark-scale held-out plays-128 implicit async gossip --seeds 31"],
     "other": [
         f"benchmark-scale held-out movielens biases {MODES} --seeds 31 32 33",
@@ -45,9 +49,9 @@ SECTIONS = {
     "hosts": [f"{HOSTS} {problem} {MODES} mllib --seeds 41" for problem in ("ratings", "digits")]
     + [f"{HOSTS} pairs {MODES} --seeds 41 --runs 1"],
     "hosts-regression": [f"{HOSTS} {problem} sync mllib --seeds 41 --runs 1" for problem in ("amounts", "claims")],
-    "two-hosts": [
-        f"{HOSTS} {problem} {MODES} --runs 1 --hosts {hosts} --slots 1 --pin --param maxIter=3 --seeds {seed}"
-        for problem, seed in (("many-pairs", 44), ("many-digits", 45))
+    "two-hosts": [  # The first seed warms the executors up.
+        f"{HOSTS} {problem} {MODES} --hosts {hosts} --slots 1 --pin --param maxIter=3 --seeds 70 71 72 73"
+        for problem in ("many-pairs", "many-digits")
         for hosts in (1, 2)
     ],
     "many-users": [
