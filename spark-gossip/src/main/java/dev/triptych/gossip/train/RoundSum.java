@@ -26,7 +26,7 @@ final class RoundSum implements Serializable {
   private long steps;
   private double seconds;
   private long bytesSent;
-  // Σ x_i is high + low. Without low, high is a node's own vector and must not be changed.
+  // Σ x_i is high + low. Up to two nodes, these are their own vectors, which must not be changed.
   private double[] high;
   private double @Nullable [] low;
   // ‖x_i‖² by node, in two parts as well.
@@ -57,31 +57,40 @@ final class RoundSum implements Serializable {
 
   /** Adds other nodes' sum of the same round to this one, and returns this one. */
   RoundSum add(RoundSum other) {
+    if (numNodes + other.numNodes == 2) {
+      low = other.high;
+    } else {
+      addVectors(other);
+    }
     numNodes += other.numNodes;
     steps += other.steps;
     seconds = Math.max(seconds, other.seconds);
     bytesSent += other.bytesSent;
-    double[] rest = low;
-    if (rest == null) {
-      high = high.clone();
-      rest = new double[high.length];
-      low = rest;
-    }
-    for (int j = 0; j < high.length; j++) {
-      double sum = high[j] + other.high[j];
-      rest[j] += error(high[j], other.high[j], sum);
-      high[j] = sum;
-    }
-    if (other.low != null) {
-      for (int j = 0; j < rest.length; j++) {
-        rest[j] += other.low[j];
-      }
-    }
     for (Map.Entry<Integer, double[]> norm : other.squaredNorms.entrySet()) {
       squaredNorms.merge(norm.getKey(), norm.getValue(), RoundSum::sum);
     }
     nodeWeights.putAll(other.nodeWeights);
     return this;
+  }
+
+  private void addVectors(RoundSum other) {
+    double[] rest = low;
+    if (rest == null || numNodes == 2) {
+      high = high.clone();
+      rest = new double[high.length];
+      addExactly(low, rest);
+      low = rest;
+    }
+    addExactly(other.high, rest);
+    addExactly(other.low, rest);
+  }
+
+  private void addExactly(double @Nullable [] vector, double[] rest) {
+    for (int j = 0; vector != null && j < high.length; j++) {
+      double sum = high[j] + vector[j];
+      rest[j] += error(high[j], vector[j], sum);
+      high[j] = sum;
+    }
   }
 
   int numNodes() {

@@ -34,19 +34,21 @@ class RoundSumTest {
 
   @Test
   void theDistanceIsRightHoweverCloseTheNodesAre() {
-    for (double spread : new double[] {10, 1e-3, 1e-9}) {
-      List<NodeSnapshot> nodes = nodes(new Random(SEED), 5, spread);
-      double[] mean = mean(sum(nodes)).weights();
-      double squares = 0;
-      for (NodeSnapshot node : nodes) {
-        for (int j = 0; j < LENGTH; j++) {
-          squares += Math.pow(node.weights()[j] - mean[j], 2);
+    for (int numNodes : new int[] {2, 3, 5}) {
+      for (double spread : new double[] {10, 1e-3, 1e-9}) {
+        List<NodeSnapshot> nodes = nodes(new Random(SEED), numNodes, spread);
+        double[] mean = mean(sum(nodes)).weights();
+        double squares = 0;
+        for (NodeSnapshot node : nodes) {
+          for (int j = 0; j < LENGTH; j++) {
+            squares += Math.pow(node.weights()[j] - mean[j], 2);
+          }
         }
+        double expected = Math.sqrt(squares / numNodes);
+        assertThat(mean(sum(nodes)).consensusDistance())
+            .as("spread %s, seed %d", spread, SEED)
+            .isCloseTo(expected, within(1e-6 * expected));
       }
-      double expected = Math.sqrt(squares / 5);
-      assertThat(mean(sum(nodes)).consensusDistance())
-          .as("spread %s, seed %d", spread, SEED)
-          .isCloseTo(expected, within(1e-6 * expected));
     }
     assertThat(mean(sum(nodes(new Random(SEED), 7, 0))).consensusDistance()).isZero();
   }
