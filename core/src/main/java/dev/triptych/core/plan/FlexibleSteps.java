@@ -102,6 +102,11 @@ public class FlexibleSteps {
     return ReplicaCosts.MIN_EXCHANGES;
   }
 
+  /** Returns the time of an exchange, relative to the estimate of {@link ReplicaCosts}. */
+  double relativeExchangeCost() {
+    return 1;
+  }
+
   /** Returns the steps that a replica needs in an epoch. */
   protected double localStepsPerEpoch() {
     return STEPS_PER_EPOCH;

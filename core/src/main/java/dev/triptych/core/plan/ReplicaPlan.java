@@ -86,9 +86,10 @@ public record ReplicaPlan(
       double ample = share * replicas.costs().ampleBatch(cores, work.objective().hasPenalty());
       double steps = Math.max(1, Math.min(Math.max(least, rows / ample), rows / MIN_BATCH));
       Method.Family mode = safeguards.request().stepMethod().family();
+      double affordable = replicas.costs().inMode(mode).affordableExchanges(count, cores);
       double perEpoch =
           Math.max(
-              replicas.costs().inMode(mode).affordableExchanges(count, cores),
+              Math.rint(affordable / rules.relativeExchangeCost()),
               rules.minExchanges(mode, count));
       double exchanges = Math.floor(Math.min(steps, perEpoch / Math.min(1, epochs)));
       int each = (int) Math.round(steps / exchanges);

@@ -46,6 +46,12 @@ final class WordSteps extends FlexibleSteps {
     return 0;
   }
 
+  /** A round also converts every vector to float32 and back, and scales its change. */
+  @Override
+  double relativeExchangeCost() {
+    return 3;
+  }
+
   /**
    * Vectors grow from small random values, and only exchanges let all replicas' growth compound.
    */

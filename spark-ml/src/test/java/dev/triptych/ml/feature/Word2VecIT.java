@@ -111,6 +111,18 @@ class Word2VecIT {
   }
 
   @Test
+  void aMillionTokensPayForOnlyFourExchanges() {
+    Dataset<Row> rows =
+        SparkSessions.local()
+            .range(0, 10_000, 1, 4)
+            .selectExpr(
+                "transform(sequence(1, 100), k -> string(pmod(hash(id, k), 1000))) AS words");
+
+    assertThat(estimator().setVectorSize(100).setNumReplicas(2).explain(rows))
+        .contains("(4 per epoch");
+  }
+
+  @Test
   void aCorpusWithoutPairsIsRefused() {
     assertRefused(estimator(), sentences("array('a', 'b')"), "the vocabulary is empty");
     assertRefused(estimator(), topics().limit(0), "the vocabulary is empty");
