@@ -18,8 +18,15 @@ SECTIONS = {
         "benchmark-scale jobs flights glosses movies fashion --solvers mllib sync --seeds 61 62 63",
     ],
     "words": [
-        f"benchmark-scale words dictionary {MODES} mllib --seeds 61",
-        "benchmark-scale words dictionary gensim:maxIter=3 sync --fits 2 --seeds 61",
+        f"benchmark-scale words dictionary {MODES} mllib --seeds 81 82 83",
+        "benchmark-scale words dictionary gensim:maxIter=3 sync --fits 2 --seeds 81 82 83",
+        *(
+            f"benchmark-scale words dictionary {mode}:epochs=1.5,numReplicas={count}"
+            " --master local[16] --heap 16g --seeds 71 72 73"
+            for mode in MODES.split()
+            for count in (4, 16)
+        ),
+        *(f"benchmark-scale words dictionary sync --copies 10 --hosts {count} --seeds 81 82 83" for count in (1, 2)),
         "benchmark-scale words dictionary sync --copies 10 --heap 1g --seeds 61",
         "benchmark-scale words movies gensim sync --seeds 61 62 63",
     ],
