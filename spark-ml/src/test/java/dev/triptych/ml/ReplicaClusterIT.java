@@ -13,6 +13,7 @@ import dev.triptych.testing.Decommissions;
 import dev.triptych.testing.ExecutorCrash;
 import dev.triptych.testing.SharedCluster;
 import dev.triptych.testing.TemporarySetting;
+import java.util.List;
 import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
 import org.apache.spark.ml.classification.FMClassificationModel;
@@ -23,6 +24,7 @@ import org.apache.spark.sql.SparkSession;
 import org.assertj.core.data.Percentage;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -85,6 +87,19 @@ class ReplicaClusterIT {
     assertThat(RunSummary.of(model).run().finalObjective())
         .isCloseTo(expected, withinPercentage(mode.equals("sync") ? 1e-4 : 5));
     assertThat(model.findSynonymsArray("37", 9)).allMatch(near -> near._1().endsWith("7"));
+  }
+
+  @Test
+  @Tag("extended")
+  void asyncReplicasMakeUpForALostLastRound() {
+    SparkSession spark = SharedCluster.session();
+    Dataset<Row> oneRoundEach = PairwiseClicks.rows(spark, 8, 1);
+    FMClassificationModel model;
+    try (var unused = ExecutorCrash.atUpdate(spark.sparkContext(), 1)) {
+      model = machine("async").setEpochs(1).fit(oneRoundEach);
+    }
+    List<TracePoint> trace = RunSummary.of(model).run().trace();
+    assertThat(trace.get(trace.size() - 1).epochs()).isGreaterThanOrEqualTo(1);
   }
 
   @ParameterizedTest

@@ -102,8 +102,13 @@ final class AsyncRun {
       if (budget <= parameters.examplesBefore() && clocks < numClocks) {
         continue; // done before the checkpoint
       }
-      parameters.extend(budget, run.snapshotInterval(0, numUpdates));
-      runWorkers();
+      // When the first round of a clock arrives, the other replicas' rounds are in flight. Servers
+      // still apply those, so waiting for the whole budget would add a round to each of them.
+      long threshold = hasUnblockedReplicas() ? budget - examplesPerClock + 1 : budget;
+      trainUntil(threshold, numUpdates);
+      if (threshold < budget && clocks == numClocks && isShortOf(budget)) {
+        trainUntil(budget, numUpdates); // A checkpoint or a failure left fewer rounds in flight.
+      }
       int numKnown = trace.size();
       boolean reached = evaluate();
       boolean isOver = validate(numKnown);
@@ -118,6 +123,16 @@ final class AsyncRun {
       }
     }
     return outcome(StopReason.COMPLETED);
+  }
+
+  private boolean hasUnblockedReplicas() {
+    return run.steps().local() != null && settings.consistency().kind() == Consistency.Kind.ASP;
+  }
+
+  private boolean isShortOf(long budget) throws InterruptedException {
+    List<ShardStatus> shards = parameters.status();
+    return shards.get(0).numExamples() < budget
+        && shards.stream().noneMatch(shard -> shard.progress() == RunPhase.DIVERGED);
   }
 
   /** Waits for a job of the workers; fails when nothing moves for longer than the bound. */
@@ -150,7 +165,8 @@ final class AsyncRun {
     }
   }
 
-  private void runWorkers() throws InterruptedException {
+  private void trainUntil(long numExamples, long numUpdates) throws InterruptedException {
+    parameters.extend(numExamples, run.snapshotInterval(0, numUpdates));
     List<List<WorkerTally>> byTask = parameters.runWorkers(this::supervise);
     while (byTask.isEmpty()) {
       // The shards know where each worker continues, and fence its cancelled task.

@@ -123,6 +123,17 @@ class Word2VecIT {
   }
 
   @Test
+  void asyncReplicasTrainNoLongerThanSyncOnes() {
+    assertThat(epochsOfFourReplicas("async")).isEqualTo(epochsOfFourReplicas("sync"));
+  }
+
+  private static double epochsOfFourReplicas(String mode) {
+    Word2VecModel model = estimator().setMode(mode).setNumReplicas(4).fit(topics());
+    List<TracePoint> trace = RunSummary.of(model).run().trace();
+    return trace.get(trace.size() - 1).epochs();
+  }
+
+  @Test
   void aCorpusWithoutPairsIsRefused() {
     assertRefused(estimator(), sentences("array('a', 'b')"), "the vocabulary is empty");
     assertRefused(estimator(), topics().limit(0), "the vocabulary is empty");
