@@ -98,7 +98,7 @@ public record Finish(
                   : Refinement.IF_IMPROVING,
               validation != null
                   ? "kept only if it lowers the validation loss"
-                  : need != null ? need : "convex fits return the optimum");
+                  : need != null ? need : "mini-batches end above the optimum");
       stop = need != null ? stop : stop.withTrial(MIN_GAIN);
     }
     boolean isRatings = work.family().has(ModelFamily.Trait.RATINGS);
