@@ -26,9 +26,9 @@ SECTIONS = {
             for mode in MODES.split()
             for count in (4, 16)
         ),
-        *(f"benchmark-scale words dictionary sync --copies 10 --hosts {count} --seeds 81 82 83" for count in (1, 2)),
-        "benchmark-scale words dictionary sync --copies 10 --heap 1g --seeds 61",
-        "benchmark-scale words dictionary async gossip --copies 10 --heap 2g --seeds 61",
+        *(f"benchmark-scale words dictionary {MODES} --copies 10 --hosts {count} --seeds 81 82 83" for count in (1, 2)),
+        "benchmark-scale words dictionary sync --copies 10 --heap 1g --seeds 61 62 63",
+        "benchmark-scale words dictionary async gossip --copies 10 --heap 2g --seeds 61 62 63",
         f"benchmark-scale words movies gensim {MODES} --seeds 61 62 63",
     ],
     "large-jobs": ["benchmark-scale jobs flights glosses --solvers mllib sync --copies 10 --seeds 61"],
