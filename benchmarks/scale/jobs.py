@@ -45,7 +45,7 @@ def _run(job: str, solver: str, folder: Path, seed: int, master: str, environmen
         command, env=environment, capture_output=True, text=True, check=False, timeout=solvers.TIMEOUT_SECONDS
     )
     if done.returncode != 0:
-        raise SystemExit(f"{job} failed with {solver}:\n{done.stderr[-3000:]}")
+        raise SystemExit(f"{done.stderr}\n{job} failed with {solver}, status {done.returncode}")
     result: dict[str, float] = json.loads(done.stdout.splitlines()[-1])
     return result
 

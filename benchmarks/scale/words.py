@@ -72,7 +72,7 @@ def _run(
         timeout=solvers.TIMEOUT_SECONDS,
     )
     if done.returncode != 0:
-        raise SystemExit(f"{solver} failed:\n{done.stdout[-3000:]}{done.stderr[-3000:]}")
+        raise SystemExit(f"{done.stdout}{done.stderr}\n{solver} failed with status {done.returncode}")
     facts: dict[str, float] = json.loads([line for line in done.stdout.splitlines() if line.startswith("{")][-1])
     saved = np.load(folder / "vectors.npz")
     vectors = KeyedVectors(saved["vectors"].shape[1])
