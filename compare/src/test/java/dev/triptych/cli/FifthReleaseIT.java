@@ -100,7 +100,7 @@ class FifthReleaseIT {
   void predictRepeatsTheReleasedPredictions(String model, String data) throws IOException {
     run("predict", "--model", path(model), "--data", path(data), "--out", path("out.csv"));
 
-    assertOutputMatches(model + "-predicted.csv");
+    assertOutputMatches(folder, model + "-predicted.csv");
   }
 
   @Test
@@ -108,7 +108,7 @@ class FifthReleaseIT {
   void recommendRepeatsTheReleasedLists() throws IOException {
     run("recommend --top 2", "--model", path("purchases"), "--out", path("out.csv"));
 
-    assertOutputMatches("purchases-recommended.csv");
+    assertOutputMatches(folder, "purchases-recommended.csv");
   }
 
   @Test
@@ -126,7 +126,7 @@ class FifthReleaseIT {
   }
 
   /** Ignores the order of the rows, and rounding in the last column. */
-  private void assertOutputMatches(String released) throws IOException {
+  static void assertOutputMatches(Path folder, String released) throws IOException {
     List<String> actual = Files.readAllLines(folder.resolve("out.csv"));
     List<String> expected = Files.readAllLines(folder.resolve(released));
     assertThat(actual).startsWith(expected.get(0));

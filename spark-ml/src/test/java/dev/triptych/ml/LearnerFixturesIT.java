@@ -59,7 +59,7 @@ class LearnerFixturesIT {
 
   /**
    * Checks the test loss of a release's model, and after one more batch that it is within 3% of
-   * that release's. The batch is so small that learning it alone is at least 9% worse.
+   * that release's. The batch is so small that learning it alone is at least 8% worse.
    */
   private <M extends org.apache.spark.ml.Model<M>> void assertContinues(
       String release,
@@ -84,7 +84,11 @@ class LearnerFixturesIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"7e8c8597, 0.4053628483672487, 0.4021", "1a05cf10, 0.40084611905975953, 0.3993"})
+  @CsvSource({
+    "7e8c8597, 0.4053628483672487, 0.4021",
+    "1a05cf10, 0.40084611905975953, 0.3993",
+    "9427e89a, 0.3972935740970122, 0.3969"
+  })
   @Tag("slow")
   void aReleasedNarrowModelContinues(String release, double before, double after)
       throws IOException {
@@ -98,7 +102,11 @@ class LearnerFixturesIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"7e8c8597, 0.5940365310974739, 0.5897", "1a05cf10, 0.6880737727684856, 0.6716"})
+  @CsvSource({
+    "7e8c8597, 0.5940365310974739, 0.5897",
+    "1a05cf10, 0.6880737727684856, 0.6716",
+    "9427e89a, 0.5953186451917619, 0.5921"
+  })
   @Tag("slow")
   void aReleasedWideModelContinues(String release, double before, double after) throws IOException {
     Dataset<Row> test = Batches.clicks(1000, 1000, 300, 1, 4);
@@ -112,7 +120,11 @@ class LearnerFixturesIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"7e8c8597, 0.44815933331797114, 0.4467", "1a05cf10, 0.44755045023717865, 0.4474"})
+  @CsvSource({
+    "7e8c8597, 0.44815933331797114, 0.4467",
+    "1a05cf10, 0.44755045023717865, 0.4474",
+    "9427e89a, 0.4493382641801708, 0.4492"
+  })
   @Tag("slow")
   void aReleasedFactorizationMachineContinues(String release, double before, double after)
       throws IOException {
@@ -128,7 +140,11 @@ class LearnerFixturesIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"7e8c8597, 0.17424570058985583, 0.1723", "1a05cf10, 0.17397912234991686, 0.1722"})
+  @CsvSource({
+    "7e8c8597, 0.17424570058985583, 0.1723",
+    "1a05cf10, 0.17397912234991686, 0.1722",
+    "9427e89a, 0.17472275775157659, 0.1730"
+  })
   @Tag("slow")
   void releasedRatingFactorsContinue(String release, double before, double after)
       throws IOException {
