@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -89,13 +90,22 @@ public final class ParameterClient implements WorkerLoop.Servers {
   }
 
   /**
-   * Introduces this attempt and fences older ones.
+   * Introduces this attempt and fences older ones. Each shard lets a removed worker rejoin at its
+   * own slowest clock. If these differ, all shards are told the latest: workers could otherwise
+   * wait for each other at different shards.
    *
    * @return the step to continue with: the smallest that some shard still lacks
    */
   public CompletableFuture<Long> hello() {
-    return askAll(
-            shard -> new Hello(worker, attempt), Answer.Resume.class, "hello of worker " + worker)
+    return hello(0)
+        .thenCompose(
+            answers -> {
+              LongSummaryStatistics skipped =
+                  answers.stream().mapToLong(Answer.Resume::skippedClocks).summaryStatistics();
+              return skipped.getMin() == skipped.getMax()
+                  ? CompletableFuture.completedFuture(answers)
+                  : hello(skipped.getMax());
+            })
         .thenApply(
             answers -> {
               long first = Long.MAX_VALUE;
@@ -105,6 +115,13 @@ public final class ParameterClient implements WorkerLoop.Servers {
               }
               return first;
             });
+  }
+
+  private CompletableFuture<List<Answer.Resume>> hello(long skippedClocks) {
+    return askAll(
+        shard -> new Hello(worker, attempt, skippedClocks),
+        Answer.Resume.class,
+        "hello of worker " + worker);
   }
 
   /**

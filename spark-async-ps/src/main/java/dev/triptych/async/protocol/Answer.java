@@ -38,8 +38,10 @@ public sealed interface Answer extends Message {
    * To a hello.
    *
    * @param nextSequence where to continue
+   * @param skippedClocks the worker's clock minus its sequence: the clocks that it missed while it
+   *     was removed
    */
-  record Resume(RunPhase progress, long nextSequence) implements Answer {}
+  record Resume(RunPhase progress, long nextSequence, long skippedClocks) implements Answer {}
 
   /**
    * To a pull, or to who fetches weights.

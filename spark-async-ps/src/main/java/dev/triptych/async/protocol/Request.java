@@ -28,8 +28,13 @@ public sealed interface Request {
     long attempt();
   }
 
-  /** An attempt introduces itself; answered by {@link Answer.Resume}. */
-  record Hello(int worker, long attempt) implements FromWorker {}
+  /**
+   * An attempt introduces itself; answered by {@link Answer.Resume}.
+   *
+   * @param skippedClocks the most that the worker knows a shard to have counted; this shard counts
+   *     at least as many from now on
+   */
+  record Hello(int worker, long attempt, long skippedClocks) implements FromWorker {}
 
   /**
    * A worker asks for weights; answered by {@link Answer.Weights}, perhaps much later.

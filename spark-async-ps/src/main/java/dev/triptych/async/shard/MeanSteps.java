@@ -48,6 +48,14 @@ final class MeanSteps extends Steps {
     return new Step(mean, record.stepSize(), numExamples);
   }
 
+  /** Keeps the version equal to the slowest clock, and so equal on all shards. */
+  @Override
+  void skipEmptyClocks() {
+    if (pushes.isEmpty() && workers.numPresent() > 0 && !record.hasDiverged()) {
+      record.shard().skipTo(workers.slowestClock());
+    }
+  }
+
   @Override
   @Nullable PagedVector previousWeights() {
     return previousWeights;

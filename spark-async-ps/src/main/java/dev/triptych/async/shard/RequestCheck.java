@@ -4,6 +4,7 @@ import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.Rejected;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Request.FromWorker;
+import dev.triptych.async.protocol.Request.Hello;
 import dev.triptych.async.protocol.Request.Pull;
 import dev.triptych.async.protocol.Request.Push;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,11 @@ final class RequestCheck {
   /** Why a shard cannot serve a worker's request, or null if it can. */
   static @Nullable Rejected refusalOf(FromWorker request, WorkerTable workers, Shard shard) {
     long next = workers.nextSequence(request.worker());
+    if (request instanceof Hello hello && hello.skippedClocks() > Long.MAX_VALUE / 2) {
+      return Rejected.invalid(
+          "worker %d cannot have skipped %d clocks"
+              .formatted(hello.worker(), hello.skippedClocks()));
+    }
     if (request instanceof Pull pull) {
       if (!pull.selection().fits(shard.length())) {
         return Rejected.invalid(badKeys(pull.worker(), shard.length()));

@@ -84,16 +84,15 @@ abstract class ServerUpdate<T> {
       shard.apply(step.gradient(), step.size());
       record.applied(step.numExamples(), now);
     }
+    steps.skipEmptyClocks();
   }
 
   /** Answers a pull with weights, or keeps it until the worker may start its step. */
   private void answerOrPark(Pull pull, T from, long now) {
-    if (pull.clock() < workers.nextSequence(pull.worker()) && !record.hasDiverged()) {
-      answerAgain(pull, from);
-      return;
+    if (!isRepeated(pull)) {
+      workers.asks(pull);
     }
-    workers.asks(pull);
-    if (mayStart(pull.worker(), workers.slowestClock())) {
+    if (mayAnswer(pull, workers.slowestClock())) {
       answer(pull, from);
     } else {
       park(new ParkedPull<>(pull, now, from), now);
@@ -109,14 +108,28 @@ abstract class ServerUpdate<T> {
     Iterator<ParkedPull<T>> all = parked.values().iterator();
     while (all.hasNext()) {
       ParkedPull<T> waiting = all.next();
-      if (mayStart(waiting.pull().worker(), slowestClock)) {
+      if (mayAnswer(waiting.pull(), slowestClock)) {
         all.remove();
         answer(waiting.pull(), waiting.from());
       }
     }
   }
 
+  /** Returns true if this shard already has the gradient of the pull's step. */
+  private boolean isRepeated(Pull pull) {
+    return pull.clock() < workers.nextSequence(pull.worker()) && !record.hasDiverged();
+  }
+
+  /** A repeated pull waits only for the start gate, which must see its worker arrive. */
+  private boolean mayAnswer(Pull pull, long slowestClock) {
+    return isRepeated(pull) ? record.gate().open() : mayStart(pull.worker(), slowestClock);
+  }
+
   private void answer(Pull pull, T from) {
+    if (isRepeated(pull)) {
+      answerAgain(pull, from);
+      return;
+    }
     Answer.Weights weights = record.weightsFor(pull);
     workers.versionsRead()[pull.worker()] = weights.version();
     steps.sent(pull, weights);

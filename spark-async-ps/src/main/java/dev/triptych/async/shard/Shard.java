@@ -85,6 +85,11 @@ public final class Shard {
     return version;
   }
 
+  /** Advances to a version, unless it is past, as if by updates that change nothing. */
+  void skipTo(long later) {
+    version = Math.max(version, later);
+  }
+
   /** The live weights; changed by the next {@link #apply}. */
   public PagedVector weights() {
     return weights;

@@ -114,7 +114,7 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
     } else if (event instanceof Request.Pull pull) {
       answers = pull(pull, from, now);
     } else if (event instanceof Request.Hello hello) {
-      answers = hello(hello, from);
+      answers = hello(hello, from, now);
     } else {
       answers = control(event, from, now);
     }
@@ -160,12 +160,19 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
     return new Answer.Cut(cut());
   }
 
-  /** A new attempt at a worker: older ones are fenced, the answer says where to continue. */
-  public List<ShardReply<T>> hello(Request.Hello hello, T from) {
+  /**
+   * A new attempt at a worker: older ones are fenced, the answer says where to continue. If another
+   * shard gave the worker a later clock, the others no longer wait for it at the earlier ones.
+   */
+  public List<ShardReply<T>> hello(Request.Hello hello, T from, long now) {
     replies.clear();
     if (admits(hello, from)) {
-      long next = workers.nextSequence(hello.worker());
-      reply(from, new Answer.Resume(record.progress(), next));
+      int worker = hello.worker();
+      workers.skipClocks(worker, hello.skippedClocks());
+      apply(steps.afterRemoval(), now);
+      answerParked();
+      long next = workers.nextSequence(worker);
+      reply(from, new Answer.Resume(record.progress(), next, workers.skippedClocks(worker)));
     }
     return replies;
   }
@@ -319,11 +326,11 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
     PagedVector weights = shard.weights();
     PagedVector previous = steps.previousWeights();
     long version = shard.version();
-    long tableClock = pull.clock() + workers.clocks()[worker] - workers.nextSequence(worker);
+    long tableClock = pull.clock() + workers.skippedClocks(worker);
     if (previous != null && tableClock == version - 1) {
       weights = previous;
       version = tableClock;
-    } else if (settings.consistency().averagesClocks() && tableClock != version) {
+    } else if (settings.consistency().averagesClocks() && tableClock < version) {
       refuse(
           from,
           RequestCheck.outOfOrder(

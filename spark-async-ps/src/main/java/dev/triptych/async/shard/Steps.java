@@ -53,10 +53,13 @@ class Steps {
     return new Step(push.gradient(), record.stepSize(), push.numExamples());
   }
 
-  /** The step for which only a worker was missing that has been removed, or null. */
+  /** The step for which only a worker was missing that has been removed or moved on, or null. */
   @Nullable Step afterRemoval() {
     return null;
   }
+
+  /** With bsp, passes the clocks for which no worker will push here. */
+  void skipEmptyClocks() {}
 
   /** A worker was sent these weights. */
   void sent(Pull pull, Answer.Weights weights) {}

@@ -139,6 +139,16 @@ record WorkerTable(
     }
   }
 
+  /** Returns the clocks that a worker missed while it was removed. */
+  long skippedClocks(int worker) {
+    return clocks[worker] - sequences[worker];
+  }
+
+  /** Moves a worker's clock forward until it has skipped at least so many. */
+  void skipClocks(int worker, long skipped) {
+    clocks[worker] = Math.max(clocks[worker], sequences[worker] + skipped);
+  }
+
   /** Workers that are there. */
   int numPresent() {
     return size() - removed.cardinality();

@@ -34,9 +34,9 @@ class ParameterClientTest {
   @Test
   void aWorkerContinuesAtTheSmallestStepThatSomeShardLacks() throws Exception {
     CompletableFuture<Long> step = client.hello();
-    answer(0, new Answer.Resume(RunPhase.RUNNING, 5));
+    answer(0, new Answer.Resume(RunPhase.RUNNING, 5, 0));
     assertThat(step).isNotDone();
-    answer(1, new Answer.Resume(RunPhase.RUNNING, 4));
+    answer(1, new Answer.Resume(RunPhase.RUNNING, 4, 0));
     assertThat(DriverClient.join(step)).isEqualTo(4);
   }
 

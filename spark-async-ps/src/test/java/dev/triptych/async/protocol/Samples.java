@@ -57,7 +57,7 @@ public final class Samples {
             new Request.FetchWeights(13, Selection.of(new int[] {0, 2})),
             new Request.CallFunction(7, "dev.acme.Größe", new double[] {3}),
             new Request.Queue(),
-            new Request.Hello(1, 77),
+            new Request.Hello(1, 77, 5),
             new Request.Pull(1, 77, 0, Selection.all()),
             new Request.Pull(2, 77, 5, keys),
             new Request.Push(1, 77, 0, 0, 128, dense, null),
@@ -122,7 +122,7 @@ public final class Samples {
         new Answer.Status(status),
         new Answer.FunctionResult(new double[] {1, -0.5}),
         new Answer.Rejected(Answer.Reason.FENCED, "zurückgewiesen"),
-        new Answer.Resume(RunPhase.RUNNING, 17),
+        new Answer.Resume(RunPhase.RUNNING, 17, 5),
         new Answer.Weights(RunPhase.RUNNING, 8, values, ValueFormat.FLOAT64),
         new Answer.Weights(RunPhase.RUNNING, 8, values, ValueFormat.FLOAT32),
         new Answer.SnapshotList(

@@ -2,12 +2,13 @@ package dev.triptych.async.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.async.client.ParameterClient;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Gradient;
+import dev.triptych.async.protocol.RangePartition;
 import dev.triptych.async.protocol.Request;
-import dev.triptych.async.protocol.Selection;
 import dev.triptych.async.protocol.ShardCut;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.core.model.InitialWeights;
@@ -17,6 +18,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -28,8 +31,6 @@ import org.jspecify.annotations.Nullable;
  * declared dead at one shard after the other, and come back, before and while the gates are held.
  */
 class ConsistentCutPropertyTest {
-  private static final Selection ALL = Selection.all();
-
   @Property(tries = 1000, seed = "1")
   void aCutWaitsForNoDeadWorkerAndNothingMovesOnceItIsThere(
       @ForAll long seed,
@@ -57,26 +58,40 @@ class ConsistentCutPropertyTest {
           .isEqualTo(cut[shard]);
     }
     assertThat(maxOwed(cut)).as("seed %d", seed).isLessThanOrEqualTo(1);
-    long before = run.sumOfSequences();
-    for (ShardMachine<Call> machine : run.machines) {
-      run.answers(machine.release(++run.now));
+    if (run.random.nextBoolean()) {
+      run.resume();
+    } else {
+      run.machines.forEach(machine -> run.answers(machine.release(++run.now)));
     }
-    for (Run.Worker worker : run.workers) {
-      if (!worker.alive) {
-        worker.dieOrComeBack();
-      }
-    }
-    run.live(2_000, 0);
-    if (run.messages.isEmpty() && run.clocksDiffer()) {
-      run.timeOut();
-    }
-    assertThat(run.sumOfSequences()).as("seed %d: it goes on", seed).isGreaterThan(before);
+    run.assertAllGoOn("seed " + seed);
   }
 
-  /** Worker 1 rejoins two clocks apart on two shards, so it and workers 2 and 3 wait in a cycle. */
+  /** Deaths and returns are so frequent that they overlap. */
+  @Property(tries = 1000, seed = "1")
+  void afterAnyRejoinsAllShardsAgreeOnTheClocksAndNobodyWaitsForever(
+      @ForAll long seed,
+      @ForAll @IntRange(min = 2, max = 4) int numWorkers,
+      @ForAll @IntRange(min = 2, max = 3) int numShards) {
+    Run run = new Run(seed, numWorkers, numShards);
+
+    run.live(600, 5 + run.random.nextInt(30));
+
+    run.assertAllGoOn("seed " + seed);
+  }
+
+  /** Two workers died between two shards, and each of their pushes reached another one. */
   @Example
-  void aTimeoutEndsACircularWaitAfterRejoining() {
-    aCutWaitsForNoDeadWorkerAndNothingMovesOnceItIsThere(1367341, 4, 3);
+  void theBarrierOpensForWorkersThatOwePushesToDifferentShards() {
+    Run run = new Run(1, 2, 2);
+    for (int shard = 0; shard < 2; shard++) {
+      Request.Push push =
+          new Request.Push(shard, 0, 0, 0, 1, Gradient.dense(new double[] {1}), null);
+      run.machines.get(shard).push(push, new Call(shard, 0, new CompletableFuture<>()), 0);
+    }
+
+    run.resume();
+
+    run.assertAllGoOn("owed pushes");
   }
 
   private static long maxOwed(long[][] sequences) {
@@ -91,7 +106,7 @@ class ConsistentCutPropertyTest {
   }
 
   /** What a worker's attempt has asked of a shard; answers and refusals come back to it. */
-  private record Call(int worker, long attempt, int shard, Object request) {}
+  private record Call(int worker, long attempt, CompletableFuture<Answer> answer) {}
 
   /** Shards, workers, and the messages between them, each delivered at a random time. */
   private static final class Run {
@@ -99,11 +114,12 @@ class ConsistentCutPropertyTest {
     final List<ShardMachine<Call>> machines = new ArrayList<>();
     final List<Runnable> messages = new ArrayList<>();
     final Worker[] workers;
+    final Consistency consistency;
     long now;
 
     Run(long seed, int numWorkers, int numShards) {
       random = new SplittableRandom(seed);
-      Consistency consistency =
+      consistency =
           List.of(Consistency.bsp(), Consistency.ssp(1), Consistency.asp()).get(random.nextInt(3));
       for (int shard = 0; shard < numShards; shard++) {
         machines.add(
@@ -124,7 +140,7 @@ class ConsistentCutPropertyTest {
       workers = new Worker[numWorkers];
       for (int worker = 0; worker < numWorkers; worker++) {
         workers[worker] = new Worker(worker);
-        workers[worker].hello();
+        workers[worker].start();
       }
     }
 
@@ -156,24 +172,43 @@ class ConsistentCutPropertyTest {
           : null;
     }
 
-    boolean clocksDiffer() {
-      long[] first = machines.get(0).workers.clocks();
-      return machines.stream().anyMatch(each -> !Arrays.equals(each.workers.clocks(), first));
+    /** Continues as a new application does from a checkpoint. */
+    void resume() {
+      messages.clear();
+      for (Worker worker : workers) {
+        worker.alive = false;
+        worker.dieOrComeBack();
+      }
+      machines.forEach(machine -> machine.resume(1_000_000));
     }
 
-    /** Removes the workers that any shard waits for, as the driver does after a timeout. */
-    void timeOut() {
-      machines.stream()
-          .flatMap(machine -> machine.status().waitingFor().stream())
-          .distinct()
-          .forEach(worker -> workers[worker].dieOrComeBack());
-      live(2_000, 0);
-    }
-
-    long sumOfSequences() {
-      return machines.stream()
-          .flatMapToLong(machine -> Arrays.stream(machine.nextSequences()))
-          .sum();
+    /** Brings the dead back, and checks that all workers train on the same clocks. */
+    void assertAllGoOn(String description) {
+      for (Worker worker : workers) {
+        if (!worker.alive) {
+          worker.dieOrComeBack();
+        }
+      }
+      live(500, 0);
+      long[] before = machines.get(0).nextSequences();
+      live(500, 0);
+      for (Worker worker : workers) {
+        assertThat(machines.get(0).nextSequences()[worker.index])
+            .as("%s: worker %d goes on: %s", description, worker.index, this)
+            .isGreaterThan(before[worker.index]);
+        worker.computes = false;
+      }
+      live(500, 0);
+      ShardMachine<Call> first = machines.get(0);
+      for (ShardMachine<Call> machine : machines) {
+        assertThat(machine.workers.clocks()).as(description).isEqualTo(first.workers.clocks());
+        assertThat(machine.status().maxClockGap()).isLessThanOrEqualTo(consistency.bound() + 1L);
+        if (consistency.averagesClocks()) {
+          assertThat(machine.shard.version())
+              .as(description)
+              .isEqualTo(first.workers.slowestClock());
+        }
+      }
     }
 
     void answers(List<ShardReply<Call>> effects) {
@@ -194,63 +229,62 @@ class ConsistentCutPropertyTest {
       return words.toString();
     }
 
-    /** Says hello, pulls, then pushes and pulls again, at all shards at once. */
+    /** Drives the real client: says hello, pulls, then pushes and pulls again. */
     private final class Worker {
       final int index;
       boolean alive = true;
+      boolean computes = true;
       long attempt;
-      long sequence;
-      int missing;
 
       Worker(int index) {
         this.index = index;
       }
 
-      void hello() {
-        sequence = Long.MAX_VALUE;
-        send(new Request.Hello(index, attempt));
+      void start() {
+        int size = machines.size();
+        ParameterClient client =
+            new ParameterClient(this::ask, new RangePartition(size, size), index, attempt, null);
+        then(
+            client.hello(),
+            step -> then(client.pull(step, null, new double[size]), phase -> push(client, step)));
       }
 
-      void send(Object request) {
-        missing = machines.size();
-        for (int shard = 0; shard < machines.size(); shard++) {
-          Call call = new Call(index, attempt, shard, request);
-          messages.add(() -> serve(call));
+      private void push(ParameterClient client, long step) {
+        if (computes) {
+          double[] values = new double[machines.size()];
+          then(
+              client.pushPull(step, 1, null, values, null, values),
+              phase -> push(client, step + 1));
         }
       }
 
-      private void serve(Call call) {
-        ShardMachine<Call> machine = machines.get(call.shard());
-        if (!alive) {
-          remove(call.shard(), attempt); // a zombie may have brought it to life again here
-        }
-        if (call.request() instanceof Request.Hello hello) {
-          answers(machine.hello(hello, call));
-        } else if (call.request() instanceof Request.Pull pull) {
-          answers(machine.pull(pull, call, now));
-        } else if (call.request() instanceof Request.Push push) {
-          answers(machine.push(push, call, now));
-        }
+      /** A future swallows failures, so a message throws them. */
+      private <A> void then(CompletableFuture<A> future, Consumer<A> next) {
+        CompletableFuture<Void> done = future.thenAccept(next);
+        CompletableFuture<?> unused =
+            done.whenComplete(
+                (result, failure) -> {
+                  if (failure != null) {
+                    messages.add(done::join);
+                  }
+                });
+      }
+
+      private CompletableFuture<Answer> ask(int shard, Request request, String what) {
+        Call call = new Call(index, attempt, new CompletableFuture<>());
+        messages.add(
+            () -> {
+              if (!alive) {
+                remove(shard, attempt); // a zombie may have brought it to life again here
+              }
+              answers(machines.get(shard).take((Request.Event) request, 0, call, now));
+            });
+        return call.answer();
       }
 
       void answered(Call call, Answer response) {
-        if (!alive || call.attempt() != attempt) {
-          return;
-        }
-        if (response instanceof Answer.Resume resume) {
-          sequence = Math.min(sequence, resume.nextSequence());
-        } else if (!(response instanceof Answer.Weights)) {
-          throw new AssertionError(call + " got " + response);
-        }
-        missing--;
-        if (missing > 0) {
-          return;
-        }
-        if (response instanceof Answer.Resume) {
-          send(new Request.Pull(index, attempt, sequence, ALL));
-        } else {
-          Gradient gradient = Gradient.dense(new double[] {1});
-          send(new Request.Push(index, attempt, sequence++, 0, 1, gradient, ALL));
+        if (alive && call.attempt() == attempt) {
+          call.answer().complete(response);
         }
       }
 
@@ -272,7 +306,7 @@ class ConsistentCutPropertyTest {
         } else {
           alive = true;
           attempt++;
-          hello();
+          start();
         }
       }
     }

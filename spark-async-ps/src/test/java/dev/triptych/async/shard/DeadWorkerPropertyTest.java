@@ -55,7 +55,7 @@ class DeadWorkerPropertyTest {
     }
     assertThat(reasons(machine.push(pushOf(1, 0, 0, 0, 1), "zombie", 2)))
         .containsExactly(Answer.Reason.FENCED);
-    machine.hello(new Request.Hello(1, 1), "back");
+    machine.hello(new Request.Hello(1, 1, 0), "back", 0);
     assertThat(answered(machine.pull(new Request.Pull(1, 1, 0, ALL), "back", 3)))
         .containsExactly("back");
     assertThat(push(machine, 0, 0, 9, 9, 1)).as("one clock ahead").containsExactly("0");
@@ -100,7 +100,7 @@ class DeadWorkerPropertyTest {
         if (random.nextInt(4) == 0) {
           alive[worker] = true;
           attempts[worker]++;
-          machine.hello(new Request.Hello(worker, attempts[worker]), worker);
+          machine.hello(new Request.Hello(worker, attempts[worker], 0), worker, 0);
           long next = machine.nextSequences()[worker];
           Request.Pull pull = new Request.Pull(worker, attempts[worker], next, ALL);
           collect(machine.pull(pull, worker, event), ready, versions);

@@ -77,7 +77,10 @@ class HostileRequestsPropertyTest {
       }
       clocks = status.clocks();
       assertThat(machine.nextSequences()).as("ledger, seed %d", seed).isEqualTo(clocks);
-      assertThat(status.version()).as("version, seed %d", seed).isBetween(version, version + 1);
+      long skipsTo = consistency.averagesClocks() ? machine.workers.slowestClock() : 0;
+      assertThat(status.version())
+          .as("version, seed %d", seed)
+          .isBetween(version, Math.max(version + 1, skipsTo));
       version = status.version();
       assertFinite(machine, seed);
       if (consistency.kind() == Consistency.Kind.ASP && status.progress() != RunPhase.DIVERGED) {
@@ -156,7 +159,10 @@ class HostileRequestsPropertyTest {
         worker >= 0 && worker < WORKERS ? machine.nextSequences()[worker] : random.nextInt(5);
     long sequence = random.nextInt(6) == 0 ? next + random.nextInt(-3, 4) : next;
     return switch (random.nextInt(8)) {
-      case 0 -> machine.hello(new Request.Hello(worker, attempt), from);
+      case 0 -> {
+        long skipped = random.nextInt(10) == 0 ? random.nextLong() : random.nextInt(-1, 3);
+        yield machine.hello(new Request.Hello(worker, attempt, skipped), from, now);
+      }
       case 1, 2 ->
           machine.pull(new Request.Pull(worker, attempt, sequence, selection(random)), from, now);
       default -> {

@@ -48,7 +48,7 @@ class ShardMachineTest {
   void anAttemptThatWasReplacedIsFencedWithItsParkedPull() {
     ShardMachine<String> machine = machine(2, Consistency.asp(), 100);
     pull(machine, 0, 0, "old", 0);
-    assertThat(reasons(machine.hello(new Request.Hello(0, 1), "new")))
+    assertThat(reasons(machine.hello(new Request.Hello(0, 1, 0), "new", 0)))
         .containsExactly("old FENCED", "new Resume 0");
     assertThat(reasons(pull(machine, 0, 0, "zombie", 0))).containsExactly("zombie FENCED");
     assertThat(reasons(push(machine, 0, 0, 0, 0, "zombie", 0))).containsExactly("zombie FENCED");
@@ -132,7 +132,8 @@ class ShardMachineTest {
     ShardMachine<String> machine = open(2, Consistency.bsp(), 100);
     push(machine, 0, 0, 0, 0, "a", 1);
     push(machine, 1, 0, 0, 0, "b", 2);
-    assertThat(reasons(machine.hello(new Request.Hello(0, 1), "a"))).containsExactly("a Resume 1");
+    assertThat(reasons(machine.hello(new Request.Hello(0, 1, 0), "a", 0)))
+        .containsExactly("a Resume 1");
     // another shard lacks push 0, so the new attempt starts with clock 0 here too
     assertThat(machine.pull(new Request.Pull(0, 1, 0, Selection.all()), "a", 3))
         .containsExactly(new ShardReply<>("a", weights(0, 0, 0)));

@@ -206,7 +206,7 @@ class ShardStatePropertyTest {
     long attempt = random.nextInt(20) == 0 ? random.nextInt(3) : 2;
     switch (random.nextInt(12)) {
       case 0:
-        return machine -> machine.hello(new Request.Hello(worker, attempt), worker);
+        return machine -> machine.hello(new Request.Hello(worker, attempt, 0), worker, 0);
       case 1:
         return machine -> machine.take(new Request.ExtendRun(60 + now), 3, worker, now);
       case 2:

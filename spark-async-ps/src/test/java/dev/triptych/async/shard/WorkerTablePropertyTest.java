@@ -26,13 +26,13 @@ class WorkerTablePropertyTest {
     long[] attempts = new long[numWorkers];
     long[] taken = new long[numWorkers];
     for (int worker = 0; worker < numWorkers; worker++) {
-      assertThat(table.enter(new Request.Hello(worker, 0))).isNull();
+      assertThat(table.enter(new Request.Hello(worker, 0, 0))).isNull();
     }
     for (int event = 0; event < 300; event++) {
       int worker = random.nextInt(numWorkers);
       if (random.nextInt(20) == 0) {
         attempts[worker]++;
-        assertThat(table.enter(new Request.Hello(worker, attempts[worker]))).isNull();
+        assertThat(table.enter(new Request.Hello(worker, attempts[worker], 0))).isNull();
         assertThat(table.nextSequence(worker)).isEqualTo(taken[worker]);
       }
       long attempt = attempts[worker] - (random.nextInt(4) == 0 ? random.nextInt(3) : 0);
