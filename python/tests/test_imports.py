@@ -94,6 +94,32 @@ assert deepspeed_distributor is sys.modules["pyspark.ml.deepspeed.deepspeed_dist
 """)
 
 
+@pytest.mark.parametrize(
+    ("first", "paused_in", "second"),
+    [
+        ("triptych.mllib.stat", "pyspark/mllib/stat/__init__.py", "mllib.stat"),
+        ("triptych", "triptych/ml/classification.py", "ml.clustering"),
+        ("triptych", "pyspark/__init__.py", "mllib.stat"),
+    ],
+)
+def test_second_thread_imports_while_the_first_still_does(first, paused_in, second):
+    run_in_new_process(f"""
+import faulthandler, sys, threading
+faulthandler.dump_traceback_later(60, exit=True)
+names = {{}}
+thread = threading.Thread(target=exec, args=("from triptych.{second} import *", names))
+def pause(event, arguments):
+    if event == "exec" and getattr(arguments[0], "co_filename", "").endswith({paused_in!r}):
+        thread.start()
+        thread.join(0.5)  # It may have to wait for this thread.
+sys.addaudithook(pause)
+import {first}
+thread.join()
+original = sys.modules["pyspark.{second}"]
+assert all(names[name] is getattr(original, name) for name in original.__all__)
+""")
+
+
 @pytest.mark.parametrize("pickler", [pickle, cloudpickle])
 def test_classes_are_pickled_by_reference(pickler):
     values = [LogisticRegression, Subclass, triptych.ml.Pipeline, triptych.ml.linalg.Vectors.dense(1, 2)]

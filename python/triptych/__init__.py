@@ -8,6 +8,10 @@
 """
 from __future__ import annotations
 
+# First, because a thread that imports a submodule does not wait for this module to finish.
+from triptych import _aliases  # noqa: F401
+
+# isort: split
 import atexit
 import importlib
 import warnings

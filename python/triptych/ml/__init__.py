@@ -17,7 +17,6 @@ if TYPE_CHECKING:  # A star import would hide Triptych's modules behind PySpark'
     from pyspark.ml import Transformer as Transformer
     from pyspark.ml import UnaryTransformer as UnaryTransformer
 
-_fallback.alias_modules()
 _fallback.inherit_names(__name__, extra=["IncrementalLearner", "ModeParams"])
 
 # PySpark looks for the Python class of a saved estimator under the name of its Java class.
