@@ -191,7 +191,8 @@ final class ReplicatedCluster {
               ? new Request.Pull(index, 0, 0, Selection.all())
               : new Request.Push(index, 0, sequence, versions[shard], 1, gradient, Selection.all());
       String primary = coordinator.places().get(shard).primary();
-      Request.FromWorker message = random.nextInt(50) == 0 ? new Request.Hello(index, 0) : request;
+      Request.FromWorker message =
+          random.nextInt(50) == 0 ? new Request.Hello(index, 0, 0) : request;
       deliver(address, primary, node -> serve(node, shard, message, token));
       after(
           RETRY,
