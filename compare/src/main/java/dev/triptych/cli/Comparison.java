@@ -26,6 +26,7 @@ import dev.triptych.report.RunsFile;
 import dev.triptych.report.RunsJson;
 import dev.triptych.report.Verdict;
 import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.read.SessionSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -171,7 +172,7 @@ public final class Comparison {
             .collect(Collectors.toSet());
     TrainingOptions all = parse(ListUtils.union(compared.options(given), options));
     all.estimator = compared;
-    return rows.sparkSession().withActive(() -> run(rows.sparkSession(), all, spelling));
+    return run(rows.sparkSession(), all, spelling);
   }
 
   private static TrainingOptions parse(List<String> options) {
@@ -195,6 +196,11 @@ public final class Comparison {
   }
 
   private static Comparison run(
+      SparkSession spark, TrainingOptions options, UnaryOperator<String> spelling) {
+    return SessionSettings.during(spark, () -> compare(spark, options, spelling));
+  }
+
+  private static Comparison compare(
       SparkSession spark, TrainingOptions options, UnaryOperator<String> spelling) {
     Experiment experiment = options.experiment(null, false, spark.sparkContext().getConf());
     TimeBudget budget = new TimeBudget(experiment.budget());

@@ -11,6 +11,7 @@ import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.read.SessionSettings;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.Predictions;
 import java.io.IOException;
@@ -68,7 +69,8 @@ final class PredictCommand extends Subcommand {
     SavedPipeline saved =
         SavedPipeline.find(Location.of("--model", model, spark.settings.conf()), mode);
 
-    try (SparkSession session = spark.open(null)) {
+    try (SparkSession session = spark.open(null);
+        var unused = new SessionSettings(session)) {
       SharedFolderCheck.run(session.sparkContext(), target.parent(), MAX_WAIT);
       InputNotes notes = new InputNotes();
       notes.add("Model", saved.folder().toString());

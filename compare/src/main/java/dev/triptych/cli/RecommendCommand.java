@@ -12,6 +12,7 @@ import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.model.TopLists;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.read.SessionSettings;
 import dev.triptych.spark.table.RatingsEncoder;
 import java.io.IOException;
 import java.time.Duration;
@@ -90,7 +91,8 @@ final class RecommendCommand extends Subcommand {
     SavedInteractions saved =
         SavedInteractions.find(Location.of("--model", model, spark.settings.conf()));
     Location weights = saved.weights(mode);
-    try (SparkSession session = spark.open(null)) {
+    try (SparkSession session = spark.open(null);
+        var unused = new SessionSettings(session)) {
       SharedFolderCheck.run(session.sparkContext(), target.parent(), MAX_WAIT);
       InputNotes notes = new InputNotes();
       notes.add("Model", weights.toString());

@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.read.SessionSettings;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
@@ -32,9 +33,15 @@ final class SparkOptions {
   @Mixin SparkConfOptions settings = new SparkConfOptions();
 
   /** A session that is stopped on closing, unless it existed before the command. */
-  record Session(SparkSession spark, boolean isOwn) implements AutoCloseable {
+  record Session(SparkSession spark, boolean isOwn, SessionSettings settings)
+      implements AutoCloseable {
+    Session(SparkSession spark, boolean isOwn) {
+      this(spark, isOwn, new SessionSettings(spark));
+    }
+
     @Override
     public void close() {
+      settings.close();
       if (isOwn) {
         awaitCancelledTasks();
         spark.stop();

@@ -12,6 +12,7 @@ import dev.triptych.ml.WordFits;
 import dev.triptych.ml.feature.Word2Vec;
 import dev.triptych.report.FitQuality;
 import dev.triptych.spark.evaluate.RankingQuality;
+import dev.triptych.spark.read.InternalRows;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.spark.ml.Estimator;
@@ -88,13 +89,13 @@ final class ModelQuality {
     }
     Kind kind = Kind.of(estimator);
     model.set(kind.param, OUTPUT);
-    return model
-        .transform(heldOut)
-        .select(
-            column(estimator, estimator instanceof ALS ? "ratingCol" : "labelCol"),
-            col(OUTPUT),
-            column(estimator, "weightCol"))
-        .toJavaRDD()
+    return InternalRows.external(
+            model
+                .transform(heldOut)
+                .select(
+                    column(estimator, estimator instanceof ALS ? "ratingCol" : "labelCol"),
+                    col(OUTPUT),
+                    column(estimator, "weightCol")))
         .filter(row -> row.getDouble(2) > 0)
         .aggregate(
             new FoldedLoss(),

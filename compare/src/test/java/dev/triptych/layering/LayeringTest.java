@@ -17,6 +17,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.properties.HasName;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.triptych.core.kernel.Lapack;
+import dev.triptych.spark.read.InternalRows;
 import java.time.Clock;
 import java.time.InstantSource;
 import org.junit.jupiter.api.Test;
@@ -116,6 +117,23 @@ class LayeringTest {
                 call ->
                     call.getName().equals("getInstance")
                         && call.getTargetOwner().getName().endsWith("LAPACK")))
+        .check(ProjectClasses.MAIN);
+  }
+
+  /** Any other RDD of a DataFrame would lack the session's SQL settings. */
+  @Test
+  void dataFramesBecomeRddsInOnePlace() {
+    noClasses()
+        .that()
+        .doNotBelongToAnyOf(InternalRows.class)
+        .should()
+        .accessTargetWhere(
+            describe(
+                "a DataFrame's RDD is requested",
+                access ->
+                    access.getName().matches("rdd|javaRDD|toJavaRDD|toRdd|execute(Columnar)?")
+                        && access.getTargetOwner().getName().startsWith("org.apache.spark.sql.")
+                        && !access.getTargetOwner().getName().endsWith("RDD")))
         .check(ProjectClasses.MAIN);
   }
 

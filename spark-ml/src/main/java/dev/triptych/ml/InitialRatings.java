@@ -4,6 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.model.RatingLoss;
 import dev.triptych.spark.rdd.UnboundedCollect;
+import dev.triptych.spark.read.InternalRows;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -69,8 +70,7 @@ record InitialRatings(
 
   private static List<Tuple2<Integer, float[]>> collect(Dataset<Row> factors) {
     JavaRDD<Tuple2<Integer, float[]>> rows =
-        factors
-            .javaRDD()
+        InternalRows.external(factors)
             .map(
                 row -> {
                   List<Float> boxed = row.getList(1);

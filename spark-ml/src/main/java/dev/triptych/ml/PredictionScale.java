@@ -4,6 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.spark.data.RatingTable;
+import dev.triptych.spark.read.InternalRows;
 import java.util.Locale;
 import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.ml.recommendation.ALSModel;
@@ -70,7 +71,7 @@ final class PredictionScale {
         rated == null ? all : all.join(rated, all.col("id").equalTo(rated.col(id)), "left_semi");
     double scale = 1 / Math.sqrt((double) side.count());
     return new RowMatrix(
-            side.javaRDD()
+            InternalRows.external(side)
                 .map(
                     row ->
                         Vectors.dense(

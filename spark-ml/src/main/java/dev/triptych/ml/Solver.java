@@ -3,6 +3,7 @@ package dev.triptych.ml;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.training.FitClock;
 import dev.triptych.spark.read.ReadFailure;
+import dev.triptych.spark.read.SessionSettings;
 import dev.triptych.spark.worker.ReplicaPlacement;
 import java.util.List;
 import java.util.function.Function;
@@ -56,13 +57,12 @@ public record Solver<M>(
     return new Solver<>(() -> convert.apply(model.get()), plan, problem);
   }
 
-  /** Makes the dataset's session the active one, so that its credentials reach the checkpoints. */
+  /** Runs in the dataset's session, whose settings tasks need, and its credentials checkpoints. */
   static <R extends AutoCloseable, T> T with(Dataset<?> dataset, R rows, Function<R, T> action) {
     try (rows;
         var unused = new ReplicaPlacement()) {
-      return dataset
-          .sparkSession()
-          .withActive(() -> ReadFailure.unwrapped(() -> action.apply(rows)));
+      return SessionSettings.during(
+          dataset.sparkSession(), () -> ReadFailure.unwrapped(() -> action.apply(rows)));
     } catch (Exception e) {
       throw ParamNames.rethrow(e);
     }

@@ -19,6 +19,7 @@ import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.read.ReadOptions;
 import dev.triptych.spark.read.RowLimit;
+import dev.triptych.spark.read.SessionSettings;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.ColumnOptions;
 import dev.triptych.spark.table.InputSchema;
@@ -61,16 +62,19 @@ public record InputLoader(
       SparkSession spark, LoadOptions options, Function<InputLoader, LoadedInput> load) {
     InputNotes notes = new InputNotes();
     LoadedInput loaded =
-        load.apply(
-            new InputLoader(
-                spark,
-                options,
-                ReadOptions.DETECT,
-                // Its callers get no class names.
-                ColumnOptions.ofLabel(options.labelColumn()).withLabelsAsIndices(true),
-                null,
-                notes,
-                LoadPlan.COMPLETE));
+        SessionSettings.during(
+            spark,
+            () ->
+                load.apply(
+                    new InputLoader(
+                        spark,
+                        options,
+                        ReadOptions.DETECT,
+                        // Its callers get no class names.
+                        ColumnOptions.ofLabel(options.labelColumn()).withLabelsAsIndices(true),
+                        null,
+                        notes,
+                        LoadPlan.COMPLETE)));
     notes.lines().forEach(LOG::info);
     notes.warnings().forEach(warning -> LOG.warn(UrlPasswords.hidden(warning)));
     return loaded;

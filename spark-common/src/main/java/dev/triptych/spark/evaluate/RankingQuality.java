@@ -3,6 +3,7 @@ package dev.triptych.spark.evaluate;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.TopItems;
 import dev.triptych.spark.model.TopLists;
+import dev.triptych.spark.read.InternalRows;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -36,12 +37,12 @@ public final class RankingQuality {
             .filter("size(key) > 0");
     int k = TopItems.USUAL_LENGTH;
     JavaRDD<Tuple2<List<Integer>, List<Integer>>> lists =
-        TopLists.of(
-                TopLists.joined(users, model == null ? none : model.userFactors()),
-                model == null ? none : model.itemFactors(),
-                popularity,
-                k)
-            .toJavaRDD()
+        InternalRows.external(
+                TopLists.of(
+                    TopLists.joined(users, model == null ? none : model.userFactors()),
+                    model == null ? none : model.itemFactors(),
+                    popularity,
+                    k))
             .<Tuple2<List<Integer>, List<Integer>>>map(
                 row ->
                     new Tuple2<>(new ArrayList<>(row.getList(1)), new ArrayList<>(row.getList(0))))

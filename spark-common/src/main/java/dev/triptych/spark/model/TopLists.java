@@ -2,6 +2,7 @@ package dev.triptych.spark.model;
 
 import dev.triptych.core.model.TopItems;
 import dev.triptych.spark.rdd.UnboundedCollect;
+import dev.triptych.spark.read.InternalRows;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -63,7 +64,7 @@ public final class TopLists {
             popularity == null
                 ? itemFactors.select("id", "features").limit(0)
                 : popularity.selectExpr("id", "array(float(popularity))"));
-    JavaRDD<Row> rows = users.select("key", "seen", "features").toJavaRDD();
+    JavaRDD<Row> rows = InternalRows.external(users.select("key", "seen", "features"));
     int numSlots = rows.context().defaultParallelism();
     JavaRDD<Row> lists =
         (rows.getNumPartitions() < numSlots ? rows.repartition(numSlots) : rows)
@@ -88,7 +89,7 @@ public final class TopLists {
   private static Broadcast<TopItems> shared(Dataset<Row> factors) {
     List<Tuple2<Integer, float[]>> items =
         UnboundedCollect.toList(
-            factors.toJavaRDD().map(row -> new Tuple2<>(row.getInt(0), floats(row, 1))));
+            InternalRows.external(factors).map(row -> new Tuple2<>(row.getInt(0), floats(row, 1))));
     // The context cleaner frees it with the result.
     return JavaSparkContext.fromSparkContext(factors.sparkSession().sparkContext())
         .broadcast(

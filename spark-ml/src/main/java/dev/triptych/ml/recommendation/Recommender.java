@@ -3,6 +3,7 @@ package dev.triptych.ml.recommendation;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.spark.model.TopLists;
+import dev.triptych.spark.read.SessionSettings;
 import java.util.Arrays;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Column;
@@ -45,13 +46,16 @@ public final class Recommender {
                     id(seen, "seen", model.getUserCol()).as("user"),
                     id(seen, "seen", model.getItemCol()).as("item")));
     Dataset<Row> lists =
-        TopLists.of(
-            pairs == null
-                ? asked.withColumn("seen", functions.lit(null))
-                : TopLists.joined(asked, pairs),
-            model.itemFactors(),
-            pairs == null || users == null ? null : TopLists.popularity(pairs),
-            top);
+        SessionSettings.during(
+            asked.sparkSession(),
+            () ->
+                TopLists.of(
+                    pairs == null
+                        ? asked.withColumn("seen", functions.lit(null))
+                        : TopLists.joined(asked, pairs),
+                    model.itemFactors(),
+                    pairs == null || users == null ? null : TopLists.popularity(pairs),
+                    top));
     return TopLists.exploded(lists).toDF(model.getUserCol(), model.getItemCol(), "rank", "score");
   }
 

@@ -2,6 +2,7 @@ package dev.triptych.ml.tuning;
 
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.spark.read.InternalRows;
+import dev.triptych.spark.read.SessionSettings;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -43,16 +44,17 @@ public class CrossValidator extends org.apache.spark.ml.tuning.CrossValidator {
   @Override
   public CrossValidatorModel fit(Dataset<?> dataset) {
     transformSchema(dataset.schema(), true);
-    try (Search search =
-        new Search(
-            uid(),
-            dataset.sparkSession(),
-            getEstimator(),
-            List.of(getEstimatorParamMaps()),
-            getEvaluator(),
-            getNumFolds(),
-            getParallelism(),
-            getCollectSubModels())) {
+    try (var unused = new SessionSettings(dataset.sparkSession());
+        Search search =
+            new Search(
+                uid(),
+                dataset.sparkSession(),
+                getEstimator(),
+                List.of(getEstimatorParamMaps()),
+                getEvaluator(),
+                getNumFolds(),
+                getParallelism(),
+                getCollectSubModels())) {
       Dataset<Row> rows = search.cacheAsPlanned(dataset);
       for (Tuple2<Dataset<Row>, Dataset<Row>> fold : folds(rows)) {
         search.evaluate(fold._1(), fold._2());

@@ -1,5 +1,6 @@
 package dev.triptych.ml.tuning;
 
+import dev.triptych.spark.read.SessionSettings;
 import dev.triptych.spark.worker.JobContext;
 import java.time.Duration;
 import java.util.List;
@@ -40,7 +41,8 @@ final class FitThreads implements AutoCloseable {
     JobContext caller = JobContext.capture(session.sparkContext());
     CompletionService<Boolean> results = new ExecutorCompletionService<>(pool);
     for (Runnable fit : fits) {
-      var unused = results.submit(() -> caller.call(() -> session.withActive(() -> run(fit))));
+      var unused =
+          results.submit(() -> caller.call(() -> SessionSettings.during(session, () -> run(fit))));
     }
     boolean haveAllRun = true;
     try {

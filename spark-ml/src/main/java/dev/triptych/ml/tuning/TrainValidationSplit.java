@@ -1,6 +1,7 @@
 package dev.triptych.ml.tuning;
 
 import dev.triptych.ml.EstimatorWriter;
+import dev.triptych.spark.read.SessionSettings;
 import java.util.List;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.evaluation.Evaluator;
@@ -34,16 +35,17 @@ public class TrainValidationSplit extends org.apache.spark.ml.tuning.TrainValida
   @Override
   public TrainValidationSplitModel fit(Dataset<?> dataset) {
     transformSchema(dataset.schema(), true);
-    try (Search search =
-        new Search(
-            uid(),
-            dataset.sparkSession(),
-            getEstimator(),
-            List.of(getEstimatorParamMaps()),
-            getEvaluator(),
-            1,
-            getParallelism(),
-            getCollectSubModels())) {
+    try (var unused = new SessionSettings(dataset.sparkSession());
+        Search search =
+            new Search(
+                uid(),
+                dataset.sparkSession(),
+                getEstimator(),
+                List.of(getEstimatorParamMaps()),
+                getEvaluator(),
+                1,
+                getParallelism(),
+                getCollectSubModels())) {
       // The parts are cached instead of the whole, because every scan of one sorts the rows.
       Dataset<Row>[] parts =
           dataset

@@ -18,7 +18,6 @@ import org.apache.spark.sql.DataFrameReader;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
-import org.apache.spark.sql.internal.SQLConf;
 
 /** The files behind some paths, and their detected format. */
 public final class DataFiles {
@@ -159,8 +158,7 @@ public final class DataFiles {
    * @param expectedNames column names that identify a CSV header; {@code _c0} expects no header
    */
   public RawTable table(Collection<String> expectedNames, InputNotes notes) {
-    return SQLConf.withExistingConf(
-        spark.sessionState().conf(), () -> reading(name(), () -> read(expectedNames, notes)));
+    return SessionSettings.during(spark, () -> reading(name(), () -> read(expectedNames, notes)));
   }
 
   private RawTable read(Collection<String> expectedNames, InputNotes notes) throws IOException {

@@ -1,5 +1,6 @@
 package dev.triptych.spark.read;
 
+import java.util.function.Supplier;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -21,20 +22,27 @@ import org.apache.spark.sql.types.StructType;
 import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Converts between DataFrames and Spark's internal rows, which avoids an object per cell. */
+/**
+ * Converts between DataFrames and Spark's internal rows, which avoids an object per cell. Every RDD
+ * of a DataFrame is made here, so that it has the {@link SessionSettings}.
+ */
 public final class InternalRows {
   private InternalRows() {}
 
   /** Returns the rows of a table. Spark reuses the row objects. */
   public static JavaRDD<InternalRow> of(Dataset<Row> table) {
-    // Readers take their settings from the active session, which may be another one.
-    return SQLConf.withExistingConf(
-        table.sparkSession().sessionState().conf(),
-        () ->
-            ((org.apache.spark.sql.classic.Dataset<Row>) table)
-                .queryExecution()
-                .toRdd()
-                .toJavaRDD());
+    return read(table, () -> table.queryExecution().toRdd().toJavaRDD());
+  }
+
+  /** Like {@link #of}, with an object per row and cell. */
+  public static JavaRDD<Row> external(Dataset<Row> table) {
+    return read(table, table::javaRDD);
+  }
+
+  /** Planning runs jobs too: broadcasts, subqueries and the shuffles of adaptive execution. */
+  private static <T> JavaRDD<T> read(Dataset<Row> table, Supplier<JavaRDD<T>> plan) {
+    SparkSession session = table.sparkSession();
+    return SessionSettings.attach(session, SessionSettings.during(session, plan));
   }
 
   /**
@@ -44,8 +52,8 @@ public final class InternalRows {
    */
   public static JavaRDD<InternalRow> withVectorViews(Dataset<Row> table) {
     SQLConf conf = table.sparkSession().sessionState().conf();
-    return SQLConf.withExistingConf(
-        conf,
+    return read(
+        table,
         () -> {
           SparkPlan plan = table.queryExecution().executedPlan();
           if (!((plan instanceof WholeStageCodegenExec stage ? stage.child() : plan)
@@ -53,7 +61,7 @@ public final class InternalRows {
               && select.child() instanceof ColumnarToRowExec scan
               && select.subqueries().isEmpty()
               && select.expressions().forall(InternalRows::suitsInterpreter))) {
-            return of(table);
+            return table.queryExecution().toRdd().toJavaRDD();
           }
           Seq<Expression> columns = select.expressions();
           Seq<Attribute> input = scan.output();

@@ -4,6 +4,7 @@ import dev.triptych.core.metrics.ConstantMetrics;
 import dev.triptych.core.metrics.ExposureSums;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.Scorecard;
+import dev.triptych.spark.read.InternalRows;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
@@ -57,8 +58,7 @@ final class PredictionScores {
   static Scorecard ofExposures(
       Dataset<Row> rows, Column label, Column prediction, Column exposure) {
     ExposureSums sums =
-        rows.select(label, exposure)
-            .javaRDD()
+        InternalRows.external(rows.select(label, exposure))
             .aggregate(
                 new ExposureSums(),
                 (total, row) -> total.add(row.getDouble(0), row.getDouble(1)),
