@@ -3,8 +3,10 @@ package dev.triptych.ml.tuning;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalDouble;
 import java.util.TreeMap;
 import org.apache.spark.api.java.JavaPairRDD;
 import org.apache.spark.api.java.JavaRDD;
@@ -13,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 import scala.Tuple2;
 
 /**
- * The metrics of {@code BinaryClassificationEvaluator}. The curve has the points that MLlib takes
- * from a single partition. With several, MLlib restarts its bins at randomly sampled boundaries.
+ * The metrics of {@code BinaryClassificationEvaluator}. The driver receives a few numbers per range
+ * of scores. With bins, the curve has the points that MLlib takes from a single partition.
  *
  * @param isRoc true for the ROC curve, false for the precision-recall curve
  * @param numBins the approximate number of points, or 0 for one per distinct score
@@ -32,11 +34,13 @@ record AreaUnderCurve(boolean isRoc, int numBins, int rangeSize) implements Metr
   }
 
   @Override
-  public double[] compute(JavaRDD<Scores> scores, int numModels) {
+  public List<OptionalDouble> compute(JavaRDD<Scores> scores, int numModels) {
     JavaRDD<ScoreCounts> parts = scores.map(ScoreCounts::of).setName("validation scores");
     parts.persist(StorageLevel.MEMORY_AND_DISK());
     try {
-      return areas(ScoreRanges.sort(parts, numModels, rangeSize), numModels);
+      // MLlib also ends a bin with every partition.
+      int numPoints = numBins == 0 ? 0 : Math.max(numBins, scores.getNumPartitions());
+      return areas(ScoreRanges.sort(parts, numModels, rangeSize), numModels, numPoints);
     } finally {
       if (!parts.context().isStopped()) {
         parts.unpersist(false);
@@ -44,7 +48,8 @@ record AreaUnderCurve(boolean isRoc, int numBins, int rangeSize) implements Metr
     }
   }
 
-  private double[] areas(JavaPairRDD<Integer, ScoreCounts> ranges, int numModels) {
+  private List<OptionalDouble> areas(
+      JavaPairRDD<Integer, ScoreCounts> ranges, int numModels, int numPoints) {
     Totals[] totals = new Totals[numModels];
     Arrays.setAll(totals, model -> new Totals(model, 0, 0, 0));
     Map<Integer, Totals> preceding = new HashMap<>();
@@ -60,7 +65,7 @@ record AreaUnderCurve(boolean isRoc, int numBins, int rangeSize) implements Metr
                 range -> {
                   Totals before = Objects.requireNonNull(preceding.get(range._1()));
                   return new Tuple2<>(
-                      range._1(), curve(range._2(), before, totals[before.modelIndex]));
+                      range._1(), curve(range._2(), before, totals[before.modelIndex], numPoints));
                 })
             .collectAsMap();
     Curve[] curves = new Curve[numModels];
@@ -69,39 +74,41 @@ record AreaUnderCurve(boolean isRoc, int numBins, int rangeSize) implements Metr
         .forEach(
             (range, piece) ->
                 curves[Objects.requireNonNull(preceding.get(range)).modelIndex].append(piece));
-    return Arrays.stream(curves).mapToDouble(this::area).toArray();
+    return Arrays.stream(totals).map(all -> area(curves[all.modelIndex], all)).toList();
   }
 
   /** Returns the piece of the curve that lies in a range. */
-  private Curve curve(ScoreCounts range, Totals before, Totals all) {
-    long binSize = numBins == 0 ? 1 : Math.max(1, all.numScores / numBins);
+  private Curve curve(ScoreCounts range, Totals before, Totals all, int numPoints) {
+    long binSize = numPoints == 0 ? 1 : Math.max(1, all.numScores / numPoints);
     Curve curve = new Curve();
     double positives = before.positives;
     double negatives = before.negatives;
     for (int k = 0; k < range.keys.length; k++) {
       positives += range.positives[k];
       negatives += range.negatives[k];
+      if (positives + negatives == 0) {
+        continue; // Rows without weight have no precision.
+      }
       long rank = before.numScores + k + 1;
+      if (range.keys[k] == ScoreCounts.NAN_KEY) {
+        curve.area = Double.NaN;
+      }
       if (rank % binSize == 0 || rank == all.numScores) {
-        double recall = ratio(positives, all.positives, 0);
+        double recall = positives / all.positives;
         if (isRoc) {
-          curve.lineTo(ratio(negatives, all.negatives, 0), recall);
+          curve.lineTo(negatives / all.negatives, recall);
         } else {
-          curve.lineTo(recall, ratio(positives, positives + negatives, 1));
+          curve.lineTo(recall, positives / (positives + negatives));
         }
       }
     }
     return curve;
   }
 
-  private static double ratio(double part, double whole, double ifEmpty) {
-    return whole == 0 ? ifEmpty : part / whole;
-  }
-
   /** Adds MLlib's end points. */
-  private double area(Curve inner) {
-    if (inner.isEmpty) {
-      return Double.NaN;
+  private OptionalDouble area(Curve inner, Totals all) {
+    if (all.positives == 0 || (isRoc && all.negatives == 0)) {
+      return OptionalDouble.empty();
     }
     Curve curve = new Curve();
     curve.lineTo(0, isRoc ? 0 : inner.firstY);
@@ -109,7 +116,7 @@ record AreaUnderCurve(boolean isRoc, int numBins, int rangeSize) implements Metr
     if (isRoc) {
       curve.lineTo(1, 1);
     }
-    return curve.area;
+    return OptionalDouble.of(curve.area);
   }
 
   /** The number of distinct scores and the weight of each class, in some ranges of a model. */
@@ -171,10 +178,10 @@ record AreaUnderCurve(boolean isRoc, int numBins, int rangeSize) implements Metr
     void append(Curve next) {
       if (!next.isEmpty) {
         lineTo(next.firstX, next.firstY);
-        area += next.area;
         lastX = next.lastX;
         lastY = next.lastY;
       }
+      area += next.area;
     }
   }
 }

@@ -3,8 +3,9 @@ package dev.triptych.ml.tuning;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Trainable;
 import java.util.List;
+import java.util.OptionalDouble;
 import java.util.concurrent.CancellationException;
-import java.util.function.DoubleSupplier;
+import java.util.stream.Stream;
 import org.apache.spark.ml.Model;
 import org.apache.spark.ml.Transformer;
 import org.apache.spark.ml.evaluation.Evaluator;
@@ -55,9 +56,12 @@ final class CandidateGroup {
   void evaluate(int candidate) {
     SharedStage.Output fold = input().output();
     ParamMap params = tree.params(candidate);
+    Dataset<Row> validation =
+        KnownPairs.ofAll(
+            tree.lastEstimator(), candidates.stream().map(tree::params).toList(), fold);
     Model<?> fitted = tree.lastEstimator().fit(training(fold), params);
     try {
-      score(candidate, fitted.copy(params), fold.validation());
+      score(candidate, fold.stages(), fitted.copy(params), validation);
     } finally {
       if (results.keepsModels()) {
         results.setModel(candidate, tree.wholeModel(candidate, fold.stages(), fitted));
@@ -65,29 +69,38 @@ final class CandidateGroup {
         CachedFactors.release(als);
       }
     }
-    finish().score(fold.validation(), results);
+    finish().score(validation, results);
   }
 
   /** Computes a model's metric, or adds the model to the batch. */
-  private void score(int candidate, Model<?> model, Dataset<Row> validation) {
+  private void score(
+      int candidate, List<Transformer> earlier, Model<?> model, Dataset<Row> validation) {
     List<Transformer> trailing = tree.trailingStages(candidate);
-    DoubleSupplier byEvaluator =
-        () -> {
-          Dataset<Row> predictions = model.transform(validation);
-          for (Transformer stage : trailing) {
-            predictions = stage.transform(predictions);
-          }
-          return evaluator.evaluate(predictions);
-        };
     // IndexToString adds only a string column, which no metric reads.
     Scoring scoring =
         trailing.stream().allMatch(stage -> stage.getClass() == IndexToString.class)
             ? Scoring.of(model, evaluator, validation)
             : null;
+    if (scoring != null) {
+      add(new ModelBatch.Member(candidate, scoring)).score(validation, results);
+      return;
+    }
+    Dataset<Row> predictions = model.transform(validation);
+    for (Transformer stage : trailing) {
+      predictions = stage.transform(predictions);
+    }
+    List<Transformer> stages = Stream.concat(earlier.stream(), Stream.of(model)).toList();
+    scorePredictions(candidate, KnownPairs.of(stages, evaluator, predictions));
+  }
+
+  private void scorePredictions(int candidate, Dataset<Row> predictions) {
+    Scoring scoring = Scoring.ofPredictions(evaluator, predictions);
     if (scoring == null) {
-      results.setMetric(candidate, byEvaluator.getAsDouble());
+      results.setMetric(candidate, OptionalDouble.of(evaluator.evaluate(predictions)));
     } else {
-      add(new ModelBatch.Member(candidate, scoring, byEvaluator)).score(validation, results);
+      ModelBatch alone = new ModelBatch();
+      alone.add(new ModelBatch.Member(candidate, scoring));
+      alone.score(predictions, results);
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.triptych.ml.tuning;
 
 import java.io.Serializable;
+import java.util.OptionalDouble;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 
@@ -25,7 +26,6 @@ final class ClassSums implements MetricSums<ClassSums> {
     for (int k = 0; k < scores.values.length; k++) {
       double weight = scores.weights[k];
       Counts actual = counts(scores.labels[k]);
-      actual.isLabel = true;
       actual.weight += weight;
       totalWeight += weight;
       if (scores.values[k] == scores.labels[k]) {
@@ -47,10 +47,15 @@ final class ClassSums implements MetricSums<ClassSums> {
   }
 
   @Override
-  public double value() {
-    if (totalWeight == 0) {
-      return Double.NaN;
-    }
+  public OptionalDouble value() {
+    // A prediction is right or wrong, so only the labels can make a metric NaN.
+    double value = valueOrNaN();
+    return totalWeight == 0 || Double.isNaN(value)
+        ? OptionalDouble.empty()
+        : OptionalDouble.of(value);
+  }
+
+  private double valueOrNaN() {
     return switch (name) {
       case "accuracy" -> sum(counts -> counts.truePositives) / totalWeight;
       case "hammingLoss" -> sum(counts -> counts.falsePositives) / totalWeight;
@@ -76,26 +81,24 @@ final class ClassSums implements MetricSums<ClassSums> {
   }
 
   private double weighted(ToDoubleFunction<Counts> measure) {
-    return sum(counts -> counts.isLabel ? measure.applyAsDouble(counts) * counts.weight : 0)
+    return sum(counts -> counts.weight > 0 ? measure.applyAsDouble(counts) * counts.weight : 0)
         / totalWeight;
   }
 
   private double ofMetricLabel(ToDoubleFunction<Counts> measure) {
     Counts counts = classes.get(metricLabel);
-    return counts == null || !counts.isLabel ? Double.NaN : measure.applyAsDouble(counts);
+    return counts == null || counts.weight == 0 ? Double.NaN : measure.applyAsDouble(counts);
   }
 
   /** Sums of row weights for one class. */
   private static final class Counts implements Serializable {
     private static final long serialVersionUID = 1L;
 
-    boolean isLabel;
     double weight;
     double truePositives;
     double falsePositives;
 
     void add(Counts other) {
-      isLabel |= other.isLabel;
       weight += other.weight;
       truePositives += other.truePositives;
       falsePositives += other.falsePositives;

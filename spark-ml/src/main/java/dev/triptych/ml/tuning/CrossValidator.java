@@ -25,8 +25,8 @@ import scala.Tuple2;
 import scala.reflect.ClassTag$;
 
 /**
- * MLlib's {@code CrossValidator}, with the same split of the rows, metrics and model class. Its
- * candidates share untuned pipeline stages, the loaded rows and the pass that scores them.
+ * MLlib's {@code CrossValidator}, with the same split of the rows and model class. Its candidates
+ * share untuned pipeline stages, the loaded rows and the pass that scores them.
  */
 public class CrossValidator extends org.apache.spark.ml.tuning.CrossValidator {
   private static final long serialVersionUID = 1L;

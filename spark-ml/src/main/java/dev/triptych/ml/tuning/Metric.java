@@ -1,5 +1,7 @@
 package dev.triptych.ml.tuning;
 
+import java.util.List;
+import java.util.OptionalDouble;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.evaluation.BinaryClassificationEvaluator;
 import org.apache.spark.ml.evaluation.Evaluator;
@@ -10,14 +12,19 @@ import org.jspecify.annotations.Nullable;
 /** An evaluator's metric, computed for several models at once. */
 @FunctionalInterface
 interface Metric {
-  /** Returns one value per model, NaN where it is undefined; runs Spark jobs. */
-  double[] compute(JavaRDD<Scores> scores, int numModels);
+  /**
+   * Returns one value per model; runs Spark jobs. A value is empty if the labels and weights leave
+   * the metric undefined, and NaN if the model's scores do.
+   */
+  List<OptionalDouble> compute(JavaRDD<Scores> scores, int numModels);
 
   /** Returns null for other evaluators than these three, including their subclasses. */
   static @Nullable Metric of(Evaluator evaluator) {
     if (evaluator.getClass() == BinaryClassificationEvaluator.class) {
       var binary = (BinaryClassificationEvaluator) evaluator;
-      return AreaUnderCurve.of(binary.getMetricName(), binary.getNumBins());
+      // The default bins can put all rare positives into the first one.
+      int numBins = binary.isSet(binary.numBins()) ? binary.getNumBins() : 0;
+      return AreaUnderCurve.of(binary.getMetricName(), numBins);
     } else if (evaluator.getClass() == MulticlassClassificationEvaluator.class) {
       var multiclass = (MulticlassClassificationEvaluator) evaluator;
       String name = multiclass.getMetricName();

@@ -4,6 +4,7 @@ import dev.triptych.spark.rdd.TreeReduction;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalDouble;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.function.Function0;
 
@@ -16,8 +17,8 @@ interface MetricSums<S extends MetricSums<S>> extends Serializable {
 
   void merge(S other);
 
-  /** Returns NaN if the metric is undefined. */
-  double value();
+  /** See {@link Metric#compute}. */
+  OptionalDouble value();
 
   /** Returns the metric that takes one Spark job. */
   static <S extends MetricSums<S>> Metric metric(Function0<S> empty) {
@@ -43,7 +44,7 @@ interface MetricSums<S extends MetricSums<S>> extends Serializable {
               },
               numModels * TYPICAL_BYTES,
               TreeReduction.DEFAULT_DEPTH);
-      return totals.stream().mapToDouble(MetricSums::value).toArray();
+      return totals.stream().map(MetricSums::value).toList();
     };
   }
 }

@@ -4,8 +4,9 @@ import dev.triptych.spark.read.InternalRows;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
-import java.util.function.DoubleSupplier;
+import java.util.OptionalDouble;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -26,10 +27,8 @@ final class ModelBatch {
     private final Scoring.Columns columns;
     private final Metric metric;
     private final byte[] scorer;
-    private final DoubleSupplier byEvaluator;
 
-    /** {@code byEvaluator} decides where the metric is undefined, as on an empty fold. */
-    Member(int candidate, Scoring scoring, DoubleSupplier byEvaluator) {
+    Member(int candidate, Scoring scoring) {
       this.candidate = candidate;
       this.columns = scoring.columns();
       this.metric = scoring.metric();
@@ -39,7 +38,6 @@ final class ModelBatch {
                   .closureSerializer()
                   .newInstance()
                   .serialize(scoring.scorer(), ClassTag$.MODULE$.AnyRef()));
-      this.byEvaluator = byEvaluator;
     }
   }
 
@@ -65,20 +63,17 @@ final class ModelBatch {
     if (members.isEmpty()) {
       return;
     }
-    double[] metrics = metrics(validation);
-    for (int k = 0; k < metrics.length; k++) {
-      Member member = members.get(k);
-      results.setMetric(
-          member.candidate,
-          Double.isNaN(metrics[k]) ? member.byEvaluator.getAsDouble() : metrics[k]);
+    List<OptionalDouble> metrics = metrics(validation);
+    for (int k = 0; k < members.size(); k++) {
+      results.setMetric(members.get(k).candidate, metrics.get(k));
     }
   }
 
-  private double[] metrics(Dataset<Row> validation) {
+  private List<OptionalDouble> metrics(Dataset<Row> validation) {
     Scoring.Columns columns = members.get(0).columns;
     var rows = InternalRows.of(columns.select(validation));
     if (rows.getNumPartitions() == 0) {
-      return members.stream().mapToDouble(member -> Double.NaN).toArray();
+      return Collections.nCopies(members.size(), OptionalDouble.empty());
     }
     Broadcast<byte[][]> scorers =
         JavaSparkContext.fromSparkContext(rows.context())

@@ -27,13 +27,11 @@ final class RatingScorer implements Scorer {
   private final int rank;
   private final Factors users;
   private final Factors items;
-  private final boolean dropsNaN;
 
-  private RatingScorer(int rank, Factors users, Factors items, boolean dropsNaN) {
+  private RatingScorer(int rank, Factors users, Factors items) {
     this.rank = rank;
     this.users = users;
     this.items = items;
-    this.dropsNaN = dropsNaN;
   }
 
   /** Returns null if the factors are too large; a Spark job. */
@@ -52,8 +50,7 @@ final class RatingScorer implements Scorer {
     return new RatingScorer(
         rank,
         Factors.sorted(parts.subList(0, numUserParts), rank),
-        Factors.sorted(parts.subList(numUserParts, parts.size()), rank),
-        model.getColdStartStrategy().equals("drop"));
+        Factors.sorted(parts.subList(numUserParts, parts.size()), rank));
   }
 
   private static JavaRDD<Factors> partitions(Dataset<Row> factors, int rank) {
@@ -84,7 +81,7 @@ final class RatingScorer implements Scorer {
 
   @Override
   public boolean dropsNaN() {
-    return dropsNaN;
+    return true;
   }
 
   /** IDs with {@code rank} values each. */

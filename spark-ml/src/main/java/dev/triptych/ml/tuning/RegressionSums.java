@@ -1,22 +1,28 @@
 package dev.triptych.ml.tuning;
 
-import org.apache.spark.mllib.linalg.Vectors;
-import org.apache.spark.mllib.stat.MultivariateOnlineSummarizer;
+import java.util.OptionalDouble;
 
-/** The metrics of {@code RegressionEvaluator}, with the formulas of {@code RegressionMetrics}. */
+/**
+ * The metrics of {@code RegressionEvaluator}. None depends on the unit of the weights; MLlib's R²
+ * does, because it takes their sum for a number of rows.
+ */
 final class RegressionSums implements MetricSums<RegressionSums> {
   private static final long serialVersionUID = 1L;
 
   /** The name of a further metric, for scores that are losses. */
   static final String MEAN_SCORE = "meanScore";
 
-  private static final int LABEL = 0;
-  private static final int ERROR = 1;
-  private static final int SCORE = 2;
-
   private final String name;
   private final boolean isThroughOrigin;
-  private final MultivariateOnlineSummarizer summary = new MultivariateOnlineSummarizer();
+  private double totalWeight;
+  private double labelMean;
+
+  // Weighted sums.
+  private double squaredDeviations;
+  private double squaredErrors;
+  private double absoluteErrors;
+  private double scores;
+  private double squaredScores;
 
   RegressionSums(String name, boolean isThroughOrigin) {
     this.name = name;
@@ -24,47 +30,58 @@ final class RegressionSums implements MetricSums<RegressionSums> {
   }
 
   @Override
-  public void add(Scores scores) {
-    double[] row = new double[3];
-    var vector = Vectors.dense(row);
-    for (int k = 0; k < scores.values.length; k++) {
-      row[LABEL] = scores.labels[k];
-      row[ERROR] = scores.labels[k] - scores.values[k];
-      row[SCORE] = scores.values[k];
-      summary.add(vector, scores.weights[k]);
+  public void add(Scores block) {
+    for (int k = 0; k < block.values.length; k++) {
+      double weight = block.weights[k];
+      if (weight > 0) {
+        double score = block.values[k];
+        double error = block.labels[k] - score;
+        addLabels(block.labels[k], weight);
+        squaredErrors += weight * error * error;
+        absoluteErrors += weight * Math.abs(error);
+        scores += weight * score;
+        squaredScores += weight * score * score;
+      }
     }
   }
 
   @Override
   public void merge(RegressionSums other) {
-    summary.merge(other.summary);
+    if (other.totalWeight > 0) {
+      addLabels(other.labelMean, other.totalWeight);
+      squaredDeviations += other.squaredDeviations;
+      squaredErrors += other.squaredErrors;
+      absoluteErrors += other.absoluteErrors;
+      scores += other.scores;
+      squaredScores += other.squaredScores;
+    }
+  }
+
+  /** Welford's update, under which equal labels have no deviation at all. */
+  private void addLabels(double mean, double weight) {
+    double shift = mean - labelMean;
+    double share = weight / (totalWeight + weight);
+    squaredDeviations += totalWeight * share * shift * shift;
+    labelMean += share * shift;
+    totalWeight += weight;
   }
 
   @Override
-  public double value() {
-    double weight = summary.weightSum();
-    if (weight == 0) {
-      return Double.NaN;
+  public OptionalDouble value() {
+    double total = squaredDeviations + (isThroughOrigin ? totalWeight * labelMean * labelMean : 0);
+    if (totalWeight == 0 || (name.equals("r2") && total == 0)) {
+      return OptionalDouble.empty();
     }
-    double labelMean = summary.mean().apply(LABEL);
-    double scoreMean = summary.mean().apply(SCORE);
-    return switch (name) {
-      case MEAN_SCORE -> scoreMean;
-      case "mse" -> squares(ERROR) / weight;
-      case "rmse" -> Math.sqrt(squares(ERROR) / weight);
-      case "mae" -> summary.normL1().apply(ERROR) / weight;
-      case "var" -> squares(SCORE) / weight + labelMean * labelMean - 2 * labelMean * scoreMean;
-      case "r2" ->
-          1
-              - squares(ERROR)
-                  / (isThroughOrigin
-                      ? squares(LABEL)
-                      : summary.variance().apply(LABEL) * (weight - 1));
-      default -> Double.NaN;
-    };
-  }
-
-  private double squares(int column) {
-    return Math.pow(summary.normL2().apply(column), 2);
+    return OptionalDouble.of(
+        switch (name) {
+          case MEAN_SCORE -> scores / totalWeight;
+          case "mse" -> squaredErrors / totalWeight;
+          case "rmse" -> Math.sqrt(squaredErrors / totalWeight);
+          case "mae" -> absoluteErrors / totalWeight;
+          case "var" ->
+              (squaredScores - 2 * labelMean * scores) / totalWeight + labelMean * labelMean;
+          case "r2" -> 1 - squaredErrors / total;
+          default -> throw new IllegalArgumentException("unknown metric " + name);
+        });
   }
 }

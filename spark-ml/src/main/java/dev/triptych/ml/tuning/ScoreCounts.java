@@ -9,6 +9,9 @@ import java.util.function.Function;
 final class ScoreCounts implements Serializable {
   private static final long serialVersionUID = 1L;
 
+  /** Precedes the keys of all numbers. */
+  static final long NAN_KEY = key(Double.NaN);
+
   final int modelIndex;
 
   /** Ascending; a larger score has a smaller key. */
@@ -31,11 +34,15 @@ final class ScoreCounts implements Serializable {
     double[] positives = new double[numRows];
     double[] negatives = new double[numRows];
     for (int k = 0; k < numRows; k++) {
-      long bits = Double.doubleToLongBits(scores.values[k] + 0.0); // −0.0 + 0.0 is 0.0.
-      keys[k] = ~(bits ^ ((bits >> 63) & Long.MAX_VALUE));
+      keys[k] = key(scores.values[k]);
       (scores.labels[k] > 0.5 ? positives : negatives)[k] = scores.weights[k];
     }
     return summed(scores.modelIndex, keys, positives, negatives);
+  }
+
+  private static long key(double score) {
+    long bits = Double.doubleToLongBits(score + 0.0); // −0.0 + 0.0 is 0.0.
+    return ~(bits ^ ((bits >> 63) & Long.MAX_VALUE));
   }
 
   /** Merges at least one part of the same model. */

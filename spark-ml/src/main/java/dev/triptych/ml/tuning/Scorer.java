@@ -6,10 +6,10 @@ import org.apache.spark.ml.linalg.Vector;
 /** Computes the number that an evaluator would read from a model's output for one row. */
 @FunctionalInterface
 interface Scorer extends Serializable {
-  /** The input is a feature vector, or a user and an item. */
+  /** The input is a feature vector, a user and an item, or the model's output. */
   double score(Vector input, double label);
 
-  /** Returns true if the model's {@code transform} drops the rows whose score is NaN. */
+  /** Returns true if a score of NaN marks a row that the model cannot score, which is left out. */
   default boolean dropsNaN() {
     return false;
   }

@@ -1,6 +1,9 @@
 package dev.triptych.ml.tuning;
 
+import static org.apache.spark.ml.functions.array_to_vector;
+import static org.apache.spark.sql.functions.array;
 import static org.apache.spark.sql.functions.col;
+import static org.apache.spark.sql.functions.when;
 
 import java.io.Serializable;
 import java.util.ArrayList;
@@ -18,14 +21,17 @@ import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.VectorUDT;
 import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.ml.param.shared.HasLabelCol;
+import org.apache.spark.ml.param.shared.HasPredictionCol;
 import org.apache.spark.ml.param.shared.HasWeightCol;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.regression.GeneralizedLinearRegressionModel;
 import org.apache.spark.ml.util.DatasetUtils$;
+import org.apache.spark.ml.util.SchemaUtils;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.NumericType;
 import org.apache.spark.sql.types.StructType;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +45,7 @@ record Scoring(Columns columns, Scorer scorer, Metric metric) {
    * The columns that scoring reads.
    *
    * @param weightCol empty if rows have no weights
-   * @param inputCols the features, or the user and the item
+   * @param inputCols the features, the user and the item, or the model's output
    */
   record Columns(String labelCol, String weightCol, List<String> inputCols)
       implements Serializable {
@@ -50,9 +56,16 @@ record Scoring(Columns columns, Scorer scorer, Metric metric) {
       selected.add(col(labelCol).cast("double"));
       selected.add(DatasetUtils$.MODULE$.checkNonNegativeWeights(scala.Option.apply(weightCol)));
       for (String name : inputCols) {
-        selected.add(inputCols.size() == 1 ? col(name) : RatingScorer.id(rows, name));
+        selected.add(inputCols.size() == 1 ? vector(rows, name) : RatingScorer.id(rows, name));
       }
       return rows.select(selected.toArray(Column[]::new));
+    }
+
+    private static Column vector(Dataset<Row> rows, String name) {
+      Column column = col(name);
+      return isNumeric(rows.schema(), name)
+          ? when(column.isNotNull(), array_to_vector(array(column.cast("double"))))
+          : column;
     }
 
     double label(InternalRow row) {
@@ -80,18 +93,11 @@ record Scoring(Columns columns, Scorer scorer, Metric metric) {
     }
   }
 
-  /** Returns null if only the evaluator can compute the metric, or report what is wrong. */
+  /** Returns the scoring of rows that the model has not transformed, or null if it has to. */
   static @Nullable Scoring of(Model<?> model, Evaluator evaluator, Dataset<Row> validation) {
     Metric metric = Metric.of(evaluator);
-    if (metric == null) {
-      return null;
-    }
-    String labelCol = ((HasLabelCol) evaluator).getLabelCol();
-    HasWeightCol weighted = (HasWeightCol) evaluator;
-    String weightCol = weighted.isSet(weighted.weightCol()) ? weighted.getWeightCol() : "";
     StructType schema = validation.schema();
-    if (!isNumeric(schema, labelCol)
-        || (weighted.isSet(weighted.weightCol()) && !isNumeric(schema, weightCol))) {
+    if (metric == null || !hasLabels(schema, evaluator)) {
       return null;
     }
     List<String> inputCols;
@@ -110,14 +116,64 @@ record Scoring(Columns columns, Scorer scorer, Metric metric) {
     } else {
       return null;
     }
-    return scorer == null
-        ? null
-        : new Scoring(new Columns(labelCol, weightCol, inputCols), scorer, metric);
+    return scorer == null ? null : new Scoring(columns(evaluator, inputCols), scorer, metric);
   }
 
-  private static boolean isNumeric(StructType schema, String name) {
-    return schema.getFieldIndex(name).isDefined()
-        && schema.apply(name).dataType() instanceof NumericType;
+  /** Returns null if only the evaluator can compute the metric, or report what is wrong. */
+  static @Nullable Scoring ofPredictions(Evaluator evaluator, Dataset<Row> predictions) {
+    Metric metric = Metric.of(evaluator);
+    StructType schema = predictions.schema();
+    if (metric == null || !hasLabels(schema, evaluator)) {
+      return null;
+    }
+    String column;
+    Scorer scorer;
+    if (evaluator instanceof BinaryClassificationEvaluator binary) {
+      column = binary.getRawPredictionCol();
+      int positive = isNumeric(schema, column) ? 0 : 1;
+      scorer =
+          isNumeric(schema, column) || isVector(schema, column)
+              ? (output, label) -> output.apply(positive)
+              : null;
+    } else if (evaluator instanceof MulticlassClassificationEvaluator multiclass
+        && multiclass.getMetricName().equals("logLoss")) {
+      column = multiclass.getProbabilityCol();
+      double eps = multiclass.getEps();
+      scorer = isVector(schema, column) ? (output, label) -> logLoss(output, label, eps) : null;
+    } else {
+      column = ((HasPredictionCol) evaluator).getPredictionCol();
+      scorer = isNumeric(schema, column) ? (output, label) -> output.apply(0) : null;
+    }
+    return scorer == null ? null : new Scoring(columns(evaluator, List.of(column)), scorer, metric);
+  }
+
+  private static Columns columns(Evaluator evaluator, List<String> inputCols) {
+    HasWeightCol weighted = (HasWeightCol) evaluator;
+    String weightCol = weighted.isSet(weighted.weightCol()) ? weighted.getWeightCol() : "";
+    return new Columns(((HasLabelCol) evaluator).getLabelCol(), weightCol, inputCols);
+  }
+
+  private static boolean hasLabels(StructType schema, Evaluator evaluator) {
+    Columns columns = columns(evaluator, List.of());
+    return isNumeric(schema, columns.labelCol)
+        && (columns.weightCol.isEmpty() || isNumeric(schema, columns.weightCol));
+  }
+
+  static boolean isNumeric(StructType schema, String name) {
+    return type(schema, name) instanceof NumericType;
+  }
+
+  private static boolean isVector(StructType schema, String name) {
+    return type(schema, name) instanceof VectorUDT;
+  }
+
+  /** Finds a column as the evaluators do, also a nested one or one in another case. */
+  private static @Nullable DataType type(StructType schema, String name) {
+    try {
+      return SchemaUtils.getSchemaFieldType(schema, name);
+    } catch (RuntimeException missing) {
+      return null;
+    }
   }
 
   /** Returns true if the model's predictions depend on the feature vector alone. */
@@ -180,13 +236,15 @@ record Scoring(Columns columns, Scorer scorer, Metric metric) {
       return null;
     }
     var classifier = (ProbabilisticClassificationModel<Vector, ?>) any;
-    return (features, label) -> {
-      Vector probabilities = classifier.predictProbability(features);
-      if (label != Math.rint(label) || label < 0 || label >= probabilities.size()) {
-        return Double.NaN;
-      }
-      double p = probabilities.apply((int) label);
-      return p > 1 - eps ? -Math.log1p(-eps) : -Math.log(Math.max(p, eps));
-    };
+    return (features, label) -> logLoss(classifier.predictProbability(features), label, eps);
+  }
+
+  /** A class that the training rows lacked has the probability 0. */
+  private static double logLoss(Vector probabilities, double label, double eps) {
+    if (label != Math.rint(label) || label < 0) {
+      throw new IllegalArgumentException("logLoss: expected class indices as labels, got " + label);
+    }
+    double p = label < probabilities.size() ? probabilities.apply((int) label) : 0;
+    return p > 1 - eps ? -Math.log1p(-eps) : -Math.log(Math.max(p, eps));
   }
 }

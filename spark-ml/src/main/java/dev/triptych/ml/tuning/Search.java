@@ -1,5 +1,6 @@
 package dev.triptych.ml.tuning;
 
+import static dev.triptych.core.InvalidInputException.require;
 import static org.apache.spark.sql.functions.lit;
 
 import dev.triptych.spark.read.InternalRows;
@@ -24,6 +25,7 @@ import org.apache.spark.storage.StorageLevel;
  * differently. Only {@link #close} may be called from another thread. Internal; public for Python.
  */
 public final class Search implements AutoCloseable {
+  private final String uid;
   private final SparkContext spark;
   private final Estimator<?> estimator;
   private final List<ParamMap> grid;
@@ -51,6 +53,7 @@ public final class Search implements AutoCloseable {
       int numFolds,
       int parallelism,
       boolean keepsModels) {
+    this.uid = uid;
     this.spark = session.sparkContext();
     this.estimator = estimator;
     this.grid = List.copyOf(grid);
@@ -101,6 +104,11 @@ public final class Search implements AutoCloseable {
     return results.metrics();
   }
 
+  /** Returns whether an evaluated fold counts; one without positives has no AUC, for example. */
+  public boolean definesMetric(int fold) {
+    return folds.get(fold).definesMetric();
+  }
+
   /** Returns the models of an evaluated fold in the order of the grid, if they are kept. */
   public Model<?>[] models(int fold) {
     return folds.get(fold).models();
@@ -111,13 +119,19 @@ public final class Search implements AutoCloseable {
     progress.chose(candidate, metric);
   }
 
-  /** Returns each candidate's mean metric over the evaluated folds. */
+  /** Returns each candidate's mean metric over the folds that define it. */
   double[] meanMetrics() {
+    List<FoldResults> counted = folds.stream().filter(FoldResults::definesMetric).toList();
+    require(
+        !counted.isEmpty(),
+        "%s: no fold has validation rows that define the metric: they lack a class, distinct labels,"
+            + " weight, or known users and items",
+        uid);
     double[] means = new double[grid.size()];
-    for (FoldResults fold : folds) {
+    for (FoldResults fold : counted) {
       Arrays.setAll(means, k -> means[k] + fold.metrics()[k]);
     }
-    Arrays.setAll(means, k -> means[k] / folds.size());
+    Arrays.setAll(means, k -> means[k] / counted.size());
     return means;
   }
 
@@ -125,15 +139,24 @@ public final class Search implements AutoCloseable {
   Model<?> fitBest(Dataset<?> dataset) {
     double[] metrics = meanMetrics();
     int best = best(metrics);
+    require(
+        !Double.isNaN(metrics[best]),
+        "%s: the metric of every candidate is NaN; look for NaN in the predictions and labels of the"
+            + " validation rows",
+        uid);
     reportChoice(best, metrics[best]);
     return estimator.fit(dataset, grid.get(best));
   }
 
-  /** As in Scala, the first of equal metrics wins, and NaN is larger than any number. */
+  /** The first of equal metrics wins, and NaN loses to any number. */
   private int best(double[] metrics) {
     Comparator<Integer> ascending = Comparator.comparingDouble(k -> metrics[k]);
     Comparator<Integer> order = evaluator.isLargerBetter() ? ascending.reversed() : ascending;
-    return IntStream.range(0, metrics.length).boxed().min(order).orElseThrow();
+    return IntStream.range(0, metrics.length)
+        .filter(k -> !Double.isNaN(metrics[k]))
+        .boxed()
+        .min(order)
+        .orElse(0);
   }
 
   private synchronized void onClose(Runnable cleanup) {

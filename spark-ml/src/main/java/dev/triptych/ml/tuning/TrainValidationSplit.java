@@ -15,8 +15,8 @@ import org.apache.spark.sql.Row;
 import scala.Option;
 
 /**
- * MLlib's {@code TrainValidationSplit}, with the same split of the rows, metrics and model class.
- * Its candidates share untuned pipeline stages, the loaded rows and the pass that scores them.
+ * MLlib's {@code TrainValidationSplit}, with the same split of the rows and model class. Its
+ * candidates share untuned pipeline stages, the loaded rows and the pass that scores them.
  */
 public class TrainValidationSplit extends org.apache.spark.ml.tuning.TrainValidationSplit {
   private static final long serialVersionUID = 1L;

@@ -33,20 +33,28 @@ import scala.Tuple3;
 /** MLlib's evaluators are the oracle. */
 @Tag("slow")
 class ScoringIT {
-  /** Scores the models in one batch, without the evaluator's help. */
+  /** Scores the models in one batch, and each from its predictions. */
   private static void assertSameMetrics(
       Evaluator evaluator, Dataset<Row> rows, Model<?>... models) {
     ModelBatch batch = new ModelBatch();
     for (int k = 0; k < models.length; k++) {
       Scoring scoring = Objects.requireNonNull(Scoring.of(models[k], evaluator, rows));
-      batch.add(new ModelBatch.Member(k, scoring, () -> Double.NaN));
+      batch.add(new ModelBatch.Member(k, scoring));
     }
     FoldResults results = new FoldResults(models.length, false);
     batch.score(rows, results);
     for (int k = 0; k < models.length; k++) {
-      assertThat(results.metrics()[k])
+      Dataset<Row> predictions = models[k].transform(rows);
+      ModelBatch alone = new ModelBatch();
+      alone.add(
+          new ModelBatch.Member(
+              0, Objects.requireNonNull(Scoring.ofPredictions(evaluator, predictions))));
+      FoldResults ofPredictions = new FoldResults(1, false);
+      alone.score(predictions, ofPredictions);
+      double expected = evaluator.evaluate(predictions);
+      assertThat(new double[] {results.metrics()[k], ofPredictions.metrics()[0]})
           .as("%s of %s", evaluator, models[k])
-          .isCloseTo(evaluator.evaluate(models[k].transform(rows)), within(1e-11));
+          .containsExactly(new double[] {expected, expected}, within(1e-11));
     }
   }
 
@@ -84,14 +92,14 @@ class ScoringIT {
     }
     JavaRDD<Scores> scores = SparkSessions.localContext().parallelize(blocks, 3);
     for (int numBins : new int[] {0, 13}) {
-      double[] roc = new AreaUnderCurve(true, numBins, 128).compute(scores, 2);
-      double[] pr = new AreaUnderCurve(false, numBins, 128).compute(scores, 2);
+      var roc = new AreaUnderCurve(true, numBins, 128).compute(scores, 2);
+      var pr = new AreaUnderCurve(false, numBins, 128).compute(scores, 2);
       for (int model = 0; model < 2; model++) {
         var expected =
             new BinaryClassificationMetrics(
                 SparkSessions.localContext().parallelize(byModel.get(model), 1).rdd(), numBins);
-        assertThat(roc[model]).isCloseTo(expected.areaUnderROC(), within(1e-12));
-        assertThat(pr[model]).isCloseTo(expected.areaUnderPR(), within(1e-12));
+        assertThat(roc.get(model).orElseThrow()).isCloseTo(expected.areaUnderROC(), within(1e-12));
+        assertThat(pr.get(model).orElseThrow()).isCloseTo(expected.areaUnderPR(), within(1e-12));
         expected.unpersist();
       }
     }
@@ -127,10 +135,11 @@ class ScoringIT {
     Model<?> model = new LinearRegression().setRegParam(2).fit(Frames.numbers(200, 1, 1));
     Dataset<Row> test = Frames.numbers(100, 1, 2).repartition(2).localCheckpoint();
     var evaluator = new RegressionEvaluator().setWeightCol("weight");
-    for (String name : List.of("rmse", "mse", "mae", "var", "r2")) {
+    for (String name : List.of("rmse", "mse", "mae", "var")) {
       assertSameMetrics(evaluator.setMetricName(name), test, model);
     }
-    assertSameMetrics(evaluator.setThroughOrigin(true), test, model);
+    assertSameMetrics(evaluator.setMetricName("r2").setThroughOrigin(true), test, model);
+    assertSameMetrics(new RegressionEvaluator().setMetricName("r2"), test, model);
   }
 
   @Test

@@ -27,6 +27,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.api.java.function.FilterFunction;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.Model;
 import org.apache.spark.ml.Pipeline;
@@ -51,6 +52,7 @@ import org.apache.spark.sql.Encoders;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.RowFactory;
 import org.apache.spark.sql.types.StructType;
+import org.apache.spark.util.LongAccumulator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -204,11 +206,21 @@ class ValidatorsIT {
     List<ParamMap> grid = Stream.generate(ParamMap::empty).limit(20).toList();
     var evaluator = new RegressionEvaluator();
 
+    LongAccumulator numPasses = rows.sparkSession().sparkContext().longAccumulator();
+    FilterFunction<Row> counter =
+        row -> {
+          numPasses.add(1);
+          return true;
+        };
+
     try (Search search = new Search("", rows.sparkSession(), wide, grid, evaluator, 1, 1, false)) {
-      assertThat(search.evaluate(rows, rows)).startsWith(1, 2, 3, 4, 5).endsWith(19, 20);
+      assertThat(search.evaluate(rows, rows.filter(counter)))
+          .startsWith(1, 2, 3, 4, 5)
+          .endsWith(19, 20);
     }
 
-    assertThat(numAlive[0]).isBetween(1L, 4L);
+    assertThat(numAlive[0]).isZero();
+    assertThat(numPasses.value()).as("batches of four serialized models").isEqualTo(5);
   }
 
   private static Set<Integer> cachedRdds() {
