@@ -1,15 +1,21 @@
-"""PySpark's validators are the oracle."""
+"""PySpark's validators are the oracle, except where their metric or their choice is wrong."""
 
+import math
+
+import numpy as np
+import pandas as pd
 import pytest
 from conftest import REMOTE, classic_only
 from pyspark.ml import Pipeline, Transformer
 from pyspark.ml import tuning as mllib
-from pyspark.ml.evaluation import MulticlassClassificationEvaluator
-from pyspark.ml.feature import StandardScaler
+from pyspark.ml.evaluation import BinaryClassificationEvaluator, MulticlassClassificationEvaluator, RegressionEvaluator
+from pyspark.ml.feature import SQLTransformer, StandardScaler, VectorAssembler
+from pyspark.ml.regression import LinearRegression
 from pyspark.ml.util import DefaultParamsReadable, DefaultParamsWritable
 
 from triptych.ml import _search, tuning
 from triptych.ml.classification import LogisticRegression
+from triptych.ml.recommendation import ALS
 
 
 def search(kind, stages=(), evaluator=None, penalty=1.0, **params):
@@ -102,3 +108,103 @@ def test_failed_search_leaves_nothing_cached(spark, data):
         failing.fit(data)
 
     assert cached(spark) <= before
+
+
+def assembled(rows):
+    return VectorAssembler(inputCols=["x"], outputCol="features").transform(rows)
+
+
+def counting(spark, count, label):
+    """The feature x counts the rows, which alternate between two folds."""
+    columns = ("id", "double(id) AS x", "int(id % 2) AS fold", f"double({label}) AS label")
+    return assembled(spark.range(0, count, 1, 1).selectExpr(*columns))
+
+
+def by_folds(stages, evaluator, grid=({},), num_folds=2):
+    return tuning.CrossValidator(
+        estimator=Pipeline(stages=stages),
+        estimatorParamMaps=list(grid),
+        evaluator=evaluator,
+        foldCol="fold",
+        numFolds=num_folds,
+    )
+
+
+def area(name):
+    return BinaryClassificationEvaluator(rawPredictionCol="prediction", metricName=name)
+
+
+# A stage with Python code keeps the search out of the JVM.
+on_both_paths = pytest.mark.parametrize("first", [[], [Identity()]], ids=["jvm", "python"])
+
+
+@pytest.mark.parametrize("kind", ["CrossValidator", "TrainValidationSplit"])
+def test_a_pandas_table_gets_pysparks_folds(spark, kind):
+    table = pd.DataFrame(np.random.default_rng(0).normal(size=(60, 2)), columns=["x", "label"])
+    spark.conf.set("spark.sql.execution.arrow.pyspark.enabled", "true")
+    rows = assembled(spark.createDataFrame(table))
+    spark.conf.unset("spark.sql.execution.arrow.pyspark.enabled")
+    params = {"estimator": LinearRegression(), "estimatorParamMaps": [{}], "evaluator": RegressionEvaluator()}
+    metrics = "avgMetrics" if kind == "CrossValidator" else "validationMetrics"
+
+    found, expected = (getattr(module, kind)(seed=1, **params).fit(rows) for module in (tuning, mllib))
+
+    assert getattr(found, metrics) == pytest.approx(getattr(expected, metrics), abs=1e-9)
+
+
+def test_python_search_has_the_weighted_r2_of_repeated_rows(spark):
+    rows = counting(spark, 40, "id + 20 * sin(id)").selectExpr("*", "(1 + id % 3) / 1000 AS weight")
+    repeat = SQLTransformer(statement="SELECT *, explode(sequence(0, id % 3)) FROM __THIS__")
+    weighted = by_folds([Identity(), LinearRegression()], RegressionEvaluator(metricName="r2", weightCol="weight"))
+    repeated = by_folds([LinearRegression(), repeat], RegressionEvaluator(metricName="r2"))
+
+    assert weighted.fit(rows).avgMetrics == pytest.approx(repeated.fit(rows).avgMetrics, abs=1e-9)
+
+
+@on_both_paths
+def test_nan_never_wins(spark, first):
+    output = SQLTransformer(statement="SELECT label, prediction FROM __THIS__")
+    broken = {output.statement: "SELECT label, if(id = 19, double('NaN'), prediction) AS prediction FROM __THIS__"}
+    stages, rows = [*first, LinearRegression(), output], counting(spark, 20, "id >= 10")
+
+    model = by_folds(stages, area("areaUnderROC"), [broken, {}]).fit(rows)
+
+    assert model.avgMetrics == pytest.approx([math.nan, 1], nan_ok=True)
+    assert "NaN" not in model.bestModel.stages[-1].getStatement()
+    with pytest.raises(Exception, match="the metric of every candidate is NaN"):
+        by_folds(stages, RegressionEvaluator(), [broken]).fit(rows)
+
+
+@on_both_paths
+def test_one_rare_positive_has_the_exact_area_of_its_fold(spark, first):
+    stages = [*first, LinearRegression(), SQLTransformer(statement="SELECT label, x AS prediction FROM __THIS__")]
+
+    model = by_folds(stages, area("areaUnderPR")).fit(counting(spark, 10000, "id = 9999"))
+
+    assert (model.avgMetrics, model.stdMetrics) == ([1], [0])
+    with pytest.raises(Exception, match="no fold has validation rows that define the metric"):
+        by_folds(stages, area("areaUnderROC")).fit(counting(spark, 10, "0"))
+
+
+def test_python_search_scores_a_recommender_on_the_pairs_that_it_knows(spark):
+    columns = ("int(id % 2) AS fold", "id % 7 AS user", "if(id < 60, id % 5, id) AS item", "float(id % 3) AS label")
+    rows = spark.range(0, 64, 1, 1).selectExpr(*columns)
+    als = ALS(ratingCol="label", rank=1, maxIter=1, seed=1)
+
+    found = by_folds([Identity(), als], RegressionEvaluator()).fit(rows)
+
+    expected = by_folds([als.setColdStartStrategy("drop")], RegressionEvaluator()).fit(rows)
+    assert found.avgMetrics == pytest.approx(expected.avgMetrics, abs=1e-5)
+
+
+@classic_only
+def test_python_search_reads_with_the_sessions_settings(spark, tmp_path):
+    (tmp_path / "people.csv").write_text("".join(f"{k},3/15/{70 + k}\n" for k in range(20)))
+    session = spark.newSession()
+    session.conf.set("spark.sql.legacy.timeParserPolicy", "LEGACY")
+    people = session.read.csv(str(tmp_path), schema="x int, born date", dateFormat="M/d/yy")
+    rows = assembled(people.selectExpr("x", "double(year(born)) AS label"))
+
+    model = by_folds([Identity(), LinearRegression()], RegressionEvaluator()).setFoldCol("").setSeed(1).fit(rows)
+
+    assert model.bestModel.stages[-1].intercept == pytest.approx(1970)

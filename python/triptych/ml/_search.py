@@ -1,12 +1,13 @@
-"""Runs the fits of a validator in the JVM's ``Search``."""
+"""Runs the fits of a validator, in the JVM's ``Search`` where it can, and chooses a candidate."""
 
 from __future__ import annotations
 
 import contextlib
+import math
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-import numpy as np
+from pyspark.errors import IllegalArgumentException
 from pyspark.ml import Pipeline
 from pyspark.ml.evaluation import JavaEvaluator
 from pyspark.ml.param import Params
@@ -16,6 +17,7 @@ from pyspark.sql.utils import is_remote
 
 from triptych import _jar
 from triptych.ml._mode import _NO_JAR, ModeParams
+from triptych.ml._python_search import PythonSearch
 from triptych.ml._shared import close_in_jvm
 
 # The implementations that only call the JVM.
@@ -41,13 +43,12 @@ def _is_wrapper(stage: Any) -> bool:
 
 
 def runs_in_jvm(validator: Any) -> bool:
-    """Returns whether the JVM can evaluate the validator's grid. Otherwise PySpark's own code must."""
+    """Returns whether the JVM can evaluate the validator's grid. Otherwise ``PythonSearch`` must."""
     grid = validator.getEstimatorParamMaps()
     stages = _stages(validator.getEstimator())
     owners = {stage.uid for stage in stages if isinstance(stage, Params)}
     return (
-        not is_remote()
-        and len(grid) > 0
+        len(grid) > 0
         and validator.getParallelism() > 0
         and all(map(_is_wrapper, [*stages, validator.getEvaluator()]))
         and all(
@@ -66,54 +67,94 @@ def _java_params(stages: Sequence[Any], params: dict[Any, Any]) -> Any:
     return java_params
 
 
-class Search:
+class JvmSearch:
     """An open search.
 
-    rows : the cached dataset, from which to make the folds
+    rows : the dataset from which to make the folds
     """
 
-    def __init__(self, validator: Any, java_search: Any, dataset: DataFrame) -> None:
-        self._validator = validator
+    def __init__(self, java_search: Any, dataset: DataFrame) -> None:
         self._java = java_search
-        self.rows = DataFrame(java_search.cache(dataset._jdf), dataset.sparkSession)
+        self._num_folds = 0
+        # The driver draws one sequence of random numbers for a local table, and each partition of its cache another.
+        self._caches_folds = dataset.select("*")._jdf.queryExecution().optimizedPlan().nodeName() == "LocalRelation"
+        self.rows = dataset if self._caches_folds else DataFrame(java_search.cache(dataset._jdf), dataset.sparkSession)
 
-    def evaluate(self, training: DataFrame, validation: DataFrame) -> list[float]:
-        """Fits all candidates on the next fold, and returns their metrics."""
-        return list(self._java.evaluate(training._jdf, validation._jdf))
+    def evaluate(self, training: DataFrame, validation: DataFrame) -> list[float] | None:
+        """Fits all candidates on the next fold, and returns their metrics, or None if its rows define none."""
+        fold = [self._java.cache(part._jdf) if self._caches_folds else part._jdf for part in (training, validation)]
+        metrics = list(self._java.evaluate(*fold))
+        self._num_folds += 1
+        return metrics if self._java.definesMetric(self._num_folds - 1) else None
 
     def models(self, fold: int) -> list[Any]:
         """Returns the models of an evaluated fold, with ``collectSubModels``."""
         return [JavaParams._from_java(model) for model in self._java.models(fold)]
 
-    def fit_best(self, metrics: Sequence[float]) -> Any:
-        """Fits the best candidate on all rows."""
-        choose = np.argmax if self._validator.getEvaluator().isLargerBetter() else np.argmin
-        best = int(choose(metrics))
-        self._java.reportChoice(best, float(metrics[best]))
-        return self._validator.getEstimator().fit(self.rows, self._validator.getEstimatorParamMaps()[best])
+    def report_choice(self, candidate: int, metric: float) -> None:
+        """Reports that the caller now fits this candidate on all rows."""
+        self._java.reportChoice(candidate, metric)
+
+
+def counted(validator: Any, folds: Sequence[list[float] | None]) -> list[list[float]]:
+    """Returns the metrics of the folds that define them."""
+    metrics = [fold for fold in folds if fold is not None]
+    if not metrics:
+        raise IllegalArgumentException(
+            f"{validator.uid}: no fold has validation rows that define the metric: they lack a class, distinct labels,"
+            " weight, or known users and items"
+        )
+    return metrics
+
+
+def fit_best(validator: Any, search: JvmSearch | PythonSearch, metrics: Sequence[float]) -> Any:
+    """Fits the best candidate on all rows. The first of equal metrics wins, and NaN loses to any number."""
+    candidates = [k for k, metric in enumerate(metrics) if not math.isnan(metric)]
+    if not candidates:
+        raise IllegalArgumentException(
+            f"{validator.uid}: the metric of every candidate is NaN; look for NaN in the predictions and labels of the"
+            " validation rows"
+        )
+    best = (max if validator.getEvaluator().isLargerBetter() else min)(candidates, key=lambda k: metrics[k])
+    search.report_choice(best, float(metrics[best]))
+    return validator.getEstimator().fit(search.rows, validator.getEstimatorParamMaps()[best])
 
 
 @contextlib.contextmanager
-def open_search(validator: Any, dataset: DataFrame, num_folds: int) -> Iterator[Search]:
-    """Starts a search. Leaving the context cancels its fits, also after Ctrl-C, and releases its caches."""
-    _jar.attach()
-    estimator = validator.getEstimator()
-    session: Any = dataset.sparkSession
-    arguments = (
-        validator.uid,
-        session._jsparkSession,
-        estimator._to_java(),
-        [_java_params(_stages(estimator), params) for params in validator.getEstimatorParamMaps()],
-        validator.getEvaluator()._to_java(),
-        num_folds,
-        validator.getParallelism(),
-        validator.getCollectSubModels(),
-    )
+def _opened(java_class: Any, *arguments: Any) -> Iterator[Any]:
     try:
-        java_search = session._jvm.dev.triptych.ml.tuning.Search(*arguments)
+        resource = java_class(*arguments)
     except TypeError as e:
         raise RuntimeError(_NO_JAR) from e
     try:
-        yield Search(validator, java_search, dataset)
+        yield resource
     finally:
-        close_in_jvm(java_search)
+        close_in_jvm(resource)
+
+
+@contextlib.contextmanager
+def open_search(validator: Any, dataset: DataFrame, num_folds: int) -> Iterator[JvmSearch | PythonSearch]:
+    """Starts a search. Leaving the context releases its caches, and cancels the JVM's fits, also after Ctrl-C."""
+    if is_remote():
+        yield PythonSearch(validator, dataset)
+        return
+    _jar.attach()
+    session: Any = dataset.sparkSession
+    java = session._jvm.dev.triptych
+    with _opened(java.spark.read.SessionSettings, session._jsparkSession):
+        if not runs_in_jvm(validator):
+            yield PythonSearch(validator, dataset)
+            return
+        estimator = validator.getEstimator()
+        with _opened(
+            java.ml.tuning.Search,
+            validator.uid,
+            session._jsparkSession,
+            estimator._to_java(),
+            [_java_params(_stages(estimator), params) for params in validator.getEstimatorParamMaps()],
+            validator.getEvaluator()._to_java(),
+            num_folds,
+            validator.getParallelism(),
+            validator.getCollectSubModels(),
+        ) as java_search:
+            yield JvmSearch(java_search, dataset)

@@ -1,4 +1,4 @@
-"""Parameter search with PySpark's folds, metrics and models, in which the candidates share work."""
+"""Parameter search with PySpark's folds and models, in which the candidates share work."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pyspark.sql.functions import rand
 
 from triptych.ml._fallback import inherit_names
 from triptych.ml._saved_validator import SavedValidator
-from triptych.ml._search import open_search, runs_in_jvm
+from triptych.ml._search import counted, fit_best, open_search
 
 
 class CrossValidator(SavedValidator, _mllib.CrossValidator):
@@ -19,13 +19,12 @@ class CrossValidator(SavedValidator, _mllib.CrossValidator):
     _ORIGINAL = _mllib.CrossValidator
 
     def _fit(self, dataset: DataFrame) -> _mllib.CrossValidatorModel:
-        if not runs_in_jvm(self):
-            return super()._fit(dataset)
         with open_search(self, dataset, self.getNumFolds()) as search:
             metrics = [search.evaluate(*fold) for fold in self._kFold(search.rows)]
-            means, deviations = self._gen_avg_and_std_metrics(metrics)
+            means, deviations = self._gen_avg_and_std_metrics(counted(self, metrics))
             models = [search.models(fold) for fold in range(len(metrics))] if self.getCollectSubModels() else None
-            return self._copyValues(_mllib.CrossValidatorModel(search.fit_best(means), means, models, deviations))
+            best = fit_best(self, search, means)
+            return self._copyValues(_mllib.CrossValidatorModel(best, means, models, deviations))
 
 
 class TrainValidationSplit(SavedValidator, _mllib.TrainValidationSplit):
@@ -34,15 +33,13 @@ class TrainValidationSplit(SavedValidator, _mllib.TrainValidationSplit):
     _ORIGINAL = _mllib.TrainValidationSplit
 
     def _fit(self, dataset: DataFrame) -> _mllib.TrainValidationSplitModel:
-        if not runs_in_jvm(self):
-            return super()._fit(dataset)
         with open_search(self, dataset, 1) as search:
             column = f"{self.uid}_rand"  # This is PySpark's split, for which it has no method.
             rows = search.rows.select("*", rand(self.getSeed()).alias(column))
             is_validation = rows[column] >= self.getTrainRatio()
-            metrics = search.evaluate(rows.filter(~is_validation), rows.filter(is_validation))
+            [metrics] = counted(self, [search.evaluate(rows.filter(~is_validation), rows.filter(is_validation))])
             models = search.models(0) if self.getCollectSubModels() else None
-            return self._copyValues(_mllib.TrainValidationSplitModel(search.fit_best(metrics), metrics, models))
+            return self._copyValues(_mllib.TrainValidationSplitModel(fit_best(self, search, metrics), metrics, models))
 
 
 inherit_names(__name__)
