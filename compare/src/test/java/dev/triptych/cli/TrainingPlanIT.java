@@ -94,6 +94,19 @@ class TrainingPlanIT {
     assertThat(folder.resolve("out")).doesNotExist();
   }
 
+  /** On these rows, the first six passes after the mini-batches gain under 0.5%. */
+  @Test
+  void everyModeEndsAtTheOptimumOfTheDefaultComparison() throws IOException {
+    String data = "--data synthetic:clicklog,rows=12000,features=1200,nonzeros=60";
+    double optimum = train("sync", data + " --tolerance 1e-10").get("finalObjective").asDouble();
+
+    for (String mode : List.of("async", "gossip")) {
+      assertThat(train(mode, data).get("finalObjective").asDouble())
+          .as(mode)
+          .isCloseTo(optimum, within(1e-4 * optimum));
+    }
+  }
+
   @Test
   @Tag("extended")
   void lbfgsRunsToItsToleranceOnAMillionFeatures() throws IOException {

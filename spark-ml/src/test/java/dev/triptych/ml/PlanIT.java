@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
-import dev.triptych.core.training.Phase;
-import dev.triptych.core.training.TracePoint;
-import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.classification.FMClassifier;
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.ml.regression.LinearRegression;
@@ -105,19 +102,6 @@ class PlanIT {
     assertThat(refined.run().finalObjective())
         .isLessThan(pure.run().finalObjective())
         .isCloseTo(summary(estimator.setMode("sync"), rows).run().finalObjective(), within(1e-5));
-  }
-
-  @Test
-  void aRefinementThatGainsLittleEndsEarlyAndKeepsItsProgress() {
-    TrainingRun run =
-        summary(new LogisticRegression().setMode("gossip").setTol(1e-14), Frames.halves(10_000, 1))
-            .run();
-    List<TracePoint> main =
-        run.trace().stream().filter(point -> run.plan().phaseOf(point) == Phase.MAIN).toList();
-    TracePoint end = main.get(main.size() - 1);
-
-    assertThat(run.finalObjective()).isLessThan(end.objective());
-    assertThat(run.trace().get(run.trace().size() - 1).epochs() - end.epochs()).isBetween(1.0, 8.0);
   }
 
   @Test

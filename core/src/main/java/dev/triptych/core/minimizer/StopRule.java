@@ -61,7 +61,12 @@ public record StopRule(
     check(tolerance >= 0, "tolerance must not be negative, got %s", tolerance);
   }
 
-  /** Returns the same rule with a trial. */
+  /**
+   * Returns the same rule with a trial.
+   *
+   * @deprecated A few passes that gain little do not show that the minimum is near.
+   */
+  @Deprecated
   public StopRule withTrial(double minGain) {
     return new StopRule(maxIterations, tolerance, extrapolates, isRestart, minGain, gradientShare);
   }

@@ -1,12 +1,10 @@
 package dev.triptych.core.plan;
 
-import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.PoissonLoss;
 import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.minimizer.StopRule;
-import dev.triptych.core.model.Curvature;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.optimizer.Optimizer;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * What follows the main run: L-BFGS either refines its weights or only checks them. The decrease
  * that L-BFGS achieves is a lower bound on the suboptimality, so a converged run causes no warning.
  *
- * @param stop the rule of the refinement; its first passes may be a trial
+ * @param stop the rule of the refinement, which is that of a synchronous fit
  * @param aggregation of refinement and check
  * @param prunes whether the zeros of an L1 penalty are restored where no refinement has done so
  * @param fitsIntercept whether Newton steps on the intercept alone end the fit
@@ -37,19 +35,19 @@ public record Finish(
   /** When synchronous L-BFGS continues from the main run's weights. */
   public enum Refinement {
     NEVER,
-    /** Only if the trace suggests that more than {@link #MIN_GAIN} remains. */
+    /**
+     * @deprecated No plan has it, because a flat trace does not show that a run has converged.
+     */
+    @Deprecated
     IF_IMPROVING,
     ALWAYS
   }
 
-  /** The relative decrease of the objective that makes further passes worthwhile. */
+  /** The relative decrease of the objective that the check of an unrefined run looks for. */
   public static final double MIN_GAIN = 0.005;
 
   /** Ends a refinement that never meets its tolerance. */
   public static final int MAX_PASSES = MainRun.MAX_LBFGS_PASSES;
-
-  /** With fewer rows, the default epochs are too few steps, and further passes cost little. */
-  private static final int SMALL_TABLE_ROWS = 10_000;
 
   static Finish of(
       Safeguards safeguards,
@@ -65,41 +63,29 @@ public record Finish(
     boolean isCheap =
         iteration <= CostModel.LONG_PASS && !(isLong && CostModel.isWide(work.numWeights()));
     boolean fitsDriver = minDriverBytes(work.numWeights()) < (double) resources.driverHeapBytes();
+    boolean fitsExecutors =
+        minTaskBytes(work.numWeights()) * resources.slotsPerExecutor()
+            < (double) resources.executorHeapBytes();
     // Replicas can level off above the optimum, so their trace is no substitute for L-BFGS.
     boolean needsLbfgs = work.isConvex() && work.data().layout().replicasOf(request) != null;
-    // Workers exchange sparse messages, whereas L-BFGS sums a dense vector from each of them.
-    boolean isAffordable =
-        fitsDriver
-            && (needsLbfgs
-                || (isLong
-                    && iteration <= main.epochs().value() * (double) work.data().numStored()));
-    boolean isForced = request.refinement() != null;
 
     Choice<Refinement> refinement;
-    StopRule stop = main.lbfgs();
     String obstacle = obstacle(request, work, optimizer);
     if (obstacle != null) {
       refinement = new Choice<>(Refinement.NEVER, obstacle);
-    } else if (isForced) {
+    } else if (request.refinement() != null) {
       refinement = new Choice<>(Refinement.ALWAYS, Choice.SET);
-    } else if (!isCheap && !isAffordable) {
+    } else if (!fitsDriver || !fitsExecutors) {
       refinement =
-          new Choice<>(
-              Refinement.NEVER,
-              needsLbfgs
-                  ? "too many weights for the driver"
-                  : "the weights would dominate the cost of L-BFGS");
+          Choice.of(
+              Refinement.NEVER, "too many weights for the %s", fitsDriver ? "executors" : "driver");
     } else {
-      String need = needForAllPasses(work, isCheap || work.data().layout().replicas() == null);
       refinement =
           new Choice<>(
-              isCheap || work.data().layout().replicas() != null
-                  ? Refinement.ALWAYS
-                  : Refinement.IF_IMPROVING,
+              Refinement.ALWAYS,
               validation != null
                   ? "kept only if it lowers the validation loss"
-                  : need != null ? need : "mini-batches end above the optimum");
-      stop = need != null ? stop : stop.withTrial(MIN_GAIN);
+                  : "mini-batches end above the optimum");
     }
     boolean isRatings = work.family().has(ModelFamily.Trait.RATINGS);
     boolean hasVectorRows = !isRatings && !work.family().has(ModelFamily.Trait.SENTENCES);
@@ -113,7 +99,7 @@ public record Finish(
                 || work.numWeights() <= CostModel.MAX_COLLECTED_WEIGHTS);
     return new Finish(
         refinement,
-        stop,
+        main.lbfgs(),
         Messages.aggregation(safeguards, validation, true, work, resources),
         prunes,
         obstacle == null
@@ -127,6 +113,7 @@ public record Finish(
         (isCheap
                 || (needsLbfgs
                     && fitsDriver
+                    && fitsExecutors
                     && work.numWeights() <= CostModel.MAX_COLLECTED_WEIGHTS))
             && hasVectorRows
             && !request.method().isSharded(),
@@ -136,6 +123,11 @@ public record Finish(
   /** L-BFGS may take a quarter of the driver's heap. */
   static double minDriverBytes(double numWeights) {
     return 4 * (CostModel.LBFGS_VECTORS + 1) * Double.BYTES * numWeights;
+  }
+
+  /** A task's gradient, its two serialized forms and the weights may take half of the heap. */
+  private static double minTaskBytes(double numWeights) {
+    return 2 * 4 * Double.BYTES * numWeights;
   }
 
   /** With these losses, the intercept's gradient is the predicted total minus the observed one. */
@@ -168,35 +160,5 @@ public record Finish(
       return "an optimizer is set";
     }
     return optimizer.averages() ? null : "this algorithm runs alone by default";
-  }
-
-  /**
-   * Returns why a short trial cannot tell whether refinement pays, or null if it can.
-   *
-   * @param suspectsCollinearity false if passes are expensive and the trial stands in for a look at
-   *     the trace
-   */
-  private static @Nullable String needForAllPasses(Workload work, boolean suspectsCollinearity) {
-    if (work.data().numRows() < SMALL_TABLE_ROWS) {
-      return "a small table gives the main run too few steps";
-    } else if (work.objective().regularizer().l1() > 0) {
-      return "an L1 penalty needs exact zeros";
-    }
-    // Without a Hessian estimate, a few passes miss the flat valleys between collinear columns.
-    Curvature hessian =
-        Curvature.of(work.objective(), work.data().numRows(), work.data().numStored());
-    FeatureStatistics features =
-        !suspectsCollinearity || (hessian != null && hessian.isCheap())
-            ? null
-            : work.data().features();
-    for (int j = 0; features != null && j < features.numFeatures(); j++) {
-      // Only a two-valued column attains this bound on the variance (Bhatia, Davis 2000).
-      double bound = (features.max(j) - features.mean(j)) * (features.mean(j) - features.min(j));
-      if (2 * features.count(j) > features.numRows()
-          && features.standardDeviation(j) < 0.99 * Math.sqrt(bound)) {
-        return "numeric columns may be nearly collinear";
-      }
-    }
-    return null;
   }
 }

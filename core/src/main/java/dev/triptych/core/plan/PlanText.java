@@ -242,15 +242,8 @@ record PlanText(Plan plan) {
 
   private static String refinement(Finish finish) {
     return text(
-        "%ssynchronous L-BFGS (%s) %s%s",
-        finish.refinement().value() == Finish.Refinement.IF_IMPROVING ? "if still improving, " : "",
-        finish.aggregation().value(),
-        limit(finish.stop(), Finish.MAX_PASSES),
-        finish.stop().minTrialGain() == 0
-            ? ""
-            : text(
-                ", unless %d passes gain under %s%%",
-                StopRule.TRIAL_PASSES, number(100 * finish.stop().minTrialGain())));
+        "synchronous L-BFGS (%s) %s",
+        finish.aggregation().value(), limit(finish.stop(), Finish.MAX_PASSES));
   }
 
   private static String limit(StopRule stop, double maxPasses) {

@@ -80,6 +80,18 @@ class PlannerTest {
   }
 
   @Test
+  void aWideModelIsRefinedAsFarAsASyncFitUnlessTheHeapsLackRoom() {
+    Scenario wide = new Scenario(SERVER, 100_000, 2_000_000, 20, Scenario.Values.ONE_HOT);
+    Plan plan = wide.plan();
+    assertThat(plan.finish().refinement().value()).isEqualTo(Finish.Refinement.ALWAYS);
+    assertThat(plan.finish().stop()).isEqualTo(plan.main().lbfgs());
+
+    Resources crowded = new Resources(false, false, 16, 4L << 30, 2, 8, 1L << 29, 1e9);
+    assertThat(wide.on(crowded).plan().finish().refinement())
+        .isEqualTo(new Choice<>(Finish.Refinement.NEVER, "too many weights for the executors"));
+  }
+
+  @Test
   void epochsTurnOffRefinementUnlessItIsRequested() {
     Scenario scenario = Scenario.census(SERVER).with(s -> s.epochs = 10.0);
 

@@ -186,17 +186,6 @@ class ReplicasTest {
   }
 
   @Test
-  void replicasOfAWideModelWithCountsAreRefinedOnlyIfATrialGains() {
-    Scenario clicks =
-        new Scenario(
-            Method.Family.SERVER, 2_000_000, 156_000, 39, Scenario.Values.COUNTS_AND_ONE_HOT);
-    assertThat(clicks.plan().finish().refinement().reason()).contains("collinear");
-    Finish finish = clicks.on(Scenario.TEST_HOSTS).plan().finish();
-    assertThat(finish.refinement().value()).isEqualTo(Finish.Refinement.ALWAYS);
-    assertThat(finish.stop().failsTrial(100, 1, 0.999)).isTrue();
-  }
-
-  @Test
   void aHighRankOfImplicitFeedbackShowsItsSolver() {
     for (Method.Family family : List.of(Method.Family.LBFGS, Method.Family.SERVER)) {
       RatingLoss loss = RatingLoss.ofMllib(true, 1, 0.1);

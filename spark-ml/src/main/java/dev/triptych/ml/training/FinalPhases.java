@@ -15,7 +15,6 @@ import dev.triptych.core.plan.ValidationPlan;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.Phase;
-import dev.triptych.core.training.PlateauRule;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
@@ -58,12 +57,7 @@ record FinalPhases(
   /** Returns the run with its final weights, and warns if they are far from a stationary point. */
   TrainingRun after(TrainingRun run) {
     boolean isLbfgs = plan.lbfgs() != null;
-    boolean refines =
-        switch (plan.finish().refinement().value()) {
-          case NEVER -> false;
-          case IF_IMPROVING -> !PlateauRule.hasConverged(run.trace(), Finish.MIN_GAIN);
-          case ALWAYS -> true;
-        };
+    boolean refines = plan.finish().refinement().value() != Finish.Refinement.NEVER;
     if (isLbfgs && hasConverged(run, settings.epochs())) {
       return finish(select(run));
     } else if (refines && run.weights() != null) {
