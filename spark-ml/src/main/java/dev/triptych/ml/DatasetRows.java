@@ -17,8 +17,8 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Softmax;
 import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.plan.GramPlan;
 import dev.triptych.core.plan.Layout;
-import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.Sharding;
@@ -224,9 +224,9 @@ public final class DatasetRows implements AutoCloseable {
     return Objects.requireNonNull(packed).summarize(summarizer, merge, bytesEach);
   }
 
-  /** Estimates the memory of a direct solver, after reading the rows. */
-  public MemoryPlan memoryOfLeastSquares() {
-    return MemoryPlan.ofLeastSquares(
+  /** Plans the memory of a direct solver, after reading the rows. */
+  public GramPlan gramPlan() {
+    return GramPlan.of(
         statisticsOfAny().numFeatures(),
         Objects.requireNonNull(packed).numBytes(),
         TaskSlots.resources(spark(), spark().defaultParallelism()));

@@ -46,8 +46,18 @@ public final class GramTile {
    * it.
    */
   public void addProducts(GramTile other, int numRows, double[] matrix) {
+    addProducts(other, numRows, 0, matrix);
+  }
+
+  /**
+   * The same for a matrix without its first columns, whose rows are shorter by as many.
+   *
+   * @param from a multiple of {@link Kernels#BLOCK}
+   */
+  public void addProducts(GramTile other, int numRows, int from, double[] matrix) {
+    int width = stride - from;
     if (Kernels.HAS_VECTORS) {
-      VectorKernels.addGram(values, other.values, numRows, size, stride, matrix);
+      VectorKernels.addGram(values, other.values, numRows, from, size, width, matrix);
       return;
     }
     double[] right = new double[size];
@@ -56,7 +66,8 @@ public final class GramTile {
         right[j] = other.values[indexOf(row, j)];
       }
       for (int i = 0; i < size; i++) {
-        Kernels.axpy(values[indexOf(row, i)], right, i, matrix, i * stride + i, size - i);
+        int j = Math.max(i, from);
+        Kernels.axpy(values[indexOf(row, i)], right, j, matrix, i * width + j - from, size - j);
       }
     }
   }

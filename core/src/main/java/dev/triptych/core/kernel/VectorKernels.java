@@ -84,12 +84,21 @@ final class VectorKernels {
   }
 
   static void addGram(
-      double[] left, double[] right, int numRows, int size, int width, double[] matrix) {
+      double[] left, double[] right, int numRows, int from, int size, int width, double[] matrix) {
     // In this order, the two vectors of every row stay in the L1 cache.
-    for (int end = (size + LANES - 1) & -LANES; end > 0; end -= 2 * LANES) {
-      int j = Math.max(0, end - 2 * LANES);
+    for (int end = (size + LANES - 1) & -LANES; end > from; end -= 2 * LANES) {
+      int j = Math.max(from, end - 2 * LANES);
       for (int i = 0; i < Math.min(size, end); i += 4) {
-        addGramTile(left, right, numRows * Kernels.BLOCK, width, i, j, end - LANES, matrix);
+        addGramTile(
+            left,
+            right,
+            numRows * Kernels.BLOCK,
+            width,
+            i,
+            j,
+            end - LANES,
+            matrix,
+            i * width - from);
       }
     }
   }
@@ -101,8 +110,15 @@ final class VectorKernels {
 
   /** Keeps two vectors of four rows of the matrix in registers. */
   private static void addGramTile(
-      double[] left, double[] right, int end, int width, int i, int j, int k, double[] into) {
-    int to = i * width;
+      double[] left,
+      double[] right,
+      int end,
+      int width,
+      int i,
+      int j,
+      int k,
+      double[] into,
+      int to) {
     DoubleVector s0 = fromArray(S, into, to + j);
     DoubleVector t0 = fromArray(S, into, to + k);
     DoubleVector s1 = fromArray(S, into, to + width + j);

@@ -2,11 +2,13 @@ package dev.triptych.core.model;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.kernel.GramTile;
+import dev.triptych.core.kernel.Kernels;
 import java.util.Arrays;
+import java.util.stream.IntStream;
 
 /**
- * Accumulates Σ c z zᵀ over rows z = (x, 1) of weight c, the matrix of the normal equations. Not
- * thread-safe.
+ * Accumulates Σ c z zᵀ over rows z = (x, 1) of weight c, the matrix of the normal equations, or a
+ * band of its columns. Not thread-safe.
  */
 public final class LeastSquaresSums {
 
@@ -15,7 +17,8 @@ public final class LeastSquaresSums {
 
   private final int numFeatures;
   private final int size;
-  private final int stride;
+  private final int from;
+  private final int to;
   private final double[] packed;
   private final int[] columns;
   private final double[] values;
@@ -25,21 +28,29 @@ public final class LeastSquaresSums {
   private double[] matrix = {};
   private int numInTile;
 
-  /** Rows may have one further feature, which is ignored. */
-  public LeastSquaresSums(int numFeatures) {
+  /** Sums the columns in [from, to), which are {@link #bands}. Ignores one further feature. */
+  public LeastSquaresSums(int numFeatures, int from, int to) {
     this.numFeatures = numFeatures;
+    this.from = from;
+    this.to = to;
     size = numFeatures + 1;
-
-    packed = new double[startOf(size)];
+    packed = new double[startOf(to) - startOf(from)];
     columns = new int[size];
     values = new double[size];
     scattered = new double[size];
-    tile = new GramTile(size);
-    weightedTile = new GramTile(size);
-    stride = tile.stride();
+    tile = new GramTile(to);
+    weightedTile = new GramTile(to);
   }
 
-  /** Returns where a column of the upper triangle starts in {@link #finish}. */
+  /** Returns the bounds of at most so many bands of columns, with about equally many entries. */
+  public static int[] bands(int size, int count) {
+    return IntStream.rangeClosed(0, count)
+        .map(k -> k == count ? size : (int) (size * Math.sqrt((double) k / count)) & -Kernels.BLOCK)
+        .distinct()
+        .toArray();
+  }
+
+  /** Returns where a column of the upper triangle starts. */
   public static int startOf(int column) {
     return column * (column + 1) / 2;
   }
@@ -65,8 +76,11 @@ public final class LeastSquaresSums {
   }
 
   private void addPairs(int length, double weight) {
-    for (int k = 0; k < length; k++) {
-      int at = startOf(columns[k]);
+    for (int k = length - 1; k >= 0 && columns[k] >= from; k--) {
+      if (columns[k] >= to) {
+        continue;
+      }
+      int at = startOf(columns[k]) - startOf(from);
       double factor = weight * values[k];
       for (int i = 0; i <= k; i++) {
         packed[at + columns[i]] += factor * values[i];
@@ -84,20 +98,21 @@ public final class LeastSquaresSums {
 
   private void flush() {
     if (matrix.length == 0) {
-      matrix = new double[stride * stride];
+      matrix = new double[tile.stride() * (tile.stride() - from)];
     }
-    weightedTile.addProducts(tile, numInTile, matrix);
+    weightedTile.addProducts(tile, numInTile, from, matrix);
     numInTile = 0;
   }
 
-  /** Returns the upper triangle, column by column. Call it only once. */
+  /** Returns the band of the upper triangle, column by column. Call it only once. */
   public double[] finish() {
     if (numInTile > 0) {
       flush();
     }
-    for (int j = 0; matrix.length > 0 && j < size; j++) {
+    int width = tile.stride() - from;
+    for (int j = from, at = 0; matrix.length > 0 && j < to; j++) {
       for (int i = 0; i <= j; i++) {
-        packed[startOf(j) + i] += matrix[i * stride + j];
+        packed[at++] += matrix[i * width + j - from];
       }
     }
     matrix = new double[0];

@@ -37,14 +37,9 @@ public record MemoryPlan(
     return new TrainerMemory(plan, resources).estimate();
   }
 
-  /** Estimates the memory of a direct solver, whose tasks each sum and serialize a Gram matrix. */
+  /** Estimates the memory of a direct solver. */
   public static MemoryPlan ofLeastSquares(int numFeatures, long cacheBytes, Resources resources) {
-    double matrix = Double.BYTES * (double) numFeatures * numFeatures;
-    return of(
-        4 * matrix,
-        2 * matrix * resources.slotsPerExecutor(),
-        (double) cacheBytes / resources.numExecutors(),
-        resources);
+    return GramPlan.of(numFeatures, cacheBytes, resources).memory();
   }
 
   /** Sizes the heaps for the peak live bytes of each process, and for one executor's cache. */

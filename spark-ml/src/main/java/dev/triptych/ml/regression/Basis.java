@@ -25,8 +25,9 @@ final class Basis {
   private final RegressionRows rows;
   private final int intercept;
   private final double[] ridge;
+  // The constant term of each column.
   private final double[] shifts;
-  // The coefficients of each replaced column; empty for the others.
+  // The other coefficients of each replaced column; empty for the others.
   private final double[][] combinations;
   // Whether a column counts as 0 in every row.
   private final boolean[] vanishes;
@@ -86,37 +87,31 @@ final class Basis {
         IntStream.range(0, size()).filter(j -> !vanishes[j] || (hasRidge && isReplaced(j))).count();
   }
 
-  void replace(int column, double[] coefficients, boolean isZero) {
+  /** Takes ownership of the coefficients. */
+  void replace(int column, double[] coefficients) {
+    shifts[column] = coefficients[intercept];
+    coefficients[intercept] = 0;
     combinations[column] = coefficients;
-    shifts[column] = 0;
+  }
+
+  void setVanishing(int column, boolean isZero) {
     vanishes[column] = isZero;
   }
 
   /** Returns the columns that a pass must compute. */
   DerivedColumns columns() {
-    int[] positions =
+    return columns(
         IntStream.range(0, intercept)
             .filter(j -> !vanishes[j] && (isReplaced(j) || shifts[j] != 0))
-            .toArray();
-    return columns(
-        positions,
-        Arrays.stream(positions).mapToObj(j -> combinations[j]).toArray(double[][]::new));
+            .toArray());
   }
 
-  /** Returns columns with these coefficients, or centered features where they are empty. */
-  DerivedColumns columns(int[] positions, double[][] coefficients) {
-    double[][] slopes = new double[positions.length][0];
-    double[] constants = new double[positions.length];
-    for (int k = 0; k < positions.length; k++) {
-      if (coefficients[k].length == 0) {
-        constants[k] = shifts[positions[k]];
-      } else {
-        constants[k] = coefficients[k][intercept];
-        slopes[k] = coefficients[k].clone();
-        slopes[k][intercept] = 0;
-      }
-    }
-    return new DerivedColumns(positions, slopes, constants);
+  /** Returns a view of some columns, whose coefficients can be as large as two matrices. */
+  DerivedColumns columns(int[] positions) {
+    return new DerivedColumns(
+        positions,
+        Arrays.stream(positions).mapToObj(j -> combinations[j]).toArray(double[][]::new),
+        Arrays.stream(positions).mapToDouble(j -> shifts[j]).toArray());
   }
 
   /** Returns a copy with zeros for the vanishing columns. */
@@ -143,9 +138,9 @@ final class Basis {
   double[] coefficients(double[] point) {
     double[] coefficients = new double[size()];
     for (int j = 0; j < size(); j++) {
+      coefficients[intercept] += point[j] * shifts[j];
       if (!isReplaced(j)) {
         coefficients[j] += point[j];
-        coefficients[intercept] += point[j] * shifts[j];
       } else if (point[j] != 0) {
         Kernels.axpy(point[j], combinations[j], 0, coefficients, 0, size());
       }
@@ -174,15 +169,14 @@ final class Basis {
         sum[indexOf(j, j)] += strength * ridge[j];
         continue;
       }
-      double[] slopes = times(ridge, combinations[j]);
       for (int i = 0; i < intercept; i++) {
         if (!isReplaced(i)) {
-          sum[indexOf(i, j)] += strength * slopes[i];
-        } else if (i <= j) {
-          sum[indexOf(i, j)] += strength * Kernels.dot(combinations[i], 0, slopes, 0, size());
+          sum[indexOf(i, j)] += strength * (ridge[i] * combinations[j][i]);
         }
       }
     }
+    int[] replaced = IntStream.range(0, intercept).filter(this::isReplaced).toArray();
+    CoefficientProducts.add(columns(replaced).coefficients(), ridge, strength, replaced, sum);
     return sum;
   }
 
@@ -195,11 +189,8 @@ final class Basis {
     if (hasRidge()) {
       return coefficients;
     }
-    double[][] free =
-        IntStream.range(0, intercept)
-            .filter(j -> vanishes[j] && isReplaced(j))
-            .mapToObj(j -> combinations[j])
-            .toArray(double[][]::new);
+    DerivedColumns free =
+        columns(IntStream.range(0, intercept).filter(j -> vanishes[j] && isReplaced(j)).toArray());
     double[] variances = new double[size()];
     for (int j = 0; j < intercept; j++) {
       // The floor keeps the problem definite if constant features act as the intercept.
@@ -224,7 +215,9 @@ final class Basis {
     for (int k = 0; k < count; k++) {
       for (int j = 0; j < size(); j++) {
         derivatives[j] =
-            isReplaced(j) ? combinations[j][k] : j == k ? 1 : k == intercept ? shifts[j] : 0;
+            k == intercept && j != k
+                ? shifts[j]
+                : isReplaced(j) ? combinations[j][k] : j == k ? 1 : 0;
       }
       double variance = information.inverseForm(derivatives);
       variances[k] = variance > 0 ? variance : Double.POSITIVE_INFINITY;

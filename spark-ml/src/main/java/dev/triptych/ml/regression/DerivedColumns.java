@@ -2,7 +2,6 @@ package dev.triptych.ml.regression;
 
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
-import java.io.Serializable;
 import java.util.Iterator;
 
 /**
@@ -14,8 +13,7 @@ import java.util.Iterator;
  * @param constants added to each
  */
 @SuppressWarnings("ArrayRecordComponent")
-record DerivedColumns(int[] positions, double[][] coefficients, double[] constants)
-    implements Serializable {
+record DerivedColumns(int[] positions, double[][] coefficients, double[] constants) {
 
   /** Returns the rows with these columns in place of the original ones. */
   ExampleBlock apply(ExampleBlock block) {
@@ -34,12 +32,15 @@ record DerivedColumns(int[] positions, double[][] coefficients, double[] constan
     double[] weights = new double[block.numRows()];
     for (int row = 0; row < labels.length; row++) {
       block.copyRow(row, columns, stored);
-      for (int k = 0; k < positions.length; k++) {
-        stored[positions[k]] = value(k, block, row, stored[positions[k]]);
-      }
       System.arraycopy(stored, 0, values, row * width, width);
       labels[row] = block.label(row);
       weights[row] = block.weight(row);
+    }
+    // In this order, each column's coefficients are read once.
+    for (int k = 0; k < positions.length; k++) {
+      for (int row = 0, at = positions[k]; row < labels.length; row++, at += width) {
+        values[at] = value(k, block, row, values[at]);
+      }
     }
     return ExampleBlock.dense(width, labels, values).withWeights(weights);
   }

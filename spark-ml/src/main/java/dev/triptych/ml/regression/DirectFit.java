@@ -2,11 +2,15 @@ package dev.triptych.ml.regression;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.kernel.Kernels;
+import dev.triptych.core.plan.GramPlan;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;
+import dev.triptych.spark.rdd.Broadcasts;
 import dev.triptych.spark.rdd.HeapReservation;
 import java.util.function.Function;
+import org.apache.spark.SparkContext;
+import org.apache.spark.broadcast.Broadcast;
 import org.apache.spark.ml.param.shared.HasFitIntercept;
 import org.apache.spark.ml.param.shared.HasRegParam;
 import org.slf4j.Logger;
@@ -35,32 +39,50 @@ final class DirectFit {
     if (!params.getFitIntercept() && params.getRegParam() > 0) {
       Fit.warnOfConstantFeatures(params.uid(), statistics.features(), numFeatures);
     }
-    Estimate estimate =
-        solver.apply(
-            new RegressionRows(
-                numFeatures,
-                statistics.features(),
-                statistics.labels(),
-                (pass, length) -> sum(rows, pass, length)));
+    GramPlan plan = rows.gramPlan();
+    SparkContext spark = rows.blocks().context();
+    Estimate estimate;
+    try (HeapReservation unused = new HeapReservation(plan.solverBytes())) {
+      estimate =
+          solver.apply(
+              new RegressionRows(
+                  numFeatures,
+                  statistics.features(),
+                  statistics.labels(),
+                  plan.numBands().value(),
+                  (derived, pass, length) -> sum(spark, rows, derived, pass, length)));
+    }
     if (estimate.warning() != null) {
       LOG.warn("{}: {}", params.uid(), estimate.warning());
     }
     return estimate;
   }
 
-  private static double[] sum(DatasetRows rows, RegressionRows.Pass pass, int length) {
+  private static double[] sum(
+      SparkContext spark,
+      DatasetRows rows,
+      DerivedColumns derived,
+      RegressionRows.Pass pass,
+      int length) {
     long bytes = (long) Double.BYTES * length;
-    return rows.summarize(
-        blocks -> {
-          // A square Gram matrix takes more than the two results that are reserved anyway.
-          try (HeapReservation unused = new HeapReservation(bytes)) {
-            return pass.over(blocks);
-          }
-        },
-        (sum, other) -> {
-          Kernels.axpy(1, other, 0, sum, 0, sum.length);
-          return sum;
-        },
-        bytes);
+    int[] positions = derived.positions();
+    double[] constants = derived.constants();
+    Broadcast<double[][]> coefficients = Broadcasts.of(spark, derived.coefficients());
+    return Broadcasts.destroyAfter(
+        coefficients,
+        () ->
+            rows.summarize(
+                blocks -> {
+                  // A square Gram matrix takes more than the two results that are reserved anyway.
+                  try (HeapReservation unused = new HeapReservation(bytes)) {
+                    return pass.over(
+                        new DerivedColumns(positions, coefficients.value(), constants), blocks);
+                  }
+                },
+                (sum, other) -> {
+                  Kernels.axpy(1, other, 0, sum, 0, sum.length);
+                  return sum;
+                },
+                bytes));
   }
 }

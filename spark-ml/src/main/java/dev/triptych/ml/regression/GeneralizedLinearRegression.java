@@ -181,7 +181,7 @@ public class GeneralizedLinearRegression
     HessianPlan hessian = HessianPlan.of(rows.statisticsOfAny().features());
     return Solver.direct(
             this,
-            rows.memoryOfLeastSquares()
+            rows.gramPlan()
                 .addTo(isLeastSquares() ? List.of(solver) : List.of(solver, hessian.line())),
             () -> DirectFit.run(this, rows, hasOffsetFeature(), all -> estimate(all, hessian)))
         .map(estimate -> withSummary(dataset, estimate));

@@ -106,9 +106,7 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     Decision direct = Fallback.ofLeastSquares(isDirect, false, () -> numFeatures);
     if (direct != null && numFeatures > 0) {
       return Solver.direct(
-          this,
-          rows.memoryOfLeastSquares().addTo(List.of(direct)),
-          () -> solveDirectly(dataset, rows));
+          this, rows.gramPlan().addTo(List.of(direct)), () -> solveDirectly(dataset, rows));
     } else if (direct != null || (isDirect && getSolver().equals("normal"))) {
       return Solver.mllib(
           this, "the normal equations need 1 to 4096 features", () -> super.train(dataset));

@@ -34,7 +34,7 @@ record LossSums(
     INFORMATION
   }
 
-  /** Makes one pass over the rows. The point and all derivatives refer to the basis. */
+  /** Makes a pass for each band of the matrix. The point and all derivatives refer to the basis. */
   static LossSums at(
       Basis basis, RowLoss loss, double[] point, Matrix kind, boolean withInformationGradient) {
     return at(basis, loss, point, kind, withInformationGradient, 1);
@@ -50,18 +50,25 @@ record LossSums(
       int stride) {
     int size = point.length;
     int matrixAt = GRADIENT + 2 * size;
-    int length = matrixAt + (kind == Matrix.NONE ? 0 : LeastSquaresSums.startOf(size));
-    Pass pass =
-        new Pass(
-            basis.columns(),
-            loss,
-            basis.masked(point),
-            kind,
-            withInformationGradient,
-            stride,
-            length);
-    double[] sums = basis.rows().summation().sum(pass, length);
-    double[] matrix = Arrays.copyOfRange(sums, matrixAt, length);
+    DerivedColumns columns = basis.columns();
+    int[] bands =
+        kind == Matrix.NONE ? new int[2] : LeastSquaresSums.bands(size, basis.rows().numBands());
+    double[] matrix = new double[LeastSquaresSums.startOf(bands[bands.length - 1])];
+    double[] sums = {};
+    for (int k = 1; k < bands.length; k++) {
+      Pass pass =
+          new Pass(
+              loss,
+              basis.masked(point),
+              kind,
+              withInformationGradient,
+              stride,
+              bands[k - 1],
+              bands[k]);
+      sums = basis.rows().summation().sum(columns, pass, pass.length());
+      System.arraycopy(
+          sums, matrixAt, matrix, LeastSquaresSums.startOf(pass.from), sums.length - matrixAt);
+    }
     basis.maskMatrix(matrix);
     return new LossSums(
         point,
@@ -78,18 +85,26 @@ record LossSums(
     return Double.isFinite(loss + information + scale + Arrays.stream(gradient).sum());
   }
 
+  /** Sums the matrix's columns in [from, to), and everything else. */
   private record Pass(
-      DerivedColumns columns,
       RowLoss loss,
       double[] point,
       Matrix kind,
       boolean withInformationGradient,
       int stride,
-      int length)
+      int from,
+      int to)
       implements RegressionRows.Pass {
 
+    int length() {
+      return GRADIENT
+          + 2 * point.length
+          + LeastSquaresSums.startOf(to)
+          - LeastSquaresSums.startOf(from);
+    }
+
     @Override
-    public double[] over(Iterator<ExampleBlock> blocks) {
+    public double[] over(DerivedColumns columns, Iterator<ExampleBlock> blocks) {
       Accumulator sums = new Accumulator(this);
       blocks.forEachRemaining(block -> sums.add(columns.apply(block)));
       return sums.finish();
@@ -115,7 +130,8 @@ record LossSums(
       coefficients[numFeatures] = 1; // A block has its offsets in this column.
       gradient = new double[numFeatures + 1];
       informationGradient = new double[numFeatures + 1];
-      products = new LeastSquaresSums(pass.kind == Matrix.NONE ? 0 : numFeatures);
+      products =
+          new LeastSquaresSums(pass.kind == Matrix.NONE ? 0 : numFeatures, pass.from, pass.to);
     }
 
     void add(ExampleBlock block) {
@@ -164,7 +180,7 @@ record LossSums(
       gradient[numFeatures] = slopeSum;
       informationGradient[numFeatures] = informationSlopeSum;
       double[] matrix = products.finish();
-      double[] all = Arrays.copyOf(totals, pass.length);
+      double[] all = Arrays.copyOf(totals, pass.length());
       System.arraycopy(gradient, 0, all, GRADIENT, size);
       System.arraycopy(informationGradient, 0, all, GRADIENT + size, size);
       System.arraycopy(matrix, 0, all, matrixAt, all.length - matrixAt);

@@ -1,6 +1,5 @@
 package dev.triptych.ml.regression;
 
-import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.model.LeastSquaresSums;
 import java.util.Arrays;
@@ -14,26 +13,21 @@ final class NullSpace {
    * Moves coefficients along the free directions to where Σ weight · coefficient² is smallest. That
    * is the residual of a regression on those directions, with one row for each coefficient.
    */
-  static double[] shortest(double[] coefficients, double[][] free, double[] weights) {
-    LeastSquaresSums products = new LeastSquaresSums(free.length);
-    double[] overlaps = new double[free.length];
-    for (int j = 0; j < coefficients.length; j++) {
-      ExampleBlock row = row(free, j);
-      products.add(row, 0, weights[j]);
-      row.addRow(0, weights[j] * coefficients[j], overlaps);
-    }
-    double[] excess = new PivotedCholesky(free.length, products.finish()).solve(overlaps);
+  static double[] shortest(double[] coefficients, DerivedColumns free, double[] weights) {
+    double[][] directions = free.coefficients();
+    int count = directions.length;
+    double[] products = new double[LeastSquaresSums.startOf(count)];
+    CoefficientProducts.add(directions, weights, 1, IntStream.range(0, count).toArray(), products);
+    double[] weighted = new double[coefficients.length];
+    Arrays.setAll(weighted, j -> weights[j] * coefficients[j]);
+    double[] overlaps =
+        Arrays.stream(directions).mapToDouble(each -> RidgeObjective.dot(each, weighted)).toArray();
+    double[] excess = new PivotedCholesky(count, products).solve(overlaps);
     double[] shortest = coefficients.clone();
-    for (int k = 0; k < free.length; k++) {
-      Kernels.axpy(-excess[k], free[k], 0, shortest, 0, shortest.length);
+    for (int k = 0; k < count; k++) {
+      Kernels.axpy(-excess[k], directions[k], 0, shortest, 0, shortest.length);
+      shortest[shortest.length - 1] -= excess[k] * free.constants()[k];
     }
     return shortest;
-  }
-
-  private static ExampleBlock row(double[][] free, int j) {
-    int[] stored = IntStream.range(0, free.length).filter(k -> free[k][j] != 0).toArray();
-    double[] values = Arrays.stream(stored).mapToDouble(k -> free[k][j]).toArray();
-    return ExampleBlock.sparse(
-        free.length, new double[1], new int[] {0, stored.length}, stored, values);
   }
 }

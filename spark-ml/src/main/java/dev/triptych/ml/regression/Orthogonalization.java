@@ -91,23 +91,23 @@ record Orthogonalization(LossSums sums, PivotedCholesky factor) {
     RegressionRows rows = basis.rows();
     double[] norms = new double[basis.size()];
     Arrays.setAll(norms, j -> rows.magnitude(j) * Math.sqrt(rows.labels().weightSum()));
-    double[][] coefficients = new double[columns.length][];
     double[] errors = new double[columns.length];
     for (int k = 0; k < columns.length; k++) {
       double[] residual = factor.residualOf(columns[k]);
-      coefficients[k] = basis.coefficients(residual);
+      double[] coefficients = basis.coefficients(residual);
       errors[k] = RESIDUAL_ERROR * factor.normOfTerms(residual);
       for (int j = 0; j < norms.length; j++) {
-        errors[k] += Basis.ROUNDING * Math.abs(coefficients[k][j]) * norms[j];
+        errors[k] += Basis.ROUNDING * Math.abs(coefficients[j]) * norms[j];
       }
+      basis.replace(columns[k], coefficients);
     }
     boolean spansAllRows = !basis.hasRidge() && factor.rank() >= rows.labels().numRows();
     double[] squares =
         spansAllRows
             ? new double[columns.length]
-            : rows.summation().sum(basis.columns(columns, coefficients)::squares, columns.length);
+            : rows.summation().sum(basis.columns(columns), DerivedColumns::squares, columns.length);
     for (int k = 0; k < columns.length; k++) {
-      basis.replace(columns[k], coefficients[k], Math.sqrt(squares[k]) <= errors[k]);
+      basis.setVanishing(columns[k], Math.sqrt(squares[k]) <= errors[k]);
     }
   }
 

@@ -9,18 +9,23 @@ import java.util.Iterator;
  * The training rows as the direct solvers see them: statistics, and sums over all blocks.
  *
  * @param numFeatures without the offset, which is a further column if the rows have one
+ * @param numBands of a matrix, each of which takes a pass
  */
 record RegressionRows(
-    int numFeatures, FeatureStatistics columns, FeatureStatistics labels, Summation summation) {
+    int numFeatures,
+    FeatureStatistics columns,
+    FeatureStatistics labels,
+    int numBands,
+    Summation summation) {
 
   /** Sums something over some of the blocks. */
   interface Pass extends Serializable {
-    double[] over(Iterator<ExampleBlock> blocks);
+    double[] over(DerivedColumns derived, Iterator<ExampleBlock> blocks);
   }
 
   /** Runs a pass over all blocks, and adds up its results, which have the given length. */
   interface Summation {
-    double[] sum(Pass pass, int length);
+    double[] sum(DerivedColumns derived, Pass pass, int length);
   }
 
   boolean hasOffsets() {

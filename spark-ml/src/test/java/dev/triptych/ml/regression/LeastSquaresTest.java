@@ -20,12 +20,29 @@ import org.apache.commons.math3.linear.SingularValueDecomposition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LeastSquaresTest {
   private final Random random = new Random(2);
 
   private static BigFraction[] exact(double[] values) {
     return Arrays.stream(values).mapToObj(BigFraction::new).toArray(BigFraction[]::new);
+  }
+
+  @ParameterizedTest
+  @ValueSource(doubles = {0, 1e-9})
+  void bandsOfTheMatrixDoNotChangeAFitOfFewRows(double ridge) {
+    double[][] features = new double[12][];
+    Arrays.setAll(features, row -> random.doubles(40).toArray());
+    LocalTable table = new LocalTable(features, random.doubles(12).toArray());
+    Estimate whole = table.leastSquares(true, ridge);
+    table.numBands = 3;
+
+    Estimate inBands = table.leastSquares(true, ridge);
+
+    assertThat(table.predictors(inBands)).containsExactly(table.labels, within(1e-7));
+    assertThat(inBands.weights()).containsExactly(whole.weights());
+    assertThat(inBands.variances()).containsExactly(whole.variances());
   }
 
   /** Solves the normal equations in rational arithmetic. */

@@ -22,6 +22,7 @@ final class LocalTable {
   final double[] labels;
   final double[] weights;
   final double[] offsets;
+  int numBands = 1;
   int numPasses;
   int numMatrixPasses;
 
@@ -57,10 +58,11 @@ final class LocalTable {
         numFeatures,
         columns,
         ofLabels,
-        (pass, length) -> {
+        numBands,
+        (derived, pass, length) -> {
           numPasses++;
           numMatrixPasses += length > 2 * numFeatures + 5 ? 1 : 0;
-          return pass.over(blocks.iterator());
+          return pass.over(derived, blocks.iterator());
         });
   }
 
