@@ -165,7 +165,8 @@ record RatingsProblemLoader(ProblemLoader load) {
             experiment, load.request().workers(), load.loader().plan().numSlots());
     RatingProblem ratings =
         new RatingProblem(
-            als, table, RatingsPlan.workers(workers, 0, table.numUsers()), load.request());
+                als, table, RatingsPlan.workers(workers, 0, table.numUsers()), load.request())
+            .resuming(load.resumedManifest());
     if (loaded.isImplicit()) {
       Choice<Double> lambda =
           experiment.arguments().options().containsKey("--lambda")

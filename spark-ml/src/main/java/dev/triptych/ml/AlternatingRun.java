@@ -35,7 +35,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.apache.commons.collections4.ListUtils;
+import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.recommendation.ALS;
@@ -90,15 +90,17 @@ final class AlternatingRun implements Training {
   @Override
   public List<Decision> decisions() {
     RatingTable table = ratings.table;
-    return ListUtils.union(
-        ListUtils.union(
+    return Stream.of(
             ratings.earlier,
             ratings.memory.addTo(
                 plan.decisions(
-                    table.numRatings(), table.numUsers(), table.numItems(), ratings.workers))),
-        ratings.initial == null
-            ? RatingsPlan.userLines(ratings.keepsUsers)
-            : List.of(Planner.TRAINED_START));
+                    table.numRatings(), table.numUsers(), table.numItems(), ratings.workers)),
+            ratings.unit.lines(),
+            ratings.initial == null
+                ? RatingsPlan.userLines(ratings.keepsUsers)
+                : List.of(Planner.TRAINED_START))
+        .flatMap(List::stream)
+        .toList();
   }
 
   @Override

@@ -9,9 +9,9 @@ import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.RatingLoss;
-import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
+import dev.triptych.core.plan.RatingUnit;
 import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.TrainingRun;
@@ -27,10 +27,13 @@ import dev.triptych.spark.read.InternalRows;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Supplier;
+import java.util.Map;
+import java.util.function.Function;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.SparkContext;
 import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
@@ -67,9 +70,9 @@ public final class RatingFits implements AutoCloseable {
   /**
    * Reads the ratings, and returns the solver that the planner chooses.
    *
-   * @param mllib fits with MLlib's own solver
+   * @param mllib fits rows with MLlib's own solver
    */
-  public Solver<ALSModel> solver(Supplier<ALSModel> mllib) {
+  public Solver<ALSModel> solver(Function<Dataset<?>, ALSModel> mllib) {
     Choice<RatingsPlan.Solver> choice =
         params.getMode().equals("sync")
             ? RatingsPlan.ofSync()
@@ -100,29 +103,53 @@ public final class RatingFits implements AutoCloseable {
     return model;
   }
 
-  private Solver<ALSModel> byMllib(String reason, Supplier<ALSModel> mllib) {
+  private Solver<ALSModel> byMllib(String reason, Function<Dataset<?>, ALSModel> mllib) {
     require(
         initialModel == null,
         "%s: expected no initial model, because MLlib's solver runs (%s) and cannot start from one; fit without it, or add memory",
         als.uid(),
         reason);
-    return Solver.mllib(params, reason, mllib);
+    RatingUnit unit = RatingProblem.unit(als, training(), Map.of());
+    return Solver.direct(
+        params,
+        ListUtils.union(
+            List.of(RatingsPlan.line(new Choice<>(RatingsPlan.Solver.MLLIB, reason))),
+            unit.lines()),
+        () -> {
+          releaseCache();
+          return inUnit(
+              unit.value(), ValidationColumn.training(params, dataset), als.getRatingCol(), mllib);
+        });
+  }
+
+  /** MLlib's initial factors have length 1, so scaling only its penalty would not suffice. */
+  static ALSModel inUnit(
+      double unit, Dataset<?> rows, String rating, Function<Dataset<?>, ALSModel> mllib) {
+    if (unit == 1) {
+      return mllib.apply(rows);
+    }
+    Dataset<Row> scaled =
+        rows.withColumn(rating, functions.col(rating).cast("double").divide(unit));
+    ALSModel model = mllib.apply(scaled);
+    Column factors =
+        functions.transform(
+            functions.col("features"), factor -> factor.multiply(Math.sqrt(unit)).cast("float"));
+    return new ALSModel(
+        model.uid(),
+        model.rank(),
+        model.userFactors().withColumn("features", factors),
+        model.itemFactors().withColumn("features", factors));
   }
 
   private @Nullable InitialRatings initial() {
     return initialModel == null ? null : InitialRatings.read(als, initialModel);
   }
 
-  private Solver<ALSModel> alternating(Supplier<ALSModel> mllib) {
+  private Solver<ALSModel> alternating(Function<Dataset<?>, ALSModel> mllib) {
     Choice<RatingsPlan.Solver> choice =
         RatingProblem.syncSolver(training(), als.getRank(), initialModel != null, spark());
     if (choice.value() == RatingsPlan.Solver.MLLIB) {
-      return byMllib(
-          choice.reason(),
-          () -> {
-            releaseCache();
-            return mllib.get();
-          });
+      return byMllib(choice.reason(), mllib);
     }
     RatingProblem ratings = grouped();
     AlternatingRun planned =
@@ -165,13 +192,14 @@ public final class RatingFits implements AutoCloseable {
 
       grouped =
           new RatingProblem(
-              als,
-              table,
-              validation(),
-              RatingsPlan.workers(asked, spark().defaultParallelism(), table.numUsers()),
-              training.request(generalization()),
-              initial(),
-              cache());
+                  als,
+                  table,
+                  validation(),
+                  RatingsPlan.workers(asked, spark().defaultParallelism(), table.numUsers()),
+                  training.request(generalization()),
+                  initial(),
+                  cache())
+              .resuming(EarlierCheckpoints.manifest(params, spark()));
       releases.add(grouped::close);
     }
     return grouped;
@@ -211,6 +239,14 @@ public final class RatingFits implements AutoCloseable {
   private Solver<ALSModel> byRating(Decision solver) {
     Ratings ratings = single();
     TrainingData data = ratings.data();
+    RatingUnit unit =
+        als.isSet(als.regParam())
+            ? RatingUnit.ONE
+            : RatingUnit.of(
+                ratings.min(),
+                ratings.max(),
+                ratings.deviation(),
+                EarlierCheckpoints.manifest(params, spark()));
     FactorizationMachine model =
         FactorizationMachine.ofRatings(
             ratings.users().length,
@@ -218,7 +254,7 @@ public final class RatingFits implements AutoCloseable {
             als.getRank(),
             true,
             ratings.mean(),
-            FactorizationMachine.INITIAL_SCALE_FOR_RATINGS);
+            FactorizationMachine.INITIAL_SCALE_FOR_RATINGS * Math.sqrt(unit.value()));
     double[] factors = params.isDefined(params.resumeFrom()) ? earlierScale(data) : null;
     TrainingData rows =
         TrainingData.of(
@@ -241,8 +277,8 @@ public final class RatingFits implements AutoCloseable {
             request -> SummarizedData.of(rows, "ratings"),
             factors,
             data::test,
-            training.generalization(model, new WeightDecay(als.getRegParam(), als.getRegParam())),
-            List.of(solver),
+            training.generalization(model, unit.decay(als.getRegParam())),
+            ListUtils.union(List.of(solver), unit.lines()),
             known != null,
             null),
         (planned, run) -> {

@@ -9,6 +9,7 @@ import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.MemoryPlan;
+import dev.triptych.core.plan.RatingUnit;
 import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
@@ -54,6 +55,9 @@ public final class RatingProblem implements AutoCloseable {
   private final @Nullable JavaRDD<ExampleBlock> given;
   private final Map<Double, AlternatingTrainer.Rows> splits = new HashMap<>();
   private @Nullable JavaRDD<ExampleBlock> byItem;
+
+  /** That of an unset penalty. */
+  RatingUnit unit;
 
   /** Decisions that precede every plan. */
   List<Decision> earlier = List.of();
@@ -103,6 +107,7 @@ public final class RatingProblem implements AutoCloseable {
     this.validation = validation;
     this.als = als;
     this.table = table;
+    this.unit = unit(als, table, Map.of());
     this.workers = replicas == null ? workers : replicas.workers();
     this.initial = initial;
     // Concurrent fits spread their replicas over the executors, and each needs its ratings there.
@@ -117,7 +122,21 @@ public final class RatingProblem implements AutoCloseable {
 
   /** Returns the same ratings in the layout of another request, with caches of their own. */
   public RatingProblem assigned(Request request) {
-    return new RatingProblem(als, table, validation, workers, request, initial, null);
+    RatingProblem copy = new RatingProblem(als, table, validation, workers, request, initial, null);
+    copy.unit = unit;
+    return copy;
+  }
+
+  /** Keeps the penalty of the checkpoint with this manifest, and returns this problem. */
+  public RatingProblem resuming(Map<String, String> manifest) {
+    unit = unit(als, table, manifest);
+    return this;
+  }
+
+  static RatingUnit unit(ALS als, RatingTable table, Map<String, String> manifest) {
+    return als.getImplicitPrefs() || als.isSet(als.regParam())
+        ? RatingUnit.ONE
+        : RatingUnit.of(table.min(), table.max(), table.standardDeviation(), manifest);
   }
 
   /** Shows these lines before every plan, and returns this problem. */
@@ -139,7 +158,7 @@ public final class RatingProblem implements AutoCloseable {
 
   /** Returns the objective that the params of {@code ALS} define. */
   public RatingLoss mllibLoss() {
-    return mllibLoss(als);
+    return unit.scaled(mllibLoss(als));
   }
 
   static RatingLoss mllibLoss(ALS als) {
@@ -155,12 +174,13 @@ public final class RatingProblem implements AutoCloseable {
     }
     double size = Math.hypot(table.mean(), table.standardDeviation());
     return als.getNonnegative()
-        ? RatingLoss.nonnegative(false, 0, als.getRegParam(), size > 0 ? size : 1)
+        ? RatingLoss.nonnegative(false, 0, als.getRegParam() * unit.value(), size > 0 ? size : 1)
         : biasedLoss();
   }
 
   RatingLoss biasedLoss() {
-    return RatingLoss.withBiases(table.mean(), table.standardDeviation(), als.getRegParam());
+    return RatingLoss.withBiases(table.mean(), table.standardDeviation(), 0)
+        .withPenalty(unit.decay(als.getRegParam()), 0);
   }
 
   ItemFactors itemFactors(RatingLoss loss, int rank) {
@@ -192,6 +212,7 @@ public final class RatingProblem implements AutoCloseable {
                         als.getNonnegative()
                             ? RatingsPlan.ofNonnegative()
                             : RatingsPlan.byUser(als.getImplicitPrefs()))),
+                unit.lines(),
                 RatingsPlan.userLines(keepsUsers))
             .flatMap(List::stream)
             .toList(),

@@ -111,22 +111,30 @@ public final class RatingsLoader {
           DataLoader.fromRdd(
               training, test, options.withNumFeatures(numFeatures).withScale(Scale.NONE));
       DoubleSummaryStatistics labels = new DoubleSummaryStatistics();
+      double squares = 0;
       for (double[] part :
           data.blocks()
               .filter(block -> block.numRows() > 0)
               .map(RatingsLoader::summary)
               .collect()) {
         labels.combine(new DoubleSummaryStatistics((long) part[0], part[1], part[2], part[3]));
+        squares += part[4];
       }
-      return new Ratings(data, users, items, labels.getAverage(), labels.getMin(), labels.getMax());
+      double mean = labels.getAverage();
+      double deviation = Math.sqrt(Math.max(0, squares / (double) labels.getCount() - mean * mean));
+      return new Ratings(data, users, items, mean, labels.getMin(), labels.getMax(), deviation);
     }
   }
 
-  /** Returns the count, minimum, maximum and sum of the ratings. */
+  /** Returns the count, minimum, maximum, sum and sum of squares of the ratings. */
   private static double[] summary(ExampleBlock block) {
     DoubleSummaryStatistics labels =
         IntStream.range(0, block.numRows()).mapToDouble(block::label).summaryStatistics();
-    return new double[] {block.numRows(), labels.getMin(), labels.getMax(), labels.getSum()};
+    double squares =
+        IntStream.range(0, block.numRows()).mapToDouble(row -> Math.pow(block.label(row), 2)).sum();
+    return new double[] {
+      block.numRows(), labels.getMin(), labels.getMax(), labels.getSum(), squares
+    };
   }
 
   /** The different numbers in a column, ascending. */

@@ -9,7 +9,6 @@ import dev.triptych.ml.RatingFits;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
-import dev.triptych.ml.ValidationColumn;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.util.Identifiable;
@@ -28,6 +27,8 @@ import scala.collection.immutable.Seq;
  * have, until the error on held-out ratings stops falling. If {@code regParam} is not set, the plan
  * may choose the penalty. Otherwise each of the n ratings adds ((r̂ − r)² + regParam (b_u² + ‖p_u‖²
  * + b_i² + ‖q_i‖²))/(2n) to the objective, as in MLlib.
+ *
+ * <p>An unset {@code regParam} follows the unit of explicit ratings in every mode.
  *
  * <p>{@code fit} returns MLlib's own model, of rank {@code rank} + 2 where there are biases. With
  * {@code nonnegative}, every mode minimizes MLlib's objective, without biases.
@@ -71,7 +72,7 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
   private Solver<ALSModel> solver(Dataset<?> dataset, RatingFits fits) {
     transformSchema(dataset.schema());
     return fits.startingFrom(initialModel)
-        .solver(() -> super.fit(ValidationColumn.training(this, dataset)))
+        .solver(super::fit)
         .map(model -> copyValues(model.setParent(this), ParamMap.empty()));
   }
 
