@@ -177,6 +177,7 @@ public final class RatingFits implements AutoCloseable {
 
   private Solver<ALSModel> byUser() {
     RatingProblem ratings = grouped();
+    ratings.requireRoom(training.request(generalization()));
     return training.solver(
         ratings.problem(generalization()),
         (planned, run) ->

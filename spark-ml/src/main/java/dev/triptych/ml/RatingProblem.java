@@ -8,6 +8,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
+import dev.triptych.core.plan.ItemMemory;
 import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.RatingUnit;
 import dev.triptych.core.plan.RatingsPlan;
@@ -30,6 +31,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.DoubleUnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
@@ -50,6 +52,8 @@ public final class RatingProblem implements AutoCloseable {
   final @Nullable InitialRatings initial;
   final Choice<Boolean> keepsUsers;
   final MemoryPlan memory;
+  private final Resources resources;
+  private final @Nullable Replicas replicas;
   private final JavaRDD<ExampleBlock> byUser;
   private final @Nullable RatingTable validation;
   private final @Nullable JavaRDD<ExampleBlock> given;
@@ -80,7 +84,7 @@ public final class RatingProblem implements AutoCloseable {
       @Nullable InitialRatings initial,
       @Nullable RatingCache cache) {
     SparkContext spark = table.context();
-    Resources resources = TaskSlots.resources(spark, spark.defaultParallelism());
+    resources = TaskSlots.resources(spark, spark.defaultParallelism());
     keepsUsers =
         RatingsPlan.keepsUsers(
             table.numUsers(), table.numItems(), als.getRank(), initial != null, resources);
@@ -104,6 +108,7 @@ public final class RatingProblem implements AutoCloseable {
               table.numRatings(),
               LinkProbe.measured(spark, resources));
     }
+    this.replicas = replicas;
     this.validation = validation;
     this.als = als;
     this.table = table;
@@ -190,6 +195,21 @@ public final class RatingProblem implements AutoCloseable {
 
   SummarizedData rows() {
     return matrix.forWorkers(byUser, workers);
+  }
+
+  /** Throws an {@code InvalidInputException} if a gradient method lacks memory; may run a job. */
+  public void requireRoom(Request request) {
+    new ItemMemory(
+            request.method().family(),
+            itemFactors(gradientLoss(), als.getRank()),
+            replicas != null,
+            (replicas != null ? replicas.count() : workers).value(),
+            resources)
+        .check(() -> matrix.byWorker(byUser).map(RatingProblem::longestRow).fold(0, Math::max));
+  }
+
+  private static int longestRow(ExampleBlock block) {
+    return IntStream.range(0, block.numRows()).map(block::rowLength).max().orElse(0);
   }
 
   /** Returns the item factors as a problem for gradient methods. */
