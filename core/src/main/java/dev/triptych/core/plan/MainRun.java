@@ -2,6 +2,7 @@ package dev.triptych.core.plan;
 
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.Objective;
+import org.jspecify.annotations.Nullable;
 
 /**
  * When the requested algorithm stops.
@@ -23,7 +24,8 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
   /** Ends a run whose validation loss keeps falling; MLlib's default {@code maxIter}. */
   private static final int MAX_VALIDATED_EPOCHS = 100;
 
-  static Choice<Double> epochs(Safeguards safeguards, Workload work, boolean isValidated) {
+  static Choice<Double> epochs(
+      Safeguards safeguards, Workload work, boolean isValidated, @Nullable Double saved) {
     Request request = safeguards.request();
     Integer maxPasses = request.generalization().maxPasses();
     Request.Limits limits = request.limits();
@@ -38,7 +40,9 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
         && (!request.method().isLbfgs() || request.frontEnd() != Request.FrontEnd.ESTIMATOR)) {
       return new Choice<>((double) MAX_VALIDATED_EPOCHS, "default with early stopping");
     } else if (!request.method().isLbfgs()) {
-      return work.family().defaultEpochs(request, work.data());
+      return saved != null
+          ? new Choice<>(saved, Planner.RESUMED)
+          : work.family().defaultEpochs(request, work.data());
     } else if (maxIterations < Integer.MAX_VALUE
         || request.frontEnd() == Request.FrontEnd.ESTIMATOR) {
       return new Choice<>(1 + PASSES_PER_ITERATION * maxIterations, "MLlib's params");

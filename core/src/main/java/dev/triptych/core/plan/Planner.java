@@ -73,6 +73,7 @@ public final class Planner {
    * @param work the prepared problem, with a sample if the request {@linkplain Request#needsSample
    *     needs one}
    * @param saved the steps of a checkpoint that the run resumes
+   * @param savedEpochs its epochs, or null
    * @param validationSize null without validation rows
    */
   public static Plan plan(
@@ -81,6 +82,7 @@ public final class Planner {
       Workload work,
       Resources resources,
       Request.StepSettings saved,
+      @Nullable Double savedEpochs,
       ValidationPlan.@Nullable Size validationSize) {
     Request request = safeguards.request();
     ValidationPlan validation =
@@ -93,7 +95,7 @@ public final class Planner {
             && LbfgsPlan.obstacleToWarmStart(
                     objective, work.data().layout().inPlace().value(), localPasses)
                 == null;
-    Choice<Double> epochs = MainRun.epochs(safeguards, work, validation != null);
+    Choice<Double> epochs = MainRun.epochs(safeguards, work, validation != null, savedEpochs);
     Replicas layout = work.data().layout().replicasOf(request);
     ReplicaPlan replicas =
         layout == null ? null : ReplicaPlan.of(layout, safeguards, saved, work, epochs.value());

@@ -307,6 +307,7 @@ final class Scenario {
             work,
             resources,
             saved,
+            null,
             heldOut > 0
                 ? new ValidationPlan.Size(heldOut, heldOut * valuesPerRow)
                 : validationRows);

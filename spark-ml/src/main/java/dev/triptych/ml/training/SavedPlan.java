@@ -112,6 +112,13 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
             word.contains("splits-rows=true"));
   }
 
+  /** Returns null without a checkpoint of the main run. */
+  @Nullable Double epochs() {
+    return isRefinement || !manifest.containsKey("epochs")
+        ? null
+        : Double.valueOf(manifest.get("epochs"));
+  }
+
   /** Returns null unless the checkpoint is one of parameter servers. */
   @Nullable Integer numShards() {
     return manifest.containsKey("shards") ? Integer.valueOf(manifest.get("shards")) : null;

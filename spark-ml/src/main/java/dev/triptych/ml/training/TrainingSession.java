@@ -220,6 +220,7 @@ public final class TrainingSession implements AutoCloseable {
             problem.work,
             resources,
             saved.steps(),
+            saved.epochs(),
             validation == null ? null : validation.size());
     // Long-running synchronous tasks leave no slot to evaluate rows elsewhere.
     boolean isTraced = test != null && test.size().fitsDriver() && test.size().numRows() > 0;
