@@ -105,6 +105,8 @@ class SixthReleaseCheckpointsIT {
     TrainingRun run = RunSummary.of(estimator.fit(SixthReleaseFits.rows(name))).run();
 
     assertThat(run.settings()).containsEntry("resumed", "yes");
+    // Async evaluates its snapshots anew, and the release also counted true outputs as negatives.
+    double tolerance = name.startsWith("words-async") ? 0.025 : 1e-5;
     List<TracePoint> beforeLast = run.trace().subList(0, run.trace().size() - 1);
     for (String line : lines(name, "trace.txt")) {
       String[] stored = line.split(" ", -1);
@@ -113,7 +115,7 @@ class SixthReleaseCheckpointsIT {
               point -> {
                 assertThat(point.seconds()).isEqualTo(Double.parseDouble(stored[0]));
                 assertThat(point.objective())
-                    .isCloseTo(Double.parseDouble(stored[1]), within(1e-5));
+                    .isCloseTo(Double.parseDouble(stored[1]), within(tolerance));
               });
     }
     return run;

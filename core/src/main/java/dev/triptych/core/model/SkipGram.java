@@ -77,6 +77,11 @@ public final class SkipGram implements Model {
     return Math.min(window + 1.0, meanLength - 1);
   }
 
+  /** Estimates the pairs that the word of the median token has in an epoch. */
+  public double medianPairs() {
+    return pairsPerToken() * (double) sampling().medianCount();
+  }
+
   public WordSampling sampling() {
     WordSampling known = sampling;
     if (known == null) {
@@ -110,7 +115,7 @@ public final class SkipGram implements Model {
       int input = words[other < center ? other : other + 1];
       features.add(input).add(numWords() + words[center]);
       for (int k = 0; k < PairKernel.NUM_NEGATIVES; k++) {
-        features.add(input).add(numWords() + sampling().drawNegative(random));
+        features.add(input).add(numWords() + sampling().drawNegativeFor(words[center], random));
       }
     }
   }
@@ -224,13 +229,13 @@ public final class SkipGram implements Model {
   }
 
   /**
-   * Returns the vectors that users get, one word after the other. The sum of input and output has
-   * less noise than either (Pennington et al., GloVe, 2014).
+   * Returns the input vectors, one word after the other. Adding the outputs would cancel what words
+   * have in common that replace each other, because those never occur together.
    */
   public float[] wordVectors(double[] weights) {
     float[] vectors = new float[numWords() * vectorSize];
     for (int j = 0; j < vectors.length; j++) {
-      vectors[j] = (float) (weights[j] + weights[vectors.length + j]);
+      vectors[j] = (float) weights[j];
     }
     return vectors;
   }

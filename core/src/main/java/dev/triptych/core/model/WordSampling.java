@@ -13,6 +13,7 @@ public final class WordSampling {
   private static final double NOISE_EXPONENT = 0.75;
 
   private final long[] counts;
+  private final double threshold;
   private final float[] keptShares;
   private final double[] noise;
   private final AliasTable noiseTable;
@@ -20,7 +21,7 @@ public final class WordSampling {
   WordSampling(long[] counts) {
     this.counts = counts;
     // A word of average frequency is never subsampled, however small the vocabulary.
-    double threshold =
+    threshold =
         (double) Arrays.stream(counts).sum() * Math.max(SUBSAMPLED_FREQUENCY, 1.0 / counts.length);
     keptShares = new float[counts.length];
     for (int word = 0; word < counts.length; word++) {
@@ -55,7 +56,25 @@ public final class WordSampling {
     return noise[word];
   }
 
-  int drawNegative(SplittableRandom random) {
-    return noiseTable.draw(random);
+  /**
+   * Returns the count of the median token's word. No word has more say than one at which
+   * subsampling begins, so padding and stop words do not stand for the others.
+   */
+  long medianCount() {
+    double rest = Arrays.stream(counts).mapToDouble(n -> Math.min(threshold, (double) n)).sum() / 2;
+    int word = 0;
+    while ((rest -= Math.min(threshold, (double) counts[word])) > 0) {
+      word++;
+    }
+    return counts[word];
+  }
+
+  /** Draws a word other than the true output, if there is one. Training skips that negative. */
+  int drawNegativeFor(int output, SplittableRandom random) {
+    int word;
+    do {
+      word = noiseTable.draw(random);
+    } while (word == output && counts.length > 1);
+    return word;
   }
 }

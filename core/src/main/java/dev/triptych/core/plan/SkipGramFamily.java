@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Word embeddings, which only replicas train. Internal; public for the loader of sentences. */
 public record SkipGramFamily(SkipGram model) implements ModelFamily {
-  /** The default epochs show the average word this many times. */
-  private static final double TOKENS_PER_WORD = 100;
+  /** Words that replace each other need about half as many pairs to become neighbors. */
+  private static final double PAIRS_PER_WORD = 2000;
 
   /** More would only memorize a small corpus. */
   private static final int MAX_DEFAULT_EPOCHS = 20;
@@ -112,12 +112,12 @@ public record SkipGramFamily(SkipGram model) implements ModelFamily {
 
   @Override
   public Choice<Double> defaultEpochs(Request request, DataSummary data) {
-    double perWord = (double) data.numStored() / model.numWords();
+    double perEpoch = model.medianPairs();
     return Choice.of(
-        Math.max(1, Math.min(MAX_DEFAULT_EPOCHS, Math.rint(TOKENS_PER_WORD / perWord))),
-        "the average word occurs %.0f times and needs about %.0f",
-        perWord,
-        TOKENS_PER_WORD);
+        Math.max(1, Math.min(MAX_DEFAULT_EPOCHS, Math.rint(PAIRS_PER_WORD / perEpoch))),
+        "a typical word has %,.0f pairs per epoch and needs about %,.0f",
+        perEpoch,
+        PAIRS_PER_WORD);
   }
 
   @Override

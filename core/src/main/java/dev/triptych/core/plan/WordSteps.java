@@ -5,9 +5,10 @@ import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.OuterStep;
 import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.core.optimizer.Slice;
+import dev.triptych.core.training.SkipGramReplica;
 import java.util.List;
 
-/** The steps of a {@link dev.triptych.core.training.SkipGramReplica}. */
+/** The steps of a {@link SkipGramReplica}. */
 final class WordSteps extends FlexibleSteps {
   /** MLlib's default. */
   private static final double STEP_SIZE = 0.025;
@@ -26,7 +27,11 @@ final class WordSteps extends FlexibleSteps {
   @Override
   protected Choice<Optimizer> optimizer(
       Workload work, double stepSize, double rowsPerUpdate, int numInFlight) {
-    return new Choice<>(new WordSgd(), "float32 steps that shrink with a word's updates");
+    return new Choice<>(
+        new WordSgd(),
+        "float32 steps of at most "
+            + SkipGramReplica.MAX_STEP_SIZE
+            + " that shrink with a word's updates");
   }
 
   /**

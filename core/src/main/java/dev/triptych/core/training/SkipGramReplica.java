@@ -39,6 +39,9 @@ public final class SkipGramReplica implements LocalTrainer {
   /** Limits the step size of a vector's first pairs. */
   private static final double INITIAL_PAIRS = 300;
 
+  /** Longer steps overshoot and make the vectors grow without bound, whatever their size. */
+  public static final double MAX_STEP_SIZE = 0.17;
+
   private static final int SAMPLED_VECTORS = 512;
 
   private final SkipGram model;
@@ -149,8 +152,8 @@ public final class SkipGramReplica implements LocalTrainer {
   /** Like AdaGrad's, a vector's step size falls with the root of its updates so far. */
   private void load(int row, double[] start, int at, double epochs) {
     double numPairs = INITIAL_PAIRS + epochs * pairsPerEpoch[row];
-    stepSizes[row] =
-        (float) (local.steps().stepSize().initial() * Math.sqrt(NOMINAL_PAIRS / numPairs));
+    double stepSize = local.steps().stepSize().initial() * Math.sqrt(NOMINAL_PAIRS / numPairs);
+    stepSizes[row] = (float) Math.min(MAX_STEP_SIZE, stepSize);
     for (int p = 0, first = row * stride; p < width; p++) {
       vectors[first + p] = (float) start[at + p];
     }

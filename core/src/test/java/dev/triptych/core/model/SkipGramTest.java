@@ -38,6 +38,23 @@ class SkipGramTest {
   }
 
   @Test
+  void theTrueOutputIsNoNegative() {
+    SkipGram padded = new SkipGram(new long[] {1_000_000, 1000}, 3, 2, 20);
+    ExampleBlock pairs = padded.pairs(TokenRows.of(new int[80], new int[] {0, 80}));
+
+    assertThat(IntStream.range(0, pairs.numRows()))
+        .hasSize(60)
+        .allMatch(row -> pairs.columnAt(row, 1) == (pairs.label(row) > 0 ? 2 : 3));
+  }
+
+  @Test
+  void paddingDoesNotStandForTheTypicalWord() {
+    long[] counts = LongStream.range(0, 800).map(word -> word == 0 ? 2_000_000 : 15).toArray();
+
+    assertThat(new SkipGram(counts, 3, 5, 500).medianPairs()).isEqualTo(6 * 15);
+  }
+
+  @Test
   void theFirstLossIsThatOfACoinToss() {
     double[] start = model.initialWeights(1).toArray(model.numParameters());
 

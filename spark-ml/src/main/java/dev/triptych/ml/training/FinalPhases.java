@@ -216,12 +216,7 @@ record FinalPhases(
     } else if (validated != null || plan.safeguards().skipsValidation()) {
       return; // A lower objective could mean a worse model.
     } else if (plan.family().has(ModelFamily.Trait.SENTENCES)) {
-      // Embeddings are useful long before their loss levels off. Untrained ones have ln 2.
-      if (run.finalObjective() > (1 + WARN_ABOVE) * Math.log(2)) {
-        warnings.accept(
-            new SettingMessage(
-                "the vectors have a higher loss than untrained ones; lower %s", Setting.STEP_SIZE));
-      }
+      return; // Embeddings are useful long before their loss levels off.
     } else if (plan.hasConvexReplicas() && !plan.finish().checksByLbfgs()) {
       warnings.accept(
           new SettingMessage(

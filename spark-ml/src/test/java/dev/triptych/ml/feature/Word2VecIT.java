@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.ml.RunSummary;
-import dev.triptych.testing.LoggedWarnings;
 import dev.triptych.testing.SparkSessions;
 import java.util.Arrays;
 import java.util.List;
@@ -22,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
@@ -100,7 +100,7 @@ class Word2VecIT {
   void maxIterReplacesThePlannedEpochs() {
     assertThat(estimator().setMaxIter(7).explain(topics())).containsPattern("Main run: +7 epochs");
     assertThat(estimator().explain(topics()))
-        .containsPattern("1 epoch .*average word occurs 160 times");
+        .containsPattern("2 epochs .*a typical word has 9\\d\\d pairs");
   }
 
   @Test
@@ -161,28 +161,48 @@ class Word2VecIT {
         .isLessThanOrEqualTo(numCached);
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"sync", "async", "gossip"})
-  void aHugeStepSizeFailsInsteadOfReturningInfiniteVectors(String mode) {
-    assertThatThrownBy(() -> estimator().setMode(mode).setStepSize(100).fit(topics()))
-        .hasMessageContaining("try a smaller stepSize");
+  /** Returns the share of each word's five nearest neighbors that have its last digit. */
+  private static double purity(Word2VecModel model) {
+    return vectors(model).keySet().stream()
+        .filter(word -> !word.equals("PAD"))
+        .flatMap(
+            word ->
+                Arrays.stream(model.findSynonymsArray(word, 5))
+                    .map(near -> word.endsWith(near._1().substring(near._1().length() - 1))))
+        .mapToDouble(isRight -> isRight ? 1 : 0)
+        .average()
+        .orElseThrow();
   }
 
-  /** Rounding decides which of these step sizes diverge. */
   @ParameterizedTest
-  @ValueSource(doubles = {0.1, 0.11, 0.12, 0.13})
-  void vectorsAreNeverSilentlyWorseThanUntrainedOnes(double stepSize)
-      throws ClassNotFoundException {
-    try (LoggedWarnings log = new LoggedWarnings(Class.forName("dev.triptych.ml.ModeTraining"))) {
-      double loss =
-          RunSummary.of(estimator().setStepSize(stepSize).fit(topics())).run().finalObjective();
+  @ValueSource(strings = {"sync", "async", "gossip"})
+  void wordsThatReplaceEachOtherAreNeighbors(String mode) {
+    Dataset<Row> templates =
+        SparkSessions.local()
+            .range(0, 4000, 1, 2)
+            .selectExpr(
+                "transform(sequence(1, 5), role -> concat(pmod(hash(id, role), 20), role)) AS words");
 
-      assertThat(log.lines())
-          .hasSize(loss > 1.05 * Math.log(2) ? 1 : 0)
-          .allMatch(line -> line.endsWith("lower stepSize"));
-    } catch (IllegalStateException e) {
-      assertThat(e).hasMessageContaining("try a smaller stepSize");
-    }
+    assertThat(purity(estimator().setMode(mode).fit(templates))).isGreaterThan(0.95);
+  }
+
+  @Test
+  void paddingDoesNotShortenTheTraining() {
+    Dataset<Row> padded =
+        SparkSessions.local()
+            .range(0, 2000, 1, 2)
+            .selectExpr(
+                "transform(sequence(1, 60), k -> if(k > 4, 'PAD', concat(pmod(hash(id, k), 60), id % 10))) AS words");
+
+    assertThat(purity(estimator().fit(padded))).isGreaterThan(0.95);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"sync, 1, 0.1", "sync, 1, 100", "sync, 16, 100", "async, 4, 100", "gossip, 4, 100"})
+  void aLargeStepSizeGivesTheSameNeighbors(String mode, int numReplicas, double stepSize) {
+    Word2Vec estimator = estimator().setMode(mode).setNumReplicas(numReplicas);
+
+    assertThat(purity(estimator.setStepSize(stepSize).fit(topics()))).isGreaterThan(0.95);
   }
 
   @ParameterizedTest
