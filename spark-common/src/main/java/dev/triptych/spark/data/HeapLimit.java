@@ -52,6 +52,18 @@ public final class HeapLimit {
     }
   }
 
+  /**
+   * Returns what a task in the driver's JVM throws instead of an {@code OutOfMemoryError}. Spark
+   * would exit on that error, even as a cause, and the user's session would end with it.
+   */
+  public static InvalidInputException exhausted() {
+    return new InvalidInputException(
+        String.format(
+            Locale.ROOT,
+            "training ran out of memory in a heap of %.1f GiB; raise spark.driver.memory (TRIPTYCH_JAVA_OPTS=-Xmx... without spark-submit)",
+            gibRoundedDown((double) Runtime.getRuntime().maxMemory())));
+  }
+
   private static double gibRoundedUp(double bytes) {
     return Math.ceil(10 * bytes / GIB) / 10;
   }

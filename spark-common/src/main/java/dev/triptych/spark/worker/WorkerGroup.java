@@ -4,6 +4,7 @@ import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.spark.data.ColumnPartitions;
+import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.WorkerRows;
 import dev.triptych.spark.rdd.BlockStore;
@@ -24,6 +25,7 @@ import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.SimpleFutureAction;
 import org.apache.spark.SparkContext;
+import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
@@ -298,6 +300,11 @@ public final class WorkerGroup {
         throw e;
       } catch (Exception e) {
         throw new IllegalStateException(e);
+      } catch (OutOfMemoryError e) {
+        if (!SparkEnv.get().blockManager().blockManagerId().isDriver()) {
+          throw e; // Spark replaces the executor.
+        }
+        throw HeapLimit.exhausted();
       }
     }
   }

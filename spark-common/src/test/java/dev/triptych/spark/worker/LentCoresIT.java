@@ -60,6 +60,14 @@ class LentCoresIT {
     }
   }
 
+  @Test
+  void aTaskWithoutMemoryFailsItsJobAndNotTheSession() throws InterruptedException {
+    assertThatThrownBy(() -> inReplica(workers -> new long[Integer.MAX_VALUE - 8].length))
+        .hasMessageContaining("raise spark.driver.memory");
+
+    assertThat(LentCoresIT.<Integer>inReplica(List::size)).isOne();
+  }
+
   private static void meet(CyclicBarrier barrier) {
     try {
       barrier.await(10, TimeUnit.MILLISECONDS);
