@@ -77,7 +77,8 @@ final class ModelQuality {
   static @Nullable FitQuality of(
       Estimator<?> estimator, Model<?> model, Dataset<Row> training, Dataset<Row> heldOut) {
     if (estimator instanceof Word2Vec words) {
-      return ofPairs(words, RunSummary.of(model).run().collectedWeights(), training, heldOut);
+      double[] weights = RunSummary.of(model).run().weights();
+      return weights == null ? null : ofPairs(words, weights, training, heldOut);
     } else if (estimator instanceof ALS als) {
       ALSModel factors = ((ALSModel) model).setColdStartStrategy("drop");
       if (als.getImplicitPrefs()) {

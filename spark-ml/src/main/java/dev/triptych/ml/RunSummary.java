@@ -4,6 +4,7 @@ import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
+import java.lang.ref.SoftReference;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -24,13 +25,17 @@ import org.jspecify.annotations.Nullable;
  * The run behind a model: {@code RunSummary.of(model).trace()}. It lives in the driver as long as
  * the model does and, like every summary of MLlib's, is not saved with the model.
  *
- * @param run settings, trace, reason for stopping, and what each worker did
+ * @param run settings, trace, reason for stopping, and what each worker did; without weights once
+ *     their memory is needed
  */
 public record RunSummary(TrainingRun run) {
   // By the identity of a summary or of a model's factors, which copies of the model share.
-  private static final Map<Object, TrainingRun> RUNS =
+  private static final Map<Object, Kept> RUNS =
       Collections.synchronizedMap(
           new ReferenceIdentityMap<>(ReferenceStrength.WEAK, ReferenceStrength.HARD));
+
+  /** The run's weights can be larger than the model, and must not crowd out the next fit. */
+  private record Kept(TrainingRun rest, SoftReference<double @Nullable []> weights) {}
 
   /**
    * The run behind a model or its training summary.
@@ -49,10 +54,12 @@ public record RunSummary(TrainingRun run) {
   /** Internal. Returns the run behind a model or its training summary, or null. */
   public static @Nullable TrainingRun find(Object summary) {
     // Making a summary serializes the model, for which a small driver may lack the memory.
-    return summary instanceof HasTrainingSummary<?> model
-            && model.trainingSummary() instanceof LaterSummary<?> later
-        ? later.run
-        : RUNS.get(key(summary));
+    if (summary instanceof HasTrainingSummary<?> model
+        && model.trainingSummary() instanceof LaterSummary<?> later) {
+      return later.run;
+    }
+    Kept kept = RUNS.get(key(summary));
+    return kept == null ? null : kept.rest.withWeights(kept.weights.get());
   }
 
   /** Returns the plan that the run executed, as the estimator's {@code explain} prints it. */
@@ -79,7 +86,7 @@ public record RunSummary(TrainingRun run) {
 
   /** Remembers the run for {@link #of}. */
   static void remember(Object summary, TrainingRun run) {
-    RUNS.put(summary, run);
+    RUNS.put(summary, new Kept(run.withWeights(null), new SoftReference<>(run.weights())));
   }
 
   /**

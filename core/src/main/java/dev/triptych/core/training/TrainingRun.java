@@ -168,7 +168,7 @@ public record TrainingRun(
   }
 
   /** The same run with its final weights in other coordinates. */
-  public TrainingRun withWeights(double[] others) {
+  public TrainingRun withWeights(double @Nullable [] others) {
     return new TrainingRun(
         description, stopReason, divergedAtUpdate, others, trace, totals, participants);
   }
