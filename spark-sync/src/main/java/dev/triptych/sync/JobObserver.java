@@ -137,7 +137,7 @@ final class JobObserver implements Algorithm.Observer {
     }
     boolean isReached = value != null && TargetRule.isReached(target, value);
     if (snapshots.isDue(updates) || isWanted || isReached) {
-      Snapshot snapshot = new Snapshot(here, weights.get());
+      Snapshot snapshot = new Snapshot(here, weights.get().clone());
       snapshots.keep(updates, snapshot);
       if (value == null && (target != null || progress.validator() != null)) {
         TracePoint point = SnapshotEvaluator.trace(objective, data, List.of(snapshot)).get(0);

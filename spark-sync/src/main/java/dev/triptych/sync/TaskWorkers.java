@@ -82,6 +82,11 @@ final class TaskWorkers implements Workers {
     return new LentCores(task.plan().maxWait());
   }
 
+  @Override
+  public boolean sharesMemory() {
+    return true;
+  }
+
   private boolean hasReplicas() {
     return task.plan().settings().run().steps().local() != null;
   }

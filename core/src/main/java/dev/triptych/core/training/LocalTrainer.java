@@ -1,6 +1,7 @@
 package dev.triptych.core.training;
 
 import dev.triptych.core.data.BatchStream;
+import dev.triptych.core.kernel.Kernels;
 
 /** Takes the local steps of one replica. Internal; public for the trainers. */
 public interface LocalTrainer {
@@ -19,4 +20,12 @@ public interface LocalTrainer {
       double[] sums,
       long numRounds,
       double[] change);
+
+  /** Takes the steps of a round for a replica that has no peers, and applies their change. */
+  default void advance(
+      BatchStream batches, long round, double[] weights, double[] sums, long numRounds) {
+    double[] change = new double[weights.length];
+    train(batches, round, weights, sums, numRounds, change);
+    Kernels.axpy(-1, change, 0, weights, 0, weights.length);
+  }
 }

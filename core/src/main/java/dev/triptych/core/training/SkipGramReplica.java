@@ -115,11 +115,7 @@ public final class SkipGramReplica implements LocalTrainer {
       double[] sums,
       long numRounds,
       double[] change) {
-    double epochs = ((double) numRounds + 0.5) * epochsPerRound;
-    forEachVector((row, at) -> load(row, start, at, epochs));
-    for (int k = 0; k < local.count(); k++) {
-      step(batches, round * local.count() + k);
-    }
+    takeSteps(batches, round, start, numRounds);
     forEachVector((row, at) -> store(row, start, at, change));
     if (local.gain() > 1) {
       WordMerge ofInputs = new WordMerge(sample(groups.firstOutput()), local.gain());
@@ -128,6 +124,22 @@ public final class SkipGramReplica implements LocalTrainer {
           (row, at) ->
               (row < groups.firstOutput() ? ofInputs : ofOutputs)
                   .scale(change, at, stepSizes[row] * pairsPerEpoch[row] * epochsPerRound));
+    }
+  }
+
+  /** Needs no array for the change. */
+  @Override
+  public void advance(
+      BatchStream batches, long round, double[] weights, double[] sums, long numRounds) {
+    takeSteps(batches, round, weights, numRounds);
+    forEachVector((row, at) -> apply(row, weights, at));
+  }
+
+  private void takeSteps(BatchStream batches, long round, double[] start, long numRounds) {
+    double epochs = ((double) numRounds + 0.5) * epochsPerRound;
+    forEachVector((row, at) -> load(row, start, at, epochs));
+    for (int k = 0; k < local.count(); k++) {
+      step(batches, round * local.count() + k);
     }
     LOG.debug("finished round {}", round);
   }
@@ -162,6 +174,12 @@ public final class SkipGramReplica implements LocalTrainer {
   private void store(int row, double[] start, int at, double[] change) {
     for (int p = 0, first = row * stride; p < width; p++) {
       change[at + p] = (float) start[at + p] - vectors[first + p];
+    }
+  }
+
+  private void apply(int row, double[] weights, int at) {
+    for (int p = 0, first = row * stride; p < width; p++) {
+      weights[at + p] -= (float) weights[at + p] - vectors[first + p];
     }
   }
 

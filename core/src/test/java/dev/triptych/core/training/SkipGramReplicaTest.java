@@ -83,6 +83,22 @@ class SkipGramReplicaTest {
   }
 
   @Test
+  void theOnlyReplicaAdvancesByExactlyItsChange() {
+    Steps steps = new Steps(512, StepSize.constant(0.025), new OuterStep());
+    SkipGramReplica replica =
+        new SkipGramReplica(model, new LocalSteps(steps, 2, 2, 1, false), 0.125, Cores.ONE);
+    BatchStream batches = new BatchStream(BlockSource.of(sentences), 512, 1, 0);
+    double[] weights = model.initialWeights(1).toArray(model.numParameters());
+    double[] expected = new double[weights.length];
+    replica.train(batches, 0, weights, new double[0], 0, expected);
+    Arrays.setAll(expected, j -> weights[j] - expected[j]);
+
+    replica.advance(batches, 0, weights, new double[0], 0);
+
+    assertThat(weights).isEqualTo(expected);
+  }
+
+  @Test
   void severalCoresLearnAsMuchAsOne() {
     double ofOne = loss(train(1, 1, 1, Cores.ONE));
 

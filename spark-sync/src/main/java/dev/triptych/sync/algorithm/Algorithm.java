@@ -10,7 +10,7 @@ public interface Algorithm {
   /**
    * Trains until the epochs are used up or the observer wants it to stop.
    *
-   * @param start not changed
+   * @param start not changed, unless the algorithm {@linkplain Workers#sharesMemory runs in a task}
    */
   Outcome run(double[] start, Observer observer);
 
@@ -31,7 +31,7 @@ public interface Algorithm {
      * Sees the weights after an update, or at the start.
      *
      * @param epochs examples processed so far / n
-     * @param weights asked for where somebody needs them
+     * @param weights asked for where somebody needs them; valid during this call
      * @param objective F(w) where the algorithm knows it, else null
      * @param isLast whether the run ends here anyway
      * @return why to stop here, or null to go on

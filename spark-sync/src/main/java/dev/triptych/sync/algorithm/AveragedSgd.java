@@ -19,7 +19,7 @@ class AveragedSgd extends SynchronousTraining {
 
   @Override
   double[] result(double[] weights) {
-    return average.length == 0 ? weights : average.clone();
+    return average.length == 0 ? weights : average;
   }
 
   @Override

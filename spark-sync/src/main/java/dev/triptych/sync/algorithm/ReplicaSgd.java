@@ -59,28 +59,42 @@ final class ReplicaSgd extends AveragedSgd {
 
   @Override
   double[] step(double[] weights) {
-    int length = weights.length;
+    // The result of a run is the average, so only the first weights can belong to somebody else.
+    double[] next = ownsWeights || workers.sharesMemory() ? weights : weights.clone();
+    ownsWeights = true;
+    average = average.length == 0 ? weights.clone() : average;
+    // The only replica changes the weights themselves, which saves two copies of them.
+    boolean isInPlace =
+        workers.sharesMemory()
+            && batches.shares().length == 1
+            && !merge.hasVelocity()
+            && stepSize() == 1;
+    int numChanges = isInPlace ? 0 : next.length;
     long round = steps();
     Rounds each = rounds;
     double[] start = sums;
     boolean sendsSums = (round + 1) % roundsPerState == 0;
     double[] sum =
         workers.sum(
-            weights,
+            next,
             batches.round(
-                sendsSums ? length + numSums : length,
+                sendsSums ? numChanges + numSums : numChanges,
                 round,
                 1,
                 (into, shared, worker, rows) ->
-                    each.addChange(round, start, into, shared, worker, rows)));
-    sums = sendsSums ? Arrays.copyOfRange(sum, length, sum.length) : null;
+                    each.train(round, start, isInPlace, into, shared, worker, rows)));
+    sums = sendsSums ? Arrays.copyOfRange(sum, numChanges, sum.length) : null;
     merge.accelerate(sum, velocity);
-    double stepSize = stepSize();
-    // The first weights belong to the caller. After them, the result of a run is the average.
-    double[] next = ownsWeights ? weights : weights.clone();
-    ownsWeights = true;
-    Kernels.axpy(-stepSize, sum, 0, next, 0, length);
+    Kernels.axpy(-stepSize(), sum, 0, next, 0, numChanges);
     return next;
+  }
+
+  @Override
+  void accept(double[] weights) {
+    if (steps() == 1) {
+      System.arraycopy(weights, 0, average, 0, weights.length);
+    }
+    super.accept(weights);
   }
 
   @Override
@@ -135,20 +149,26 @@ final class ReplicaSgd extends AveragedSgd {
           });
     }
 
-    void addChange(
+    /** Adds a replica's share of the change, unless it trains in place, and then of its sums. */
+    void train(
         long round,
         double @Nullable [] sums,
+        boolean isInPlace,
         double[] into,
         double[] weights,
         int worker,
         WorkerRows rows) {
-      int length = weights.length;
       Kept kept = of(worker, rows);
       if (sums != null) {
         System.arraycopy(sums, 0, kept.sums, 0, numSums);
       }
+      int length = isInPlace ? 0 : weights.length;
       double[] change = new double[length];
-      kept.replica.train(kept.rows, round, weights, kept.sums, round, change);
+      if (isInPlace) {
+        kept.replica.advance(kept.rows, round, weights, kept.sums, round);
+      } else {
+        kept.replica.train(kept.rows, round, weights, kept.sums, round, change);
+      }
       double share = batches.shares()[worker];
       Kernels.axpy(share, change, 0, into, 0, length);
       if (into.length > length) {

@@ -30,6 +30,14 @@ public interface Workers {
     return Cores.ONE;
   }
 
+  /**
+   * Returns true if the algorithm runs in its workers' task. They then get the shared vector
+   * itself, and a single worker may change it.
+   */
+  default boolean sharesMemory() {
+    return false;
+  }
+
   /** Sums over the other slices of the weights, where the algorithm holds only one. */
   default Reduction slices() {
     return Reduction.NONE;
