@@ -5,7 +5,6 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SkipGram;
-import dev.triptych.core.plan.SkipGramFamily;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.feature.Word2Vec;
 import dev.triptych.spark.data.Corpus;
@@ -71,7 +70,8 @@ public final class WordFits implements AutoCloseable {
           new Corpus(
               sentences(ValidationColumn.training(params, dataset)),
               params.getMinCount(),
-              params.getMaxSentenceLength());
+              params.getMaxSentenceLength(),
+              params.getVectorSize());
     }
     return corpus;
   }
@@ -109,7 +109,6 @@ public final class WordFits implements AutoCloseable {
         "%s: expected a sentence with two words of the vocabulary in %s, got none; split the text into words, or lower minCount",
         params.uid(),
         params.getInputCol());
-    SkipGramFamily.checkSize(numWords, params.getVectorSize());
     return new SkipGram(
         sentences.vocabulary().counts(),
         params.getVectorSize(),

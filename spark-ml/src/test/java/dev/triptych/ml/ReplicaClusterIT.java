@@ -13,14 +13,22 @@ import dev.triptych.testing.Decommissions;
 import dev.triptych.testing.ExecutorCrash;
 import dev.triptych.testing.SharedCluster;
 import dev.triptych.testing.TemporarySetting;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
+import org.apache.spark.TaskContext;
 import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.ml.feature.Word2VecModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.api.java.UDF1;
+import org.apache.spark.sql.expressions.UserDefinedFunction;
+import org.apache.spark.sql.functions;
+import org.apache.spark.sql.types.DataTypes;
 import org.assertj.core.data.Percentage;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Tag;
@@ -29,6 +37,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import scala.collection.Seq;
+import scala.jdk.javaapi.CollectionConverters;
 
 /** Two replicas, in executors of two cores each. */
 @Timeout(300)
@@ -87,6 +97,41 @@ class ReplicaClusterIT {
     assertThat(RunSummary.of(model).run().finalObjective())
         .isCloseTo(expected, withinPercentage(mode.equals("sync") ? 1e-4 : 5));
     assertThat(model.findSynonymsArray("37", 9)).allMatch(near -> near._1().endsWith("7"));
+  }
+
+  /** Like those of {@code collect_list}, the words come in another order on every read. */
+  @Test
+  void basketsThatAreRecomputedInAnotherOrderSurviveAKilledExecutor() {
+    SparkSession spark = SharedCluster.session();
+    Dataset<Row> baskets =
+        spark
+            .range(0, 32_000, 1, 4)
+            .selectExpr("id % 4000 AS user", "concat(pmod(hash(id), 10), id % 10) AS item")
+            .repartition(4, functions.col("user"))
+            .groupBy("user")
+            .agg(functions.collect_list("item").as("items"))
+            .select(reordered().apply(functions.col("items")).as("words"));
+    Word2Vec words = new Word2Vec().setInputCol("words").setVectorSize(12).setMaxIter(4);
+    words.setMaxSentenceLength(5); // The pieces then have other words, too.
+    words.setNumReplicas(2).setSeed(1);
+    Word2VecModel model;
+    try (var unused = ExecutorCrash.atUpdate(spark.sparkContext(), 2)) {
+      model = words.fit(baskets);
+    }
+
+    assertThat(RunSummary.of(model).run().settings()).containsKey("restarts");
+    assertThat(model.findSynonymsArray("37", 9)).allMatch(near -> near._1().endsWith("7"));
+  }
+
+  private static UserDefinedFunction reordered() {
+    return functions.udf(
+        (UDF1<Seq<String>, List<String>>)
+            items -> {
+              List<String> copy = new ArrayList<>(CollectionConverters.asJava(items));
+              Collections.shuffle(copy, new Random(TaskContext.get().taskAttemptId()));
+              return copy;
+            },
+        DataTypes.createArrayType(DataTypes.StringType));
   }
 
   @Test

@@ -183,9 +183,7 @@ public record ReplicaCosts(
     return perValue * (double) Math.max(1, numStored) / (double) numRows;
   }
 
-  /**
-   * Returns the cores that a replica can keep busy and has the memory for; 0 if it does not fit.
-   */
+  /** Returns the cores that a replica can keep busy and has the memory for; at least one. */
   int cores(int numReplicas) {
     double step = perRow() * (double) numRows / numReplicas / FlexibleSteps.STEPS_PER_EPOCH;
     double useful = Math.min(step / (MIN_EFFICIENCY * perPart), (double) numRows / numReplicas);
@@ -194,10 +192,14 @@ public record ReplicaCosts(
   }
 
   private int coresInHeap(int numReplicas) {
-    double bytes = HEAP_SHARE * (double) resources.executorHeapBytes() / perExecutor(numReplicas);
-    int gradients =
-        (int) Math.max(0, bytes / (Double.BYTES * numWeights()) - numVectors(numReplicas));
+    int gradients = Math.max(1, gradientsInHeap(numReplicas));
     return gradients >= numGradients(Integer.MAX_VALUE) ? Integer.MAX_VALUE : gradients;
+  }
+
+  /** Returns the full gradients that a replica has room for; 0 if it does not fit. */
+  int gradientsInHeap(int numReplicas) {
+    double bytes = HEAP_SHARE * (double) resources.executorHeapBytes() / perExecutor(numReplicas);
+    return (int) Math.max(0, bytes / (Double.BYTES * numWeights()) - numVectors(numReplicas));
   }
 
   /** Returns the copies of the weights besides the gradients: state, messages and one snapshot. */
@@ -212,7 +214,7 @@ public record ReplicaCosts(
   /** Returns the fewest executors whose memory holds the rows beside a replica each. */
   int executorsForRows() {
     double heap = (double) resources.executorHeapBytes();
-    double free = heap - MemoryPlan.SPARK_BYTES - executorBytes(1, Math.max(1, cores(1)));
+    double free = heap - MemoryPlan.SPARK_BYTES - executorBytes(1, cores(1));
     return (int)
         Math.ceil(
             (double) cacheBytes
@@ -256,7 +258,7 @@ public record ReplicaCosts(
     return family.usesServers()
         && spreadsServers(
             numReplicas,
-            Math.max(1, cores(numReplicas)),
+            cores(numReplicas),
             MIN_EXCHANGES,
             copiesSent(numReplicas)
                 / numReplicas
@@ -340,7 +342,7 @@ public record ReplicaCosts(
 
   /** Returns the time for the progress that one replica makes in an epoch. */
   double epoch(int numReplicas) {
-    int cores = Math.max(1, cores(numReplicas));
+    int cores = cores(numReplicas);
     double doublings = Math.log(numReplicas) / Math.log(2);
     return (1
             + EPOCHS_PER_DOUBLING * Math.min(2, doublings)

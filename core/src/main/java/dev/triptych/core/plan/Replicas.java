@@ -92,7 +92,7 @@ public record Replicas(
     Resources resources = costs.resources();
     int cores = costs.cores(count);
     return new Choice<>(
-        Math.max(1, cores),
+        cores,
         cores * count >= resources.numSlots() || cores == resources.slotsPerExecutor()
             ? "all task slots"
             : costs.areLimitedByHeap(count)
@@ -127,7 +127,7 @@ public record Replicas(
       return asked.conflict() + " rules out replicas";
     } else if (asked.count() != null) {
       return null;
-    } else if (costs.cores(count(request, costs).value()) == 0) {
+    } else if (costs.gradientsInHeap(count(request, costs).value()) == 0) {
       return "a replica would not fit the heap";
     }
     return request.layoutNeeds().keepsUnusedFeatures()

@@ -29,8 +29,6 @@ public record SkipGramFamily(SkipGram model) implements ModelFamily {
   /** More would only memorize a small corpus. */
   private static final int MAX_DEFAULT_EPOCHS = 20;
 
-  private static final String SHRINK = "lower vectorSize, or raise minCount";
-
   @Override
   public Set<Trait> traits() {
     return Set.of(Trait.SENTENCES, Trait.OVERFITS);
@@ -50,44 +48,9 @@ public record SkipGramFamily(SkipGram model) implements ModelFamily {
         : given;
   }
 
-  /** Refuses a vocabulary whose input and output vectors do not fit into one array. */
-  public static void checkSize(int numWords, int vectorSize) {
-    require(
-        2L * numWords * vectorSize <= ExampleBlock.MAX_ENTRIES,
-        "%s: expected at most %d values in all; %s",
-        size(numWords, vectorSize),
-        ExampleBlock.MAX_ENTRIES / 2,
-        SHRINK);
-  }
-
-  private static String size(int numWords, int vectorSize) {
-    return text("%,d words with vectors of size %,d", numWords, vectorSize);
-  }
-
-  /** Checks lower bounds, in float64 copies of the weights. The plan's estimate has a margin. */
-  private void checkHeaps(Replicas replicas, Resources resources) {
-    Method.Family mode = replicas.costs().family();
-    int perExecutor = (replicas.count().value() - 1) / resources.numExecutors() + 1;
-    int ofReplicas = perExecutor * (mode.isAdaptiveGossip() ? 10 : 6);
-    if (resources.isLocal()) {
-      checkHeap("driver", ofReplicas + (mode.usesServers() ? 8 : 2), resources.driverHeapBytes());
-    } else {
-      checkHeap("driver", 3, resources.driverHeapBytes());
-      checkHeap("executor", ofReplicas, resources.executorHeapBytes());
-    }
-  }
-
-  private void checkHeap(String process, int numCopies, long heapBytes) {
-    long bytes = (long) numCopies * Double.BYTES * model.numParameters();
-    require(
-        bytes <= heapBytes,
-        "%s need at least %d MiB of %s memory, got %d MiB; raise spark.%s.memory, or %s",
-        size(model.numWords(), model.parametersPerFeature()),
-        (bytes >> 20) + 1,
-        process,
-        heapBytes >> 20,
-        process,
-        SHRINK);
+  /** Refuses a vocabulary that no plan has room for, before the driver collects it. */
+  public static void checkSize(long numWords, int vectorSize, Resources resources) {
+    new WordMemory(numWords, vectorSize, resources).checkVocabulary();
   }
 
   /** Assigns the sentences to replicas. */
@@ -98,7 +61,6 @@ public record SkipGramFamily(SkipGram model) implements ModelFamily {
             request,
             ReplicaCosts.ofSentences(
                 request.method().family(), model, numRows, numTokens, resources));
-    checkHeaps(replicas, resources);
     return new Layout(
         replicas.workers(),
         new Choice<>(false, "mini-batches need a random sample on each replica"),
@@ -134,6 +96,13 @@ public record SkipGramFamily(SkipGram model) implements ModelFamily {
   @Override
   public ExampleBlock forValidation(ExampleBlock heldOut) {
     return model.pairs(heldOut);
+  }
+
+  /** Refuses a plan that the heaps have no room for. */
+  @Override
+  public MemoryPlan memory(Plan plan, MemoryPlan training) {
+    return new WordMemory(model.numWords(), model.parametersPerFeature(), training.resources())
+        .of(plan, training.rowBytes());
   }
 
   @Override

@@ -41,21 +41,24 @@ public final class Corpus implements AutoCloseable {
   private final PackedRows rows;
 
   /**
-   * Reads a table of one column, an array of strings, in two Spark jobs.
+   * Reads a table of one column, an array of strings, once.
    *
    * @param maxLength of a sentence, beyond which it is cut
+   * @throws dev.triptych.core.InvalidInputException if vectors of this size cannot fit the heap
    */
-  public Corpus(Dataset<Row> table, int minCount, int maxLength) {
+  public Corpus(Dataset<Row> table, int minCount, int maxLength, int vectorSize) {
     JavaRDD<TokenChunk> chunks =
         chunks(table).setName("input sentences").persist(StorageLevel.MEMORY_AND_DISK());
     try {
       this.maxLength = Math.min(maxLength, TokenRows.MAX_LENGTH);
       this.spark = chunks.context();
-      this.vocabulary = Vocabulary.of(chunks, minCount);
+      this.vocabulary =
+          Vocabulary.of(
+              chunks, minCount, size -> SkipGramFamily.checkSize(size, vectorSize, resources()));
       this.numbers = JavaSparkContext.fromSparkContext(spark).broadcast(vocabulary.numbers());
       this.rows =
           PackedRows.read(
-              Input.of(encode(chunks)).blocks(),
+              Input.identifiedByLabels(encode(chunks)).blocks(),
               all -> InputIndex.scan(all, false, IteratorUtils::size, count -> {}),
               TreeReduction.DEFAULT_DEPTH);
     } finally {
@@ -81,7 +84,15 @@ public final class Corpus implements AutoCloseable {
 
   /** Encodes other sentences with this vocabulary; runs no job. */
   public JavaRDD<ExampleBlock> encode(Dataset<Row> table) {
-    return encode(chunks(table));
+    return encode(chunks(table)).map(Corpus::withoutLabels);
+  }
+
+  private static ExampleBlock withoutLabels(ExampleBlock block) {
+    return block.withLabels(new double[block.numRows()]);
+  }
+
+  private Resources resources() {
+    return TaskSlots.resources(spark, spark.defaultParallelism());
   }
 
   public Vocabulary vocabulary() {
@@ -100,7 +111,7 @@ public final class Corpus implements AutoCloseable {
   /** Assigns the sentences to the replicas that the planner chooses. */
   public SummarizedData assign(Request request, SkipGram model, long seed) {
     SkipGramFamily family = new SkipGramFamily(model);
-    Resources resources = TaskSlots.resources(spark, spark.defaultParallelism());
+    Resources resources = resources();
     Layout layout = family.layout(request, numSentences(), numTokens(), resources);
     if (Objects.requireNonNull(layout.replicas()).dependOnNetwork()) {
       layout =
@@ -118,7 +129,7 @@ public final class Corpus implements AutoCloseable {
     layout = rows.withCache(layout, input, resources);
     LoadOptions options = LoadOptions.of(layout.workers().value(), seed, LabelKind.REAL);
     PackedRows.Assignment assignment =
-        rows.assign(layout, options, block -> block, TokenRows.MAX_LENGTH, false, false);
+        rows.assign(layout, options, Corpus::withoutLabels, TokenRows.MAX_LENGTH, false, false);
     return SummarizedData.of(
         TrainingData.of(
             assignment.blocks().toJavaRDD(),

@@ -1,5 +1,6 @@
 package dev.triptych.spark.data;
 
+import dev.triptych.spark.rdd.PlainCollect;
 import dev.triptych.spark.rdd.UnboundedCollect;
 import java.io.Serializable;
 import java.util.ArrayList;
@@ -9,50 +10,72 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.HashPartitioner;
 import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.storage.StorageLevel;
 import scala.Tuple2;
 
 /** Words with their counts. Not a record, because Kryo cannot read those. Internal. */
 public final class Vocabulary implements Serializable {
   private static final long serialVersionUID = 1L;
 
-  private final String[] words;
+  /** Of the chunks' dictionaries. A task needs ten times as much to count their words. */
+  private static final long BYTES_PER_PART = 1 << 21;
+
+  private final PackedWords words;
   private final long[] counts;
 
   private Vocabulary(List<Map.Entry<String, Long>> entries) {
-    words = entries.stream().map(Map.Entry::getKey).toArray(String[]::new);
+    words = new PackedWords(entries.stream().map(Map.Entry::getKey).toList());
     counts = entries.stream().mapToLong(Map.Entry::getValue).toArray();
   }
 
-  /** Finds the words that occur often enough, by descending count and then by name; a Spark job. */
-  static Vocabulary of(JavaRDD<TokenChunk> chunks, int minCount) {
-    int numParts = Math.max(1, chunks.getNumPartitions());
+  /**
+   * Finds the words that occur often enough, by descending count and then by name; three Spark
+   * jobs.
+   *
+   * @param checkSize is told their number before the driver collects them
+   */
+  static Vocabulary of(JavaRDD<TokenChunk> chunks, int minCount, LongConsumer checkSize) {
+    long numBytes = sum(chunks.map(chunk -> chunk.words.numBytes()));
+    int numParts =
+        Math.toIntExact(Math.max(chunks.getNumPartitions(), 1 + numBytes / BYTES_PER_PART));
     // A shuffle record for each word would take longer than reading the text.
     JavaRDD<Vocabulary> parts =
         chunks
             .flatMapToPair(chunk -> split(chunk, numParts))
             .partitionBy(new HashPartitioner(numParts))
             .values()
-            .mapPartitions(pieces -> List.of(merge(pieces, minCount)).iterator());
+            .mapPartitions(pieces -> List.of(merge(pieces, minCount)).iterator())
+            .persist(StorageLevel.DISK_ONLY());
     List<Map.Entry<String, Long>> all = new ArrayList<>();
-    UnboundedCollect.forEach(parts, part -> all.addAll(part.entries().toList()));
+    try {
+      checkSize.accept(sum(parts.map(part -> (long) part.size())));
+      UnboundedCollect.forEach(parts, part -> all.addAll(part.entries().toList()));
+    } finally {
+      parts.unpersist(false);
+    }
     all.sort(
         Map.Entry.<String, Long>comparingByValue(Comparator.reverseOrder())
             .thenComparing(Map.Entry.comparingByKey()));
     return new Vocabulary(all);
   }
 
+  private static long sum(JavaRDD<Long> values) {
+    return PlainCollect.toList(values).stream().mapToLong(Long::longValue).sum();
+  }
+
   private static Iterator<Tuple2<Integer, Vocabulary>> split(TokenChunk chunk, int numParts) {
     Map<Integer, List<Map.Entry<String, Long>>> parts = new HashMap<>();
     int[] counts = chunk.counts();
     for (int k = 0; k < counts.length; k++) {
+      String word = chunk.words.get(k);
       parts
-          .computeIfAbsent(
-              Math.floorMod(chunk.words[k].hashCode(), numParts), p -> new ArrayList<>())
-          .add(Map.entry(chunk.words[k], (long) counts[k]));
+          .computeIfAbsent(Math.floorMod(word.hashCode(), numParts), p -> new ArrayList<>())
+          .add(Map.entry(word, (long) counts[k]));
     }
     return parts.entrySet().stream()
         .map(part -> new Tuple2<>(part.getKey(), new Vocabulary(part.getValue())))
@@ -67,11 +90,11 @@ public final class Vocabulary implements Serializable {
   }
 
   private Stream<Map.Entry<String, Long>> entries() {
-    return IntStream.range(0, words.length).mapToObj(k -> Map.entry(words[k], counts[k]));
+    return IntStream.range(0, size()).mapToObj(k -> Map.entry(words.get(k), counts[k]));
   }
 
   public int size() {
-    return words.length;
+    return words.size();
   }
 
   /** Returns a copy of the counts. */
@@ -82,8 +105,8 @@ public final class Vocabulary implements Serializable {
   /** Returns the position of each word. */
   public Map<String, Integer> numbers() {
     Map<String, Integer> numbers = new HashMap<>();
-    for (String word : words) {
-      numbers.put(word, numbers.size());
+    for (int k = 0; k < size(); k++) {
+      numbers.put(words.get(k), k);
     }
     return numbers;
   }

@@ -24,7 +24,16 @@ public record Input(String name, JavaRDD<InputBlock> blocks, String labelField, 
 
   /** Blocks that were made, not read. */
   public static Input of(JavaRDD<ExampleBlock> blocks) {
-    return new Input("data", blocks.map(InputBlock::of), "label", false);
+    return of(blocks, RowIdentity.CONTENT);
+  }
+
+  /** The same for rows that may change when they are recomputed, but keep a hash in their label. */
+  public static Input identifiedByLabels(JavaRDD<ExampleBlock> blocks) {
+    return of(blocks, RowIdentity.LABEL);
+  }
+
+  private static Input of(JavaRDD<ExampleBlock> blocks, RowIdentity identity) {
+    return new Input("data", blocks.map(rows -> InputBlock.of(rows, identity)), "label", false);
   }
 
   /** Splits the rows by their number. Runs a Spark job that checks and counts them. */

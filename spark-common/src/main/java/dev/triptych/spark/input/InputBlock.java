@@ -18,15 +18,17 @@ public final class InputBlock implements Serializable {
   InputBlock(ExampleBlock rows, Summary summary) {
     this.rows = rows;
     this.summary = summary;
-    this.checksum = RowChecksum.of(rows);
+    this.checksum = RowChecksum.of(rows, summary.identity);
     summary.numRows = rows.numRows();
     summary.numEntries = rows.numStored();
     summary.numFeatures = Math.max(summary.numFeatures, rows.numFeatures());
   }
 
   /** Rows that were never in a file. */
-  static InputBlock of(ExampleBlock rows) {
-    return new InputBlock(rows.compressed(), new Summary("", 0));
+  static InputBlock of(ExampleBlock rows, RowIdentity identity) {
+    Summary summary = new Summary("", 0);
+    summary.identity = identity;
+    return new InputBlock(rows.compressed(), summary);
   }
 
   /** What the driver has to know of a block, or of consecutive ones. */
@@ -39,6 +41,8 @@ public final class InputBlock implements Serializable {
 
     /** Lines, or rows of a table, that were read; some hold no example. */
     long numRecords;
+
+    RowIdentity identity = RowIdentity.CONTENT;
 
     long numRows;
     long numEntries;
@@ -82,6 +86,7 @@ public final class InputBlock implements Serializable {
       numRows += next.numRows;
       numEntries += next.numEntries;
       numFeatures = Math.max(numFeatures, next.numFeatures);
+      identity = next.identity;
       error = next.error;
     }
 

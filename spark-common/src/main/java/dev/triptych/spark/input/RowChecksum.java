@@ -23,10 +23,10 @@ public final class RowChecksum implements Serializable {
   private long sum;
   private long sumByPosition;
 
-  static RowChecksum of(ExampleBlock block) {
+  static RowChecksum of(ExampleBlock block, RowIdentity identity) {
     RowChecksum checksum = new RowChecksum();
     for (int r = 0; r < block.numRows(); r++) {
-      long hash = block.rowHash(r);
+      long hash = identity.hash(block, r);
       checksum.sum += hash;
       checksum.sumByPosition += r * hash;
     }

@@ -49,7 +49,7 @@ public interface RowNumbers {
           for (int r = 0; r < block.numRows(); r++) {
             int label = partition.indexOf(block.label(r));
             RowChecksum.requireUnchanged(filled[label] < hashes[label].length);
-            hashes[label][filled[label]++] = block.rowHash(r) | 1;
+            hashes[label][filled[label]++] = partition.identity.sortKey(block, r) | 1;
           }
         });
     Arrays.stream(hashes).forEach(Arrays::sort);
@@ -57,7 +57,8 @@ public interface RowNumbers {
     return (block, row) -> {
       int label = partition.indexOf(block.label(row));
       // Stored hashes are odd, so the even number below is inserted before the first duplicate.
-      int rank = -Arrays.binarySearch(hashes[label], block.rowHash(row) & ~1L) - 1;
+      int rank =
+          -Arrays.binarySearch(hashes[label], partition.identity.sortKey(block, row) & ~1L) - 1;
       RowChecksum.requireUnchanged(rank < filled[label]);
       return partition.labelStarts[label] + rank + duplicates[label][rank]++;
     };

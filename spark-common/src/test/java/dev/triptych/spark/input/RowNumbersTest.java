@@ -27,7 +27,10 @@ class RowNumbersTest {
       ExampleBlock block = rows(0, 13).pick(order);
       InputBlock.Summary summary =
           new PartitionScan<>(
-                  List.of(InputBlock.of(block)).iterator(), true, false, IteratorUtils::size)
+                  List.of(InputBlock.of(block, RowIdentity.CONTENT)).iterator(),
+                  true,
+                  false,
+                  IteratorUtils::size)
               .splits.get(0);
       RowNumbers numbers = RowNumbers.inHashOrder(summary, List.of(block).iterator());
       numberings.add(
