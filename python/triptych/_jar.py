@@ -53,9 +53,18 @@ def extend_class_path() -> None:
 
 def ship(context: Any) -> None:
     """Sends the jar to the executors of a running context, unless they have it."""
+    if _would_load_again(context.getConf()):
+        return
     scala = context._jsc.sc()
     if not any(url.endswith(f"/{PATH.name}") for url in scala.listJars().mkString("\n").splitlines()):
         scala.addJar(PATH.as_uri())
+
+
+def _would_load_again(conf: Any) -> bool:
+    """A local executor sees the driver's jar, and must not prefer a copy of its own to it."""
+    master: str = conf.get("spark.master", "")
+    child_first: str = conf.get("spark.executor.userClassPathFirst", "")
+    return master.partition("[")[0] == "local" and child_first.strip().lower() == "true"
 
 
 def _uses_connect(options: Mapping[str, Any]) -> bool:
@@ -77,7 +86,8 @@ def _add_to_spark_jars(builder: SparkSession.Builder) -> None:
     # Only the JVM knows what spark-submit made of --jars, --packages and spark-defaults.conf.
     SparkContext._ensure_initialized(conf=SparkConf().setAll(list(builder._options.items())))
     _add_to_driver(SparkContext._jvm)
-    lists = SparkConf().get("spark.jars", ""), builder._options.get("spark.jars") or "", PATH.as_uri()
+    own = "" if _would_load_again(SparkConf().setAll(list(builder._options.items()))) else PATH.as_uri()
+    lists = SparkConf().get("spark.jars", ""), builder._options.get("spark.jars") or "", own
     by_name: dict[str, str] = {}  # Executors keep all jars in one directory.
     for jar in filter(None, map(str.strip, ",".join(lists).split(","))):
         by_name.setdefault(os.path.basename(jar), jar)

@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.rdd.LocalClasses;
 import dev.triptych.spark.read.SessionSettings;
 import java.time.Duration;
 import java.util.Map;
@@ -107,6 +108,9 @@ final class SparkOptions {
       for (String jar : JavaSparkContext.jarOfClass(SparkOptions.class)) {
         conf.setIfMissing("spark.jars", "file:" + jar);
       }
+    } else {
+      // spark-submit lists our jar, which the local executor must not load again.
+      conf.set(LocalClasses.CHILD_FIRST, "false");
     }
     // Spark shows it in its event log and on its pages, with the passwords of URLs.
     System.setProperty(

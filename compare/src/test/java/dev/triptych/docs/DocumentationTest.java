@@ -36,6 +36,7 @@ class DocumentationTest {
           "--class", // spark-submit
           "--conf",
           "--deploy-mode",
+          "--driver-class-path",
           "--jars",
           "--packages",
           "--master",

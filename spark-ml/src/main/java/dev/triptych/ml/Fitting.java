@@ -1,6 +1,7 @@
 package dev.triptych.ml;
 
 import dev.triptych.core.training.Decision;
+import dev.triptych.spark.rdd.LocalClasses;
 import java.util.function.Supplier;
 import org.apache.spark.sql.Dataset;
 
@@ -12,6 +13,10 @@ import org.apache.spark.sql.Dataset;
  */
 public record Fitting<M>(Dataset<?> dataset, AutoCloseable rows, Supplier<Solver<M>> solver)
     implements AutoCloseable {
+  public Fitting {
+    LocalClasses.requireShared(dataset.sparkSession().sparkContext());
+  }
+
   /** Fits, and closes the rows. */
   public M fit() {
     return Solver.with(dataset, rows, open -> solver.get().model().get());

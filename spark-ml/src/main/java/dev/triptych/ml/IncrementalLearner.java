@@ -9,6 +9,7 @@ import dev.triptych.ml.history.LearnedBatch;
 import dev.triptych.ml.history.LearnerFolder;
 import dev.triptych.ml.history.Version;
 import dev.triptych.spark.model.MllibModels;
+import dev.triptych.spark.rdd.LocalClasses;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -101,6 +102,7 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
    *     has lost its model
    */
   public synchronized void update(Dataset<?> batch, long batchId) {
+    LocalClasses.requireShared(batch.sparkSession().sparkContext());
     try {
       Version latest = folder.refreshToWrite();
       if (latest != null) {

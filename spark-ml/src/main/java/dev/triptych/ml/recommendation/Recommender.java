@@ -3,6 +3,7 @@ package dev.triptych.ml.recommendation;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.spark.model.TopLists;
+import dev.triptych.spark.rdd.LocalClasses;
 import dev.triptych.spark.read.SessionSettings;
 import java.util.Arrays;
 import org.apache.spark.ml.recommendation.ALSModel;
@@ -28,6 +29,7 @@ public final class Recommender {
   public static Dataset<Row> recommend(
       ALSModel model, int top, @Nullable Dataset<?> seen, @Nullable Dataset<?> users) {
     require(top >= 1, "top: expected at least 1, got %d", top);
+    LocalClasses.requireShared(model.userFactors().sparkSession().sparkContext());
     Dataset<Row> asked =
         users == null
             ? model.userFactors().withColumn("key", functions.col("id"))

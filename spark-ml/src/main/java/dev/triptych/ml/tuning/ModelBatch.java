@@ -1,5 +1,6 @@
 package dev.triptych.ml.tuning;
 
+import dev.triptych.spark.rdd.LocalClasses;
 import dev.triptych.spark.read.InternalRows;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -70,6 +71,7 @@ final class ModelBatch {
   }
 
   private List<OptionalDouble> metrics(Dataset<Row> validation) {
+    LocalClasses.requireShared(validation.sparkSession().sparkContext());
     Scoring.Columns columns = members.get(0).columns;
     var rows = InternalRows.of(columns.select(validation));
     if (rows.getNumPartitions() == 0) {
