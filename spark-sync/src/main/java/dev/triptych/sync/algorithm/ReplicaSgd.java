@@ -172,7 +172,7 @@ final class ReplicaSgd extends AveragedSgd {
       double share = batches.shares()[worker];
       Kernels.axpy(share, change, 0, into, 0, length);
       if (into.length > length) {
-        Kernels.axpy(share, kept.sums, 0, into, length, length);
+        Kernels.axpy(share, kept.sums, 0, into, length, numSums);
       }
     }
   }
