@@ -9,18 +9,13 @@
   </parent>
   <artifactId>triptych-tools</artifactId>
   <packaging>pom</packaging>
-  <description>The Java tools that bin/lint and bin/check-api run.</description>
+  <description>The Java tools that bin/lint runs.</description>
 
   <dependencies>
     <dependency>
       <groupId>com.google.errorprone</groupId>
       <artifactId>error_prone_core</artifactId>
       <version>${errorprone.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>com.github.siom79.japicmp</groupId>
-      <artifactId>japicmp</artifactId>
-      <version>0.23.1</version>
     </dependency>
   </dependencies>
 </project>

@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # bin/lint and bin/check-api compare with the released commit
+          fetch-depth: 0 # bin/lint compares with an earlier commit
           persist-credentials: false
       - uses: actions/setup-java@v5
         with:
