@@ -13,6 +13,7 @@ from pyspark.ml.evaluation import JavaEvaluator
 from pyspark.ml.param import Params
 from pyspark.ml.wrapper import JavaEstimator, JavaParams, JavaTransformer
 from pyspark.sql import DataFrame
+from pyspark.sql.functions import rand
 from pyspark.sql.utils import is_remote
 
 from triptych import _jar
@@ -73,17 +74,18 @@ class JvmSearch:
     rows : the dataset from which to make the folds
     """
 
-    def __init__(self, java_search: Any, dataset: DataFrame) -> None:
+    def __init__(self, validator: Any, java_search: Any, dataset: DataFrame) -> None:
         self._java = java_search
         self._num_folds = 0
-        # The driver draws one sequence of random numbers for a local table, and each partition of its cache another.
-        self._caches_folds = dataset.select("*")._jdf.queryExecution().optimizedPlan().nodeName() == "LocalRelation"
-        self.rows = dataset if self._caches_folds else DataFrame(java_search.cache(dataset._jdf), dataset.sparkSession)
+        if validator.hasParam("foldCol") and validator.getFoldCol():
+            rows = java_search.cache(dataset._jdf)
+        else:
+            rows = java_search.cacheForSplit(dataset._jdf, rand(validator.getSeed())._jc)
+        self.rows = DataFrame(rows, dataset.sparkSession)
 
     def evaluate(self, training: DataFrame, validation: DataFrame) -> list[float] | None:
         """Fits all candidates on the next fold, and returns their metrics, or None if its rows define none."""
-        fold = [self._java.cache(part._jdf) if self._caches_folds else part._jdf for part in (training, validation)]
-        metrics = list(self._java.evaluate(*fold))
+        metrics = list(self._java.evaluate(training._jdf, validation._jdf))
         self._num_folds += 1
         return metrics if self._java.definesMetric(self._num_folds - 1) else None
 
@@ -157,4 +159,4 @@ def open_search(validator: Any, dataset: DataFrame, num_folds: int) -> Iterator[
             validator.getParallelism(),
             validator.getCollectSubModels(),
         ) as java_search:
-            yield JvmSearch(java_search, dataset)
+            yield JvmSearch(validator, java_search, dataset)

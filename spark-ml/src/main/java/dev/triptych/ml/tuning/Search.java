@@ -15,9 +15,11 @@ import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.Model;
 import org.apache.spark.ml.evaluation.Evaluator;
 import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.plans.logical.LocalRelation;
 import org.apache.spark.storage.StorageLevel;
 
 /**
@@ -80,6 +82,25 @@ public final class Search implements AutoCloseable {
   /** Like {@link #cache}, with the partitions of {@code dataset.rdd}, which may be fewer. */
   Dataset<Row> cacheAsPlanned(Dataset<?> dataset) {
     return cache(isCached(dataset) ? dataset : InternalRows.planned(dataset.toDF()));
+  }
+
+  /**
+   * Like {@link #cache}, for rows that PySpark splits by adding a column of random numbers. Spark
+   * draws one sequence of them for a table on the driver, but one per partition for its cache. Such
+   * a table is therefore cached with the column, where the queries of the folds will find it.
+   */
+  public Dataset<Row> cacheForSplit(Dataset<?> dataset, Column random) {
+    var rows = (org.apache.spark.sql.classic.Dataset<Row>) dataset.select("*");
+    if (!(rows.queryExecution().optimizedPlan() instanceof LocalRelation computed)) {
+      return cache(dataset);
+    }
+    Dataset<Row> local = org.apache.spark.sql.classic.Dataset.ofRows(rows.sparkSession(), computed);
+    Dataset<Row> drawn = local.withColumn("triptych_search_random", random);
+    if (!isCached(drawn)) {
+      drawn.cache();
+      onClose(drawn::unpersist);
+    }
+    return local;
   }
 
   private static boolean isCached(Dataset<?> dataset) {
