@@ -7,7 +7,7 @@ import scala.Option;
 
 /**
  * The Hadoop configuration for the user's files. The context's own lacks what was set on the
- * session, such as credentials.
+ * session, such as credentials, and creates local files without regard to the umask.
  */
 public final class HadoopConf {
   private HadoopConf() {}
@@ -16,8 +16,20 @@ public final class HadoopConf {
   public static Configuration of(SparkContext context) {
     Option<SparkSession> active = SparkSession.getActiveSession();
     Option<SparkSession> session = active.isDefined() ? active : SparkSession.getDefaultSession();
-    return session.isDefined() && session.get().sparkContext().equals(context)
-        ? session.get().sessionState().newHadoopConf()
-        : context.hadoopConfiguration();
+    return withUmask(
+        session.isDefined() && session.get().sparkContext().equals(context)
+            ? session.get().sessionState().newHadoopConf()
+            : context.hadoopConfiguration());
+  }
+
+  /** Returns a copy with which local files get this process's umask, also in tasks. */
+  public static Configuration withUmask(Configuration hadoop) {
+    Configuration copy = new Configuration(hadoop);
+    UmaskFileSystem.settings(hadoop).forEach(copy::set);
+    if (copy.getClassByNameOrNull(UmaskFileSystem.class.getName()) == null) {
+      // The jar was added after Spark had started.
+      copy.setClassLoader(UmaskFileSystem.class.getClassLoader());
+    }
+    return copy;
   }
 }

@@ -44,6 +44,7 @@ public final class JavaProcess implements AutoCloseable {
     private final List<String> jvmOptions = new ArrayList<>();
     private final List<String> arguments = new ArrayList<>();
     private final Map<String, String> environment = new HashMap<>();
+    private List<String> launcher = List.of();
     private Path directory = Path.of("");
 
     private Builder(String name, String mainClass) {
@@ -81,9 +82,15 @@ public final class JavaProcess implements AutoCloseable {
       return this;
     }
 
+    /** Its umask, in octal. */
+    public Builder umask(String mask) {
+      launcher = List.of("sh", "-c", "umask " + mask + " && exec \"$@\"", "sh");
+      return this;
+    }
+
     /** Starts the process in the current environment. */
     public JavaProcess start() {
-      List<String> command = new ArrayList<>();
+      List<String> command = new ArrayList<>(launcher);
       command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
       command.addAll(List.of(SparkSessions.javaOptions().split(" +")));
       command.addAll(jvmOptions);
