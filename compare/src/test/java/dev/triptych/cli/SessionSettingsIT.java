@@ -95,6 +95,7 @@ class SessionSettingsIT {
 
   @ParameterizedTest
   @EnumSource
+  @SuppressWarnings("EnumOrdinal") // Only a seed.
   void readsTheRowsOfCollect(Reader reader) throws IOException {
     Random random = new Random(reader.ordinal());
     SparkSession shared = SparkSessions.local();
