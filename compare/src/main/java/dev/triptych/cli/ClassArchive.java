@@ -37,6 +37,14 @@ final class ClassArchive {
 
   private ClassArchive() {}
 
+  /** Deletes this run's list of classes when the JVM exits, whatever its status. */
+  static void deleteListOnExit() {
+    String classList = System.getProperty("triptych.classList");
+    if (classList != null) {
+      new File(classList).deleteOnExit();
+    }
+  }
+
   /** Starts to make a missing archive, or deletes one that the JVM ignored. Never throws. */
   static void update() {
     String folder = System.getProperty("triptych.classArchive");

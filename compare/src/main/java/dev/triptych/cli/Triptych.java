@@ -50,6 +50,7 @@ public final class Triptych extends Subcommand {
   public static void main(String[] args) {
     isMain = true;
     OutOfMemoryExit.install();
+    ClassArchive.deleteListOnExit();
     NETLIB.setLevel(Level.OFF);
     if (TaskProgress.isTerminal()) {
       System.setProperty("triptych.clearLine", "\r\033[K"); // For triptych-log4j2.properties.

@@ -31,6 +31,7 @@ class ClassArchiveTest {
   /** Prints whether the JVM has started from an archive of the launcher. */
   static final class Probe {
     public static void main(String[] args) throws ClassNotFoundException {
+      ClassArchive.deleteListOnExit();
       if (args.length == 1) {
         Class.forName("org.apache.spark.ml.util.MLWriter", false, Probe.class.getClassLoader());
       }
