@@ -72,3 +72,36 @@ def test_jars_of_spark_submit_and_the_builder_are_kept(folder):
     jars = shipped_jars(folder, submit, *options, "program.py", "builder.jar")
 
     assert jars == ["builder.jar", "org.example_packaged-1.jar", "submitted.jar", "triptych.jar"]
+
+
+# Prints the addresses on which a session listens, as Linux encodes them.
+LISTENERS = """
+import os
+from pathlib import Path
+import triptych
+
+spark = triptych.session()
+process = Path("/proc", str(spark.sparkContext._gateway.proc.pid))
+sockets = {os.readlink(link) for link in (process / "fd").iterdir() if link.exists()}
+rows = [line.split() for table in process.glob("net/tcp*") for line in table.read_text().splitlines()[1:]]
+print(*{row[1].partition(":")[0][-8:] for row in rows if row[3] == "0A" and f"socket:[{row[9]}]" in sockets})
+print(spark.conf.get("spark.driver.host"))
+"""
+
+
+@classic_only
+@pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
+def test_a_local_session_listens_only_on_loopback(tmp_path):
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("SPARK_")}
+
+    result = subprocess.run(
+        [sys.executable, "-c", LISTENERS],
+        check=False,
+        cwd=tmp_path,
+        env=environment,
+        capture_output=True,
+        text=True,
+        timeout=300,
+    )
+
+    assert result.stdout.splitlines()[-2:] == ["0100007F", "127.0.0.1"], result.stderr

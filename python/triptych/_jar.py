@@ -26,7 +26,12 @@ def session(builder: SparkSession.Builder) -> SparkSession:
         extend_class_path()  # for a server that PySpark starts
     else:
         _add_to_spark_jars(builder)
-    spark = builder.getOrCreate()
+    loopback = _loopback_settings(builder._options)
+    try:
+        spark = builder.config(map=loopback).getOrCreate()
+    finally:
+        for name in loopback:  # The builder may later get another master.
+            builder._options.pop(name, None)
     if SparkContext._active_spark_context is not None:
         _add_to_driver(SparkContext._jvm)
         ship(SparkContext._active_spark_context)
@@ -75,6 +80,26 @@ def _uses_connect(options: Mapping[str, Any]) -> bool:
         or "spark.remote" in options
         or (mode if mode in ("classic", "connect") else default_api_mode()) == "connect"
     )
+
+
+def _loopback_settings(options: Mapping[str, Any]) -> dict[str, Any]:
+    """Keeps a new local session's unauthenticated ports off the network, unless the user has chosen an address."""
+    from pyspark import SparkConf, SparkContext
+
+    if SparkContext._active_spark_context is not None or {"SPARK_LOCAL_IP", "SPARK_LOCAL_HOSTNAME"} & set(os.environ):
+        return {}
+    given = {**dict(SparkConf().getAll()), **options}
+    master = given.get("spark.remote") or os.environ.get("SPARK_REMOTE") or given.get("spark.master", "")
+    if not master.startswith("local") or {"spark.driver.host", "spark.driver.bindAddress"} & set(given):
+        return {}
+    settings = {
+        "spark.driver.host": "127.0.0.1",
+        "spark.driver.bindAddress": "127.0.0.1",
+        "spark.connect.grpc.binding.address": "127.0.0.1",
+        # Only SPARK_LOCAL_IP binds the UI, and the JVM that knows the master is already running.
+        "spark.ui.enabled": str("spark.ui.port" in given).lower(),
+    }
+    return {name: value for name, value in settings.items() if name not in given}
 
 
 def _add_to_spark_jars(builder: SparkSession.Builder) -> None:
