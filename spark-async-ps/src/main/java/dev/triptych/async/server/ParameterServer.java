@@ -145,7 +145,11 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
     String host = settings.host();
     int port = settings.port();
     try {
-      endpoint = Endpoint.open("parameter server", settings.threads(), this, conf, host, port);
+      endpoint =
+          conf.contains("spark.authenticate")
+              ? Endpoint.open("parameter server", settings.threads(), this, conf, host, port)
+              : Endpoint.openForUser(
+                  "parameter server", settings.threads(), this, conf, host, port);
     } catch (Exception e) { // Netty throws its IOException past the compiler
       throw ListenAddress.cannotListen(host, port, e);
     }

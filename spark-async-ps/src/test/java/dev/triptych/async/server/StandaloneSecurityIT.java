@@ -24,12 +24,14 @@ import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.spark.transport.Endpoint;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -111,6 +113,36 @@ class StandaloneSecurityIT {
       assertRefused(server, plain());
       assertRefused(server, secured("a wrong one"));
       assertRefused(server, secured("the right one").set("spark.network.crypto.enabled", "false"));
+    }
+  }
+
+  @Test
+  void withoutSettingsOnlyTheSameUserGetsIn() throws Exception {
+    String home = System.getProperty("user.home");
+    Path secrets = folder.resolve("owner/.triptych/servers");
+    System.setProperty("user.home", folder.resolve("owner").toString());
+    try (ParameterServer server = start(plain())) {
+      assertThat(train(server, plain(), step -> {})).hasSize(PARAMETERS);
+      assertThat(secrets).isDirectoryContaining(StandaloneSecurityIT::isPrivate);
+
+      System.setProperty("user.home", folder.resolve("stranger").toString());
+      assertRefused(server, plain());
+      try (ParameterServer open = start(plain().set("spark.authenticate", "false"))) {
+        assertThat(train(open, plain(), step -> {})).hasSize(PARAMETERS);
+      }
+      assertThat(folder.resolve("stranger")).doesNotExist();
+    } finally {
+      System.setProperty("user.home", home);
+    }
+    assertThat(secrets).isEmptyDirectory();
+  }
+
+  private static boolean isPrivate(Path file) {
+    try {
+      return Files.getPosixFilePermissions(file)
+          .equals(PosixFilePermissions.fromString("rw-------"));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -56,6 +56,7 @@ public final class Endpoint implements AutoCloseable {
   private final String role;
   private final Duration closeTimeout;
   private final @Nullable Listener listener;
+  private final @Nullable LocalSecret own;
   private final TransportContext clientContext;
   private final TransportClientFactory clients;
   private final ExecutorService connector;
@@ -72,8 +73,10 @@ public final class Endpoint implements AutoCloseable {
       int threads,
       SparkConf conf,
       SecurityManager security,
+      @Nullable LocalSecret own,
       Listener.@Nullable Settings serving) {
     this.role = role;
+    this.own = own;
     this.closeTimeout =
         Duration.ofMillis(conf.getTimeAsMs("spark." + MODULE + ".io.closeTimeout", "1s"));
     this.bytesSent = new LongAdder();
@@ -87,11 +90,13 @@ public final class Endpoint implements AutoCloseable {
             Option.apply(security.getRpcSSLOptions()));
     boolean authenticate = security.isAuthenticationEnabled();
     List<TransportServerBootstrap> serverSide =
-        authenticate ? List.of(new AuthServerBootstrap(transport, security)) : List.of();
+        authenticate
+            ? List.of(new AuthServerBootstrap(transport, security))
+            : own != null ? List.of(new AuthServerBootstrap(transport, own)) : List.of();
     List<TransportClientBootstrap> clientSide =
         authenticate
             ? List.of(new AuthClientBootstrap(transport, security.getSaslUser(), security))
-            : List.of();
+            : List.of(LocalSecret.presenting(transport));
     this.listener =
         serving == null
             ? null
@@ -147,6 +152,7 @@ public final class Endpoint implements AutoCloseable {
         threads,
         conf,
         env.securityManager(),
+        null,
         new Listener.Settings(handler, host, bindHost, range, 0));
   }
 
@@ -156,7 +162,7 @@ public final class Endpoint implements AutoCloseable {
    */
   public static Endpoint open(String role) {
     SparkEnv env = runningSpark(role);
-    return new Endpoint(role, 1, env.conf(), env.securityManager(), null);
+    return new Endpoint(role, 1, env.conf(), env.securityManager(), null, null);
   }
 
   private static SparkEnv runningSpark(String role) {
@@ -179,10 +185,38 @@ public final class Endpoint implements AutoCloseable {
    */
   public static Endpoint open(
       String role, int threads, RequestHandler handler, SparkConf conf, String host, int port) {
+    return open(role, threads, conf, null, new Listener.Settings(handler, host, host, null, port));
+  }
+
+  /**
+   * The same for a loopback address without {@code spark.authenticate}. It generates a secret, and
+   * serves only the processes of this user.
+   */
+  public static Endpoint openForUser(
+      String role, int threads, RequestHandler handler, SparkConf conf, String host, int port) {
+    LocalSecret secret = LocalSecret.generate();
+    secret.publish(port); // The clients of a restarted server are already trying to connect.
+    Endpoint endpoint;
+    try {
+      endpoint =
+          open(role, threads, conf, secret, new Listener.Settings(handler, host, host, null, port));
+    } catch (Exception e) { // Netty throws its IOException past the compiler.
+      secret.withdraw();
+      throw e;
+    }
+    secret.publish(endpoint.address().port());
+    return endpoint;
+  }
+
+  private static Endpoint open(
+      String role,
+      int threads,
+      SparkConf conf,
+      @Nullable LocalSecret own,
+      Listener.Settings serving) {
     SecurityManager security =
         new SecurityManager(conf, Option.empty(), SecurityManager.$lessinit$greater$default$3());
-    return new Endpoint(
-        role, threads, conf, security, new Listener.Settings(handler, host, host, null, port));
+    return new Endpoint(role, threads, conf, security, own, serving);
   }
 
   /**
@@ -347,6 +381,9 @@ public final class Endpoint implements AutoCloseable {
     if (listener != null) {
       LinkMeter.LOCAL.remove(listener.address());
       listener.close();
+    }
+    if (own != null) {
+      own.withdraw();
     }
     clients.close();
     clientContext.close();
