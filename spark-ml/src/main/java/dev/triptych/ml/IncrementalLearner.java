@@ -8,6 +8,7 @@ import dev.triptych.core.training.Decision;
 import dev.triptych.ml.history.LearnedBatch;
 import dev.triptych.ml.history.LearnerFolder;
 import dev.triptych.ml.history.Version;
+import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.rdd.LocalClasses;
 import java.util.Arrays;
@@ -61,7 +62,8 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
   }
 
   private static LearnerFolder folder(String path, boolean hasRows) {
-    return new LearnerFolder(path, SparkSession.active().sessionState().newHadoopConf(), hasRows);
+    return new LearnerFolder(
+        path, HadoopConf.withUmask(SparkSession.active().sessionState().newHadoopConf()), hasRows);
   }
 
   /** Returns the learner in a folder, with the params of its latest batch. */

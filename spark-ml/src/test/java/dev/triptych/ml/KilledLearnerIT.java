@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.testing.JavaProcess;
 import dev.triptych.testing.SparkSessions;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -58,9 +60,14 @@ class KilledLearnerIT {
             .toList();
     batches.forEach(batch -> batch.write().mode("append").parquet(folder + "/in"));
     try (JavaProcess driver =
-        JavaProcess.of("stream", Driver.class.getName()).arguments(folder.toString()).start()) {
+        JavaProcess.of("stream", Driver.class.getName())
+            .umask("077")
+            .arguments(folder.toString())
+            .start()) {
       assertThat(driver.awaitExit(MAX_WAIT)).as(driver.output()).isEqualTo(KILLED);
     }
+    assertThat(Files.getPosixFilePermissions(folder.resolve("model/version-0000000002")))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     IncrementalLearner<LogisticRegressionModel> restarted = learner(folder);
     assertThat(restarted.history().collectAsList()).hasSize(2);
     assertThat(folder.resolve("offsets/commits/0")).exists();
