@@ -1,5 +1,6 @@
 package dev.triptych.cli;
 
+import dev.triptych.async.train.Durability;
 import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.cli.output.SharedFolderCheck;
 import dev.triptych.cli.progress.ConsoleProgress;
@@ -10,8 +11,7 @@ import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.TimeBudget;
 import dev.triptych.report.RunsFile;
-import dev.triptych.spark.HadoopConf;
-import dev.triptych.spark.checkpoint.CheckpointDirectory;
+import dev.triptych.spark.checkpoint.RunDirectory;
 import java.io.IOException;
 import java.time.Duration;
 import org.apache.spark.SparkContext;
@@ -116,8 +116,9 @@ record ExperimentJob(Subcommand command, TrainingOptions options, Experiment exp
   /** Checks, before any data is read, that checkpoints and models can be saved. */
   private void checkFolder(ExperimentRunner runner, ResultFolder folder) {
     SparkContext spark = runner.spark().sparkContext();
-    if (options.async.checkpointDir != null && experiment.simulated() == null) {
-      CheckpointDirectory.requireWritable(options.async.checkpointDir, HadoopConf.of(spark));
+    Durability durability = experiment.async().durability();
+    if (durability.checkpoints() != null && experiment.simulated() == null) {
+      var unused = RunDirectory.claim(durability.checkpoints(), durability.resumeFrom(), spark);
     }
     if (experiment.savesModels()) {
       runner.prepare(

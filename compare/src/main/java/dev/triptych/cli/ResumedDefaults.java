@@ -11,6 +11,7 @@ import dev.triptych.gossip.train.GossipSettings;
 import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
+import dev.triptych.spark.checkpoint.RunDirectory;
 import dev.triptych.sync.SyncSettings;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +50,7 @@ final class ResumedDefaults {
     String application = YarnApplication.id(settings);
     if (application != null
         && async.checkpointDir != null
-        && manifests(options, async.checkpointDir, conf)
+        && RunDirectory.manifests(async.checkpointDir, conf).stream()
             .anyMatch(saved -> application.equals(saved.get(Checkpoints.APPLICATION)))) {
       async.resume = async.checkpointDir;
     }

@@ -308,10 +308,7 @@ final class VariantTrainer {
       from = null;
     }
     return settings.withDurability(
-        saving == null
-            ? null
-            : new Checkpoints(saving.directory() + subfolder, saving.every(), saving.everyEpochs()),
-        from);
+        saving == null ? null : saving.in(saving.directory() + subfolder), from);
   }
 
   private boolean hasSyncCheckpoint(String directory) {

@@ -59,7 +59,11 @@ class RestartedDriverIT {
     assertThat(second.get("settings").has("resumed")).isTrue();
     assertThat(second.get("finalObjective")).isEqualTo(whole.get("finalObjective"));
     assertThat(out.resolve(".in-use")).doesNotExist();
-    assertThat(train(stranger, folder.resolve("other")).get("settings").has("resumed")).isFalse();
+
+    CommandLineRun refused = CommandLineRun.of(stranger, "--out", folder + "/other");
+    assertThat(refused.status()).isEqualTo(ExitStatus.BAD_INPUT);
+    assertThat(refused.err()).hasLineCount(1).contains("holds the checkpoints of another run");
+    assertThat(refused.out()).isEmpty();
   }
 
   @Test

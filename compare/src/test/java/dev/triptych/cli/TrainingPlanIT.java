@@ -151,14 +151,6 @@ class TrainingPlanIT {
     assertThat(phases(resumed)).containsExactly("refinement");
     assertThat(resumed.get("finalObjective").asDouble())
         .isCloseTo(whole.get("finalObjective").asDouble(), within(1e-6));
-    train(
-        "gossip",
-        arguments
-            + "--no-refinement --seed 2 --checkpoint-every 5epochs --checkpoint-dir "
-            + saved);
-    assertThat(phases(train("gossip", arguments + "--seed 2 --resume " + saved)))
-        .as("a later run in the same directory")
-        .containsExactly("main", "refinement");
     assertThat(phases(pure)).containsExactly("main");
     assertThat(passes(pure)).isCloseTo(10, within(0.1));
   }

@@ -22,6 +22,7 @@ import dev.triptych.ml.training.FitClock;
 import dev.triptych.ml.training.Training;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.Checkpoints;
+import dev.triptych.spark.checkpoint.RunDirectory;
 import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
@@ -48,8 +49,8 @@ final class AlternatingRun implements Training {
   private final RatingProblem ratings;
   private final AlternatingPlan plan;
   private final RunSettings settings;
-  private final @Nullable Checkpoints saving;
   private final @Nullable String resumeFrom;
+  private @Nullable Checkpoints saving;
   private @Nullable QualityTarget stop;
   private AlternatingTrainer.@Nullable Result result;
 
@@ -177,6 +178,11 @@ final class AlternatingRun implements Training {
 
   @Override
   public TrainingRun fit(ProgressListener progress, Consumer<SettingMessage> warnings) {
+    if (saving != null) {
+      SparkContext spark = ratings.table.context();
+      boolean resumes = resumeFrom != null && AlternatingCheckpoints.existIn(resumeFrom, spark);
+      saving = RunDirectory.claim(saving, resumes ? resumeFrom : null, spark);
+    }
     TrainingRun run =
         FitClock.timed(
             () ->

@@ -298,7 +298,8 @@ record ModeTraining(ModeParams<?> params, @Nullable ShardedTrainer sharded) {
       return null;
     }
     Duration every = Duration.ofNanos((long) Math.ceil(1e9 * params.getCheckpointSeconds()));
-    return new Checkpoints(params.getCheckpointDir(), every, 0);
+    return new Checkpoints(
+        params.getCheckpointDir(), every, 0, Map.of(Checkpoints.ESTIMATOR, params.uid()));
   }
 
   @Nullable String resumeFrom() {

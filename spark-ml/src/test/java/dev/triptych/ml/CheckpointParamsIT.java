@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.ml.classification.LogisticRegression;
+import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.testing.KeyedFileSystem;
 import dev.triptych.testing.Sampled;
 import java.io.IOException;
@@ -78,6 +79,48 @@ class CheckpointParamsIT {
     assertThatThrownBy(() -> new LogisticRegression().setCheckpointDir(file + "/saved").fit(DATA))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("checkpointDir: cannot write to ");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "sync", "gossip-dpsgd", "refinement/sync", "all-reduce/sync"})
+  void theCheckpointsOfAnotherRunAreRefused(String subfolder) throws IOException {
+    Path other = Files.createDirectories(folder.resolve(subfolder).resolve("checkpoint-7"));
+    Path best = Files.createDirectories(folder.resolve("validation/checkpoint-7"));
+    Dataset<Row> ratings = DATA.selectExpr("1 AS user", "2 AS item", "label AS rating").limit(2);
+
+    assertThatThrownBy(() -> saving().fit(DATA))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageStartingWith("checkpointDir: " + folder + " holds the checkpoints of another")
+        .hasMessageContaining("resumeFrom");
+    if (subfolder.equals("sync")) {
+      assertThatThrownBy(() -> new ALS().setCheckpointDir(folder.toString()).fit(ratings))
+          .hasMessageContaining("holds the checkpoints of another");
+    }
+    assertThat(other).exists();
+    assertThat(best).exists();
+  }
+
+  /** As in a parameter search, whose estimators are copies. */
+  @Test
+  void furtherFitsOfAnEstimatorKeepTheEarlierCheckpoints() {
+    LogisticRegression estimator = saving();
+    estimator.fit(DATA);
+    estimator.fit(DATA, estimator.regParam().w(0.02));
+
+    assertThatThrownBy(() -> saving().fit(DATA)).hasMessageContaining("of another run");
+    LogisticRegressionModel first = saving().setResumeFrom(folder + "/").fit(DATA);
+    estimator.clear(estimator.checkpointDir());
+    LogisticRegressionModel second =
+        estimator.setRegParam(0.02).setResumeFrom(folder + "/fit-2").fit(DATA);
+    assertThat(RunSummary.of(first).run().settings()).containsEntry("resumed", "yes");
+    assertThat(RunSummary.of(second).run().settings()).containsEntry("resumed", "yes");
+  }
+
+  private LogisticRegression saving() {
+    LogisticRegression estimator =
+        new LogisticRegression().setCheckpointDir(folder.toString()).setCheckpointSeconds(1e-9);
+    estimator.setRegParam(0.01).setMaxIter(3);
+    return estimator;
   }
 
   private void assertResumes(LogisticRegression estimator) {

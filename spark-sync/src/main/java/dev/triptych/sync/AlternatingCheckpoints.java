@@ -47,9 +47,6 @@ public final class AlternatingCheckpoints {
     this.resumeFrom = resumeFrom;
     this.conf = HadoopConf.of(spark);
     this.schedule = new CheckpointSchedule(saving, 0, System.nanoTime());
-    if (saving != null) {
-      CheckpointDirectory.requireWritable(saving.directory(), conf);
-    }
     if (saving != null || resumeFrom != null) {
       fingerprint.put("sync-algorithm", AlternatingTrainer.NAME);
       fingerprint.put("model", ItemFactors.class.getSimpleName());
@@ -59,11 +56,17 @@ public final class AlternatingCheckpoints {
     }
   }
 
+  /** Returns true if a run that resumes from this directory would continue a checkpoint. */
+  public static boolean existIn(String directory, SparkContext spark) {
+    String folder = SyncSettings.checkpointFolder(directory);
+    return !CheckpointDirectory.at(Setting.RESUME, folder, "model", HadoopConf.of(spark)).isEmpty();
+  }
+
   private CheckpointDirectory open(Setting option, String path) {
     return CheckpointDirectory.at(option, SyncSettings.checkpointFolder(path), "model", conf);
   }
 
-  /** Returns a new state if there is no checkpoint, since earlier releases wrote none. */
+  /** Returns a new state if there is no checkpoint yet. */
   AlternatingState read(int numCandidates, int maxWeights) {
     if (resumeFrom == null) {
       return new AlternatingState();

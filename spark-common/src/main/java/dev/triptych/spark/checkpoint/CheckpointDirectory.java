@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.zip.CRC32C;
@@ -71,29 +72,9 @@ public final class CheckpointDirectory {
     }
   }
 
-  private static InvalidInputException failure(Setting option, Object path, Exception e) {
+  static InvalidInputException failure(Setting option, Object path, Exception e) {
     return InvalidInputException.of(
         e, "%s: %s", option, UrlPasswords.hidden(path + ": " + InvalidInputException.firstLine(e)));
-  }
-
-  /**
-   * Creates the directory and a file in it, which it removes.
-   *
-   * @throws InvalidInputException if that fails
-   */
-  public static void requireWritable(String path, Configuration conf) {
-    try {
-      Path probe = new Path(path, ".probe-" + UUID.randomUUID());
-      FileSystem files = probe.getFileSystem(conf);
-      files.create(probe).close();
-      files.delete(probe, false);
-    } catch (IOException | RuntimeException | FSError e) {
-      throw InvalidInputException.of(
-          e,
-          "%s: cannot write to %s; check its permissions and credentials, or name another directory",
-          Setting.CHECKPOINT_DIR,
-          UrlPasswords.hidden(path + " (" + InvalidInputException.firstLine(e) + ")"));
-    }
   }
 
   /** Returns true if there is no checkpoint, not even a damaged one. */
@@ -161,20 +142,34 @@ public final class CheckpointDirectory {
       failing = true;
       return false;
     }
-    keepNewest(KEPT);
+    keepNewest(KEPT, fingerprint);
     LOG.debug("wrote checkpoint to {} after {} examples", directory.getName(), examples);
     return true;
   }
 
-  /** Removes older checkpoints; a failure is a warning in the log. */
-  public void keepNewest(int count) {
+  /** Removes the older checkpoints of a run; a failure is a warning in the log. */
+  void keepNewest(int count, Map<String, String> fingerprint) {
     try {
       List<Path> checkpoints = List.copyOf(existing().values());
       for (Path old : checkpoints.subList(0, Math.max(0, checkpoints.size() - count))) {
-        files.delete(old, true);
+        if (!isOfAnotherRun(old, fingerprint)) {
+          files.delete(old, true);
+        }
       }
     } catch (IOException | FSError e) {
       warn("an old checkpoint could not be removed from {}: {}", e);
+    }
+  }
+
+  /** Runs that begin at the same time both find the directory empty. */
+  private boolean isOfAnotherRun(Path checkpoint, Map<String, String> fingerprint) {
+    try {
+      Map<String, String> saved = manifest(new Path(checkpoint, MANIFEST)).fingerprint();
+      return saved.keySet().stream()
+          .filter(name -> fingerprint.containsKey(name) && !Checkpoints.ORIGIN.contains(name))
+          .anyMatch(name -> !Objects.equals(saved.get(name), fingerprint.get(name)));
+    } catch (IOException | RuntimeException | FSError e) {
+      return false; // Nobody can resume it.
     }
   }
 

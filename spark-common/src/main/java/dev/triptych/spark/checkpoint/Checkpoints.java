@@ -6,6 +6,7 @@ import java.io.Serializable;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,11 +23,17 @@ public record Checkpoints(
   /** The manifest line with the ID of the Spark application that wrote it. */
   public static final String APPLICATION = "application";
 
+  /** The manifest line with the ID of the estimator that wrote it, which its copies share. */
+  public static final String ESTIMATOR = "estimator";
+
   /** The manifest line of a run that was planned with safeguards or validation. */
   public static final String VALIDATION = "plan-validation";
 
   /** The manifest line with the workers, where the fingerprint does not fix them. */
   public static final String WORKERS = "plan-workers";
+
+  /** The lines that may change when a run resumes. */
+  static final Set<String> ORIGIN = Set.of(APPLICATION, ESTIMATOR, WORKERS);
 
   /** Creates checkpoints without a plan. */
   public Checkpoints(String directory, @Nullable Duration every, double everyEpochs) {
@@ -53,9 +60,14 @@ public record Checkpoints(
     return Map.of(APPLICATION, application, WORKERS, String.valueOf(numWorkers));
   }
 
-  /** Returns the same checkpoints with these lines in their manifests. */
+  /** Returns the same checkpoints with these further lines in their manifests. */
   public Checkpoints withPlan(Map<String, String> lines) {
-    return new Checkpoints(directory, every, everyEpochs, lines);
+    return new Checkpoints(directory, every, everyEpochs, manifest(lines));
+  }
+
+  /** Returns the same checkpoints in another directory. */
+  public Checkpoints in(String other) {
+    return new Checkpoints(other, every, everyEpochs, plan);
   }
 
   /** Returns all that a manifest stores. */

@@ -40,7 +40,7 @@ public final class ValidationCheckpoints {
 
   /** Removes what an earlier run has left. */
   public void clear() {
-    directory.keepNewest(0);
+    directory.keepNewest(0, Map.of());
   }
 
   /** Returns whether it was written; a failure is logged and does not end the run. */

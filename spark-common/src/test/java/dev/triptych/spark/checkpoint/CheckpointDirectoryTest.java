@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
+import dev.triptych.core.state.StateWriter;
 import dev.triptych.testing.LoggedWarnings;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -151,6 +152,30 @@ class CheckpointDirectoryTest {
         .hasMessageContaining("checkpoint-0000000002/manifest");
   }
 
+  @Test
+  void aStalePartIsDamage() throws Exception {
+    write(1);
+    directory.write(2, Map.of("rows", "9"), 1, (k, out) -> new StateWriter(out).putInt(2).finish());
+    Path state = folder.resolve("checkpoint-0000000002/shard-0.state");
+    Files.delete(state.resolveSibling(".shard-0.state.crc")); // HDFS and S3 have none.
+    try (OutputStream out = Files.newOutputStream(state)) {
+      new StateWriter(out).putInt(1).finish();
+    }
+
+    assertGoesOnWithTheFirst("shard-0.state: its checksum is wrong");
+  }
+
+  @Test
+  void aRunThatBeganAtTheSameTimeKeepsItsCheckpoint() throws Exception {
+    directory.write(1, Map.of("rows", "8"), 1, (shard, out) -> out.write(1));
+    for (int examples = 2; examples <= 4; examples++) {
+      write(examples);
+    }
+
+    assertThat(names())
+        .containsExactly("checkpoint-0000000001", "checkpoint-0000000003", "checkpoint-0000000004");
+  }
+
   private void assertGoesOnWithTheFirst(String damage) {
     try (LoggedWarnings warnings = new LoggedWarnings(CheckpointDirectory.class)) {
       assertThat(directory.newest(Map.of("rows", "9")).manifest().examples()).isEqualTo(1);
@@ -182,7 +207,7 @@ class CheckpointDirectoryTest {
   void errorsHideThePasswordOfAUrl() {
     String url = "nofs://saver:leak@host/saved";
 
-    assertThatThrownBy(() -> CheckpointDirectory.requireWritable(url, new Configuration()))
+    assertThatThrownBy(() -> RunDirectory.requireWritable(url, new Configuration()))
         .hasMessageStartingWith("--checkpoint-dir: cannot write to nofs://")
         .hasMessageNotContaining("leak");
     assertThatThrownBy(() -> CheckpointDirectory.newestFingerprint(url, new Configuration()))

@@ -289,11 +289,9 @@ record FinalPhases(
     Checkpoints saving =
         given == null
             ? null
-            : new Checkpoints(
-                Checkpoints.refinementDirectory(given.directory()),
-                given.every(),
-                given.everyEpochs(),
-                SavedPlan.words(plan, phases.data()));
+            : given
+                .in(Checkpoints.refinementDirectory(given.directory()))
+                .withPlan(SavedPlan.words(plan, phases.data()));
     Budget.Checks checks = isPhase && validated != null ? Budget.Checks.EPOCHS : Budget.Checks.NONE;
     TrainingRun run =
         new SyncTrainer()

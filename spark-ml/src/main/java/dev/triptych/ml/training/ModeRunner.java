@@ -23,12 +23,14 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.UrlPasswords;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
+import dev.triptych.spark.checkpoint.RunDirectory;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.apache.hadoop.conf.Configuration;
+import org.apache.spark.SparkContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,7 +85,7 @@ record ModeRunner(
   ModeRunner resumingIfSaved(Configuration conf) {
     if (checkpoints == null
         || resumeFolder == null
-        || !checkpoints.directory().equals(resumeFrom)) {
+        || !RunDirectory.isSame(checkpoints.directory(), resumeFrom, conf)) {
       return this;
     }
     String refinement =
@@ -95,6 +97,14 @@ record ModeRunner(
     LOG.warn(
         "no checkpoint in {} yet; starting from the beginning", UrlPasswords.hidden(resumeFolder));
     return new ModeRunner(method, checkpoints, null, null);
+  }
+
+  /** Returns the runner with the directory that {@link RunDirectory#claim} grants a fit. */
+  ModeRunner claimingDirectory(SparkContext spark) {
+    return checkpoints == null
+        ? this
+        : new ModeRunner(
+            method, RunDirectory.claim(checkpoints, resumeFrom, spark), resumeFrom, resumeFolder);
   }
 
   /** Adds the parameter servers to a plan, unless the user has placed them. */

@@ -20,10 +20,7 @@ import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.ProgressListener;
-import dev.triptych.spark.checkpoint.CheckpointDirectory;
-import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.BestConstant;
 import dev.triptych.spark.evaluate.ValidationRows;
@@ -44,10 +41,10 @@ public final class PlannedRun implements Training {
   private final TrainingData data;
   private final @Nullable ValidationRows validationRows;
   private final @Nullable ValidationRows testRows;
-  private final ModeRunner mode;
   private final RunSettings settings;
   private final boolean resumesRefinement;
   private final List<Decision> earlier;
+  private ModeRunner mode;
   private @Nullable TrainingRun fitted;
   private @Nullable QualityTarget stop;
 
@@ -146,7 +143,6 @@ public final class PlannedRun implements Training {
 
   @Override
   public TrainingRun train(Budget budget, ProgressListener progress) {
-    checkDirectory();
     UserUnits units = new UserUnits(plan.transform());
     RunSettings run = settings.with(units.convert(budget));
     if (!budget.checksTrace()) {
@@ -170,7 +166,7 @@ public final class PlannedRun implements Training {
 
   @Override
   public TrainingRun fit(ProgressListener progress, Consumer<SettingMessage> warnings) {
-    checkDirectory();
+    mode = mode.claimingDirectory(data.blocks().context());
     UserUnits units = new UserUnits(plan.transform());
     Budget given = settings.budget();
     RunSettings run =
@@ -205,7 +201,6 @@ public final class PlannedRun implements Training {
     if (resumes) {
       result = rest.resume();
     } else {
-      SavedPlan.removeStaleRefinement(mode, HadoopConf.of(data.blocks().context()));
       result = FitClock.timed(() -> main(run, listener));
       result = validated == null ? result : validated.annotate(result);
       result =
@@ -215,15 +210,6 @@ public final class PlannedRun implements Training {
         validated == null ? result : validated.withCheckedTarget(result, run.budget().target());
     fitted = result;
     return units.restore(result, given.target());
-  }
-
-  /** Later failures to write a checkpoint are only warnings. */
-  private void checkDirectory() {
-    Checkpoints saving = mode.checkpoints();
-    if (saving != null) {
-      CheckpointDirectory.requireWritable(
-          saving.directory(), HadoopConf.of(data.blocks().context()));
-    }
   }
 
   /**

@@ -55,17 +55,6 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
     return new SavedPlan(main.isEmpty() ? refinement : main, !refinement.isEmpty());
   }
 
-  /** Removes the refinement of an earlier run, which a later resume would take for this run's. */
-  static void removeStaleRefinement(ModeRunner mode, Configuration conf) {
-    Checkpoints saving = mode.checkpoints();
-    if (saving != null
-        && !mode.method().isLbfgs()
-        && !saving.directory().equals(mode.resumeFrom())) {
-      String folder = refinementFolder(saving.directory());
-      CheckpointDirectory.at(Setting.CHECKPOINT_DIR, folder, "model", conf).keepNewest(0);
-    }
-  }
-
   /** Returns the keys and values that a plan adds to a manifest. The trainers add the steps. */
   static Map<String, String> words(Plan plan, TrainingData data) {
     Map<String, String> words =
