@@ -38,7 +38,7 @@ public final class EarlierCheckpoints {
   }
 
   private static boolean haveUserFactors(Map<String, String> manifest) {
-    return !manifest.isEmpty() && !ItemFactors.class.getSimpleName().equals(manifest.get("model"));
+    return !manifest.isEmpty() && !ItemFactors.NAME.equals(manifest.get("model"));
   }
 
   /** Returns the manifest that the estimator resumes, or an empty map. */

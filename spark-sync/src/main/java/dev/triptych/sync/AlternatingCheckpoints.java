@@ -49,7 +49,7 @@ public final class AlternatingCheckpoints {
     this.schedule = new CheckpointSchedule(saving, 0, System.nanoTime());
     if (saving != null || resumeFrom != null) {
       fingerprint.put("sync-algorithm", AlternatingTrainer.NAME);
-      fingerprint.put("model", ItemFactors.class.getSimpleName());
+      fingerprint.put("model", ItemFactors.NAME);
       fingerprint.put("seed", String.valueOf(seed));
       fingerprint.put("data", Fingerprint.ofRows(byUser.get(), true));
       fingerprint.putAll(plan.fingerprint());

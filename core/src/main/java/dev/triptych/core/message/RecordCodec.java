@@ -64,14 +64,6 @@ public final class RecordCodec<T> {
     return of(type, Map.of());
   }
 
-  /**
-   * How an interface is written that is not sealed: one byte, the place of the record among the
-   * given ones, and that record.
-   */
-  public static <T> MessagePart<T> anyOf(List<? extends Class<? extends T>> records) {
-    return new Parts(Map.of()).anyOf(records);
-  }
-
   /** How a type is written that is no record, but can be made one and back. */
   public <U> MessagePart<U> as(Function<U, T> toRecord, Function<T, U> fromRecord) {
     return Parts.part(

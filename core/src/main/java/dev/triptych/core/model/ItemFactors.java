@@ -30,6 +30,9 @@ import java.util.stream.IntStream;
 public record ItemFactors(
     RatingLoss loss, int numFeatures, int rank, double ratingsPerRow, boolean startsAtOne)
     implements Model {
+  /** The name that checkpoints store. */
+  public static final String NAME = "item-factors";
+
   private static final double INITIAL_SCALE = 0.01;
 
   /** Of nonnegative factors of explicit ratings, relative to their common start. */

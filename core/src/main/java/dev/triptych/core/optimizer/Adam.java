@@ -25,6 +25,11 @@ public record Adam(double beta1, double beta2) implements Optimizer {
   }
 
   @Override
+  public List<Double> constants() {
+    return List.of(beta1, beta2);
+  }
+
+  @Override
   public List<String> stateNames() {
     return List.of("first-moment", "second-moment");
   }

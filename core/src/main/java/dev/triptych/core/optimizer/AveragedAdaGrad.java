@@ -46,6 +46,11 @@ public record AveragedAdaGrad(double warmUp) implements Optimizer {
   }
 
   @Override
+  public List<Double> constants() {
+    return List.of(warmUp);
+  }
+
+  @Override
   public List<String> stateNames() {
     return List.of("squared-sums", "weighted-steps");
   }

@@ -23,6 +23,11 @@ public record AveragedRmsProp(AveragedAdaGrad averaging, double epsilon) impleme
   }
 
   @Override
+  public List<Double> constants() {
+    return List.of(averaging.warmUp(), epsilon);
+  }
+
+  @Override
   public List<String> stateNames() {
     return averaging.stateNames();
   }

@@ -40,6 +40,11 @@ public record DampedAdaGrad(
   }
 
   @Override
+  public List<Double> constants() {
+    return List.of(undamped.warmUp(), lambda, updatesPerEpoch, (double) batchSize);
+  }
+
+  @Override
   public List<String> stateNames() {
     return undamped.stateNames();
   }

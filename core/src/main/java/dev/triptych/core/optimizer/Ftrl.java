@@ -42,6 +42,11 @@ public record Ftrl(double beta, double l1, double l2) implements Optimizer {
   }
 
   @Override
+  public List<Double> constants() {
+    return List.of(beta, l1, l2);
+  }
+
+  @Override
   public List<String> stateNames() {
     return List.of("z", "n");
   }

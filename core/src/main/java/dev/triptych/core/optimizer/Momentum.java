@@ -28,6 +28,11 @@ public record Momentum(double momentum, boolean isNesterov) implements Optimizer
   }
 
   @Override
+  public List<Double> constants() {
+    return List.of(momentum);
+  }
+
+  @Override
   public List<String> stateNames() {
     return List.of("velocity");
   }

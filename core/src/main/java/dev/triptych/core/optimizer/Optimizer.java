@@ -16,6 +16,11 @@ public interface Optimizer extends Serializable {
   /** Name on the command line, such as {@code adagrad}. */
   String name();
 
+  /** Its constants, in the order in which {@link Optimizers#of} takes them. */
+  default List<Double> constants() {
+    return List.of();
+  }
+
   /** Names of the vectors of the slice's length that it remembers: none, one or two. */
   List<String> stateNames();
 

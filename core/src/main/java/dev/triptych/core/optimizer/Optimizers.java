@@ -1,47 +1,77 @@
 package dev.triptych.core.optimizer;
 
+import dev.triptych.core.BuiltIn;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
- * The optimizers, with their customary constants. A new optimizer is a new record and one entry
- * here, at the end: messages name it by the place of its class.
+ * The optimizers by name. A new optimizer is a new record, a case in {@link #of} and, if users may
+ * choose it, an entry with its customary constants. Checkpoints and messages hold these names, so
+ * they never change.
  */
 public final class Optimizers {
-  private static final List<Optimizer> ALL =
+  private static final List<Optimizer> CHOICES =
       List.of(
           new Sgd(),
           new Momentum(0.9),
           new Momentum(0.9, true),
           new AdaGrad(),
-          AveragedAdaGrad.of(1),
           new Adam(0.9, 0.999),
-          new Ftrl(1, 0, 0),
-          new DampedAdaGrad(AveragedAdaGrad.of(1), 0, 1, 1),
-          new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0),
-          new AveragedRmsProp(AveragedAdaGrad.of(1), 0),
-          new OuterStep());
+          new Ftrl(1, 0, 0));
 
   private Optimizers() {}
 
-  /** The records that optimizers are, for messages. */
-  public static List<? extends Class<? extends Optimizer>> classes() {
-    return ALL.stream().map(Optimizer::getClass).distinct().toList();
+  /**
+   * Returns the optimizer with this name and these {@linkplain Optimizer#constants constants}.
+   *
+   * @throws IllegalArgumentException if there is none
+   */
+  public static Optimizer of(String name, List<Double> constants) {
+    double[] c = constants.stream().mapToDouble(Double::doubleValue).toArray();
+    return switch (name + "/" + c.length) {
+      case "sgd/0" -> new Sgd();
+      case "momentum/1" -> new Momentum(c[0]);
+      case "nesterov/1" -> new Momentum(c[0], true);
+      case "adagrad/0" -> new AdaGrad();
+      case "adam/2" -> new Adam(c[0], c[1]);
+      case "ftrl/3" -> new Ftrl(c[0], c[1], c[2]);
+      case "averaged-adagrad/1" -> new AveragedAdaGrad(c[0]);
+      case "damped-adagrad/4" ->
+          new DampedAdaGrad(new AveragedAdaGrad(c[0]), c[1], c[2], (int) c[3]);
+      case "smoothed-adagrad/2" -> new SmoothedAdaGrad(new AveragedAdaGrad(c[0]), c[1]);
+      case "averaged-rmsprop/2" -> new AveragedRmsProp(new AveragedAdaGrad(c[0]), c[1]);
+      case "outer-step/0" -> new OuterStep();
+      default -> throw new IllegalArgumentException("unknown optimizer " + name + constants);
+    };
+  }
+
+  /**
+   * Returns an optimizer as a checkpoint stores it, such as {@code adam[0.9, 0.999]}. A user's own
+   * class is identified by its {@code toString}.
+   */
+  public static String text(Optimizer optimizer) {
+    return BuiltIn.is(optimizer) ? optimizer.name() + optimizer.constants() : optimizer.toString();
+  }
+
+  /**
+   * Reads the {@link #text} of an optimizer that {@link #of} knows.
+   *
+   * @throws IllegalArgumentException for any other text
+   */
+  public static Optimizer parse(String text) {
+    List<String> words = List.of(text.split("\\[|, |]", -1));
+    return of(
+        words.get(0),
+        words.stream().skip(1).filter(word -> !word.isEmpty()).map(Double::valueOf).toList());
   }
 
   /** Of those that a user may choose, in the order of the documentation. */
   public static List<String> names() {
-    return chosenByName().map(Optimizer::name).toList();
+    return CHOICES.stream().map(Optimizer::name).toList();
   }
 
   /** The optimizer called {@code name}. */
   public static Optional<Optimizer> byName(String name) {
-    return chosenByName().filter(optimizer -> optimizer.name().equals(name)).findFirst();
-  }
-
-  /** Who does not choose gets one that averages. */
-  private static Stream<Optimizer> chosenByName() {
-    return ALL.stream().filter(optimizer -> !optimizer.averages());
+    return CHOICES.stream().filter(optimizer -> optimizer.name().equals(name)).findFirst();
   }
 }

@@ -22,6 +22,11 @@ public record SmoothedAdaGrad(AveragedAdaGrad unsmoothed, double epsilon) implem
   }
 
   @Override
+  public List<Double> constants() {
+    return List.of(unsmoothed.warmUp(), epsilon);
+  }
+
+  @Override
   public List<String> stateNames() {
     return unsmoothed.stateNames();
   }

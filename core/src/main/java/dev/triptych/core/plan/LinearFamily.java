@@ -1,5 +1,6 @@
 package dev.triptych.core.plan;
 
+import dev.triptych.core.BuiltIn;
 import dev.triptych.core.loss.HingeLoss;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.RoundedHingeLoss;
@@ -42,12 +43,17 @@ record LinearFamily(Model model, @Nullable Loss scoreLoss) implements ModelFamil
   }
 
   @Override
+  public String storedName() {
+    return scoreLoss == null ? "softmax" : "linear";
+  }
+
+  @Override
   public Map<String, String> fingerprint() {
     return scoreLoss == null
         ? Map.of()
         : Map.of(
             "loss",
-            scoreLoss.getClass().getSimpleName(),
+            BuiltIn.is(scoreLoss) ? scoreLoss.name() : scoreLoss.getClass().getSimpleName(),
             "intercept",
             String.valueOf(model.hasIntercepts()));
   }

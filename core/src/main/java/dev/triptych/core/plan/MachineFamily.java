@@ -115,6 +115,11 @@ record MachineFamily(FactorizationMachine model) implements ModelFamily {
   }
 
   @Override
+  public String storedName() {
+    return "factorization-machine";
+  }
+
+  @Override
   public Map<String, String> fingerprint() {
     return model.weightDecay().isNone()
         ? Map.of()

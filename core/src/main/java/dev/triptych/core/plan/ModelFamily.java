@@ -162,7 +162,12 @@ public interface ModelFamily {
     return null;
   }
 
-  /** Returns what a resumed run must share with its checkpoint, besides the class and the size. */
+  /** Returns the name that checkpoints store for the model, or null for that of its class. */
+  default @Nullable String storedName() {
+    return null;
+  }
+
+  /** Returns what a resumed run must share with its checkpoint, besides the name and the size. */
   default Map<String, String> fingerprint() {
     return Map.of();
   }

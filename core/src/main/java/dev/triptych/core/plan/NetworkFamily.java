@@ -18,6 +18,11 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
   private static final double SMOOTHING = 3;
 
   @Override
+  public String storedName() {
+    return "multilayer-perceptron";
+  }
+
+  @Override
   public Set<Trait> traits() {
     return Set.of(Trait.OVERFITS, Trait.CROSS_ENTROPY);
   }

@@ -119,6 +119,11 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
   }
 
   @Override
+  public String storedName() {
+    return ItemFactors.NAME;
+  }
+
+  @Override
   public Map<String, String> fingerprint() {
     return Map.of("rating-loss", key(model.loss()));
   }

@@ -111,6 +111,11 @@ public record SkipGramFamily(SkipGram model) implements ModelFamily {
   }
 
   @Override
+  public String storedName() {
+    return "skip-gram";
+  }
+
+  @Override
   public Map<String, String> fingerprint() {
     return Map.of(
         "vector-size", String.valueOf(model.parametersPerFeature()),

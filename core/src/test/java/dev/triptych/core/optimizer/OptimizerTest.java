@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.within;
 
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -158,5 +159,28 @@ class OptimizerTest {
       path[t] = weights[0];
     }
     return path;
+  }
+
+  @Test
+  void storedTextsHaveExplicitNames() {
+    AveragedAdaGrad averaged = new AveragedAdaGrad(16);
+    Map<String, Optimizer> stored =
+        Map.of(
+            "sgd[]", new Sgd(),
+            "momentum[0.9]", new Momentum(0.9),
+            "nesterov[0.5]", new Momentum(0.5, true),
+            "adagrad[]", new AdaGrad(),
+            "adam[0.9, 0.999]", new Adam(0.9, 0.999),
+            "ftrl[1.0, 2.0, 3.0]", new Ftrl(1, 2, 3),
+            "averaged-adagrad[16.0]", averaged,
+            "damped-adagrad[16.0, 1.0E-4, 2.5, 128.0]", new DampedAdaGrad(averaged, 1e-4, 2.5, 128),
+            "smoothed-adagrad[16.0, 0.125]", new SmoothedAdaGrad(averaged, 0.125),
+            "averaged-rmsprop[16.0, 0.125]", new AveragedRmsProp(averaged, 0.125));
+
+    stored.forEach(
+        (text, optimizer) -> {
+          assertThat(Optimizers.text(optimizer)).isEqualTo(text);
+          assertThat(Optimizers.parse(text)).isEqualTo(optimizer);
+        });
   }
 }

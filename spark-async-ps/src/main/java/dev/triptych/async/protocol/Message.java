@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
  */
 public sealed interface Message permits ShardRequest, Answer {
   /** First byte of every message. */
-  byte VERSION = 7;
+  byte VERSION = 8;
 
   /** The message as bytes, ready to send. */
   static ByteBuffer encode(Message message) {

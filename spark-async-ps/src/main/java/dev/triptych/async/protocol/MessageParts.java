@@ -2,6 +2,7 @@ package dev.triptych.async.protocol;
 
 import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.stored.NumberedOptimizers;
 import dev.triptych.core.message.MessagePart;
 import dev.triptych.core.message.RecordCodec;
 import dev.triptych.core.optimizer.Optimizer;
@@ -29,7 +30,7 @@ final class MessageParts {
           Answer.Weights.class,
           new WeightsPart(),
           Optimizer.class,
-          RecordCodec.anyOf(Optimizers.classes()),
+          new OptimizerPart(),
           DelayRule.class,
           RecordCodec.of(DelayRuleRecord.class)
               .as(
@@ -93,6 +94,34 @@ final class MessageParts {
   private record Listed(byte[] packed) implements Keys {}
 
   private record LastPull(int count) implements Keys {}
+
+  private record OptimizerRecord(String text) {}
+
+  /** A marker and the optimizer's text. Stored shards can have a number in place of the marker. */
+  private static final class OptimizerPart implements MessagePart<Optimizer> {
+    private static final byte NAMED = -1;
+    private static final MessagePart<Optimizer> TEXT =
+        RecordCodec.of(OptimizerRecord.class)
+            .as(
+                optimizer -> new OptimizerRecord(Optimizers.text(optimizer)),
+                read -> Optimizers.parse(read.text()));
+
+    @Override
+    public long length(Optimizer optimizer) {
+      return 1 + TEXT.length(optimizer);
+    }
+
+    @Override
+    public void write(Optimizer optimizer, ByteBuffer out) {
+      TEXT.write(optimizer, out.put(NAMED));
+    }
+
+    @Override
+    public Optimizer read(ByteBuffer in) {
+      byte kind = in.get();
+      return kind == NAMED ? TEXT.read(in) : NumberedOptimizers.read(kind, in);
+    }
+  }
 
   /** Keys and format, how many values the worker had computed, and those that it sends. */
   private static final class GradientPart implements MessagePart<Gradient> {

@@ -3,6 +3,7 @@ package dev.triptych.async.server;
 import dev.triptych.async.protocol.Message;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.shard.ShardMachine;
+import dev.triptych.async.stored.LegacyShardHeader;
 import dev.triptych.core.message.RecordCodec;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.state.DamagedStateException;

@@ -16,9 +16,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
+import java.util.zip.Checksum;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FSError;
 import org.apache.hadoop.fs.FileStatus;
@@ -40,6 +40,7 @@ public final class CheckpointDirectory {
   private static final String UNFINISHED = ".unfinished-";
   private static final String MANIFEST = "manifest";
   private static final int KEPT = 2;
+  private static final Manifest.Hash HASH = Manifest.Hash.CRC32;
 
   private final Setting option;
   private final Configuration conf;
@@ -209,7 +210,7 @@ public final class CheckpointDirectory {
     for (StagedPart staged : tasks.run(new SharedParts(conf, marker, part))) {
       Path file = new Path(staging, staged.fileName);
       if (files.exists(file) && files.rename(file, partFile(unfinished, staged.index))) {
-        written.put(staged.index, new Manifest.Part(staged.bytes, staged.checksum));
+        written.put(staged.index, new Manifest.Part(staged.bytes, staged.checksum, HASH));
       }
     }
     files.delete(staging, true);
@@ -218,11 +219,11 @@ public final class CheckpointDirectory {
 
   static Manifest.Part writePart(FileSystem files, Path file, int k, StateSource source)
       throws IOException, InterruptedException {
-    CRC32C checksum = new CRC32C();
+    Checksum checksum = HASH.start();
     try (OutputStream out = new CheckedOutputStream(files.create(file, true), checksum)) {
       source.writeTo(k, out);
     }
-    return new Manifest.Part(files.getFileStatus(file).getLen(), checksum.getValue());
+    return new Manifest.Part(files.getFileStatus(file).getLen(), checksum.getValue(), HASH);
   }
 
   private Path partFile(Path checkpoint, int k) {
@@ -336,7 +337,7 @@ public final class CheckpointDirectory {
   }
 
   private void check(Path file, Manifest.Part expected) throws IOException {
-    CRC32C checksum = new CRC32C();
+    Checksum checksum = expected.hash().start();
     long bytes;
     try (InputStream in = new CheckedInputStream(files.open(file), checksum)) {
       bytes = in.transferTo(OutputStream.nullOutputStream());

@@ -2,6 +2,7 @@ package dev.triptych.spark.checkpoint;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
@@ -16,6 +17,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
@@ -59,8 +61,12 @@ public final class Fingerprint {
   private static Map<String, String> of(
       Objective objective, TrainingData data, RunSettings run, String content) {
     Map<String, String> words = new LinkedHashMap<>();
-    words.put("model", objective.model().getClass().getSimpleName());
-    words.putAll(new TreeMap<>(ModelFamily.of(objective.model()).fingerprint()).descendingMap());
+    ModelFamily family = ModelFamily.of(objective.model());
+    words.put(
+        "model",
+        Objects.requireNonNullElse(
+            family.storedName(), objective.model().getClass().getSimpleName()));
+    words.putAll(new TreeMap<>(family.fingerprint()).descendingMap());
     words.put("parameters", String.valueOf(objective.model().numParameters()));
     words.put("lambda", String.valueOf(objective.lambda()));
     words.put("l1", String.valueOf(objective.regularizer().l1()));
@@ -68,7 +74,7 @@ public final class Fingerprint {
     words.put("rows", String.valueOf(data.numRows()));
     words.put("data", content);
     Steps steps = run.steps().inner();
-    words.put("optimizer", steps.optimizer().toString());
+    words.put("optimizer", Optimizers.text(steps.optimizer()));
     words.put("step-size", String.valueOf(steps.stepSize().initial()));
     words.put("schedule", steps.stepSize().schedule().optionName());
     words.put("batch", String.valueOf(steps.batchSize()));

@@ -14,12 +14,10 @@ import java.util.zip.CRC32C;
 class ManifestFuzzTest extends FuzzTarget {
   @Override
   protected List<byte[]> seeds() {
-    return Stream.of("Adam[beta1=0.9, beta2=0.999]", "adam[0.9, 0.999]")
-        .map(
-            optimizer ->
-                "triptych checkpoint 1\nrun 0\nexamples 4\nsetting optimizer %s\npart 117 48674bc7\n"
-                    .formatted(optimizer)
-                    .getBytes(UTF_8))
+    return Stream.of(
+            "1\nrun 0\nexamples 4\nsetting optimizer Adam[beta1=0.9, beta2=0.999]\npart 117 48674bc7\n",
+            "2\nexamples 4\nsetting optimizer adam[0.9, 0.999]\npart 117 0a1b2c3d crc32\n")
+        .map(facts -> ("triptych checkpoint " + facts).getBytes(UTF_8))
         .toList();
   }
 

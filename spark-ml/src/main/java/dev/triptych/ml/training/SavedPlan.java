@@ -6,11 +6,8 @@ import dev.triptych.core.OptionName;
 import dev.triptych.core.Setting;
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.optimizer.AdaGrad;
-import dev.triptych.core.optimizer.AveragedAdaGrad;
-import dev.triptych.core.optimizer.AveragedRmsProp;
-import dev.triptych.core.optimizer.DampedAdaGrad;
 import dev.triptych.core.optimizer.Optimizer;
-import dev.triptych.core.optimizer.SmoothedAdaGrad;
+import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Plan;
@@ -23,7 +20,6 @@ import dev.triptych.sync.SyncSettings;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import org.apache.hadoop.conf.Configuration;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +34,6 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
   private static final String RECIPE = "plan-transform";
   private static final String RESCALES = "plan-rescales-weights";
   private static final String SPLIT = "plan-split";
-  private static final Pattern CONSTANT = Pattern.compile("=([-+.\\dE]+)");
 
   /** Returns the folder in which the refinement of a run has its checkpoints. */
   private static String refinementFolder(String directory) {
@@ -150,23 +145,13 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
     }
   }
 
-  /** Reads the optimizers that a planner has ever chosen; others must be requested again. */
+  /** Reads the optimizers that the planner chooses; others must be requested again. */
   private static @Nullable Optimizer optimizer(String text) {
-    double[] c =
-        CONSTANT
-            .matcher(text)
-            .results()
-            .mapToDouble(match -> Double.parseDouble(match.group(1)))
-            .toArray();
-    if (text.startsWith("DampedAdaGrad[") && c.length == 4) {
-      return new DampedAdaGrad(new AveragedAdaGrad(c[0]), c[1], c[2], (int) c[3]);
-    } else if (text.startsWith("SmoothedAdaGrad[") && c.length == 2) {
-      return new SmoothedAdaGrad(new AveragedAdaGrad(c[0]), c[1]);
-    } else if (text.startsWith("AveragedRmsProp[") && c.length == 2) {
-      return new AveragedRmsProp(new AveragedAdaGrad(c[0]), c[1]);
-    } else if (text.startsWith("AveragedAdaGrad[") && c.length == 1) {
-      return new AveragedAdaGrad(c[0]);
+    try {
+      Optimizer optimizer = Optimizers.parse(text);
+      return optimizer.averages() || optimizer instanceof AdaGrad ? optimizer : null;
+    } catch (IllegalArgumentException e) {
+      return null;
     }
-    return text.equals(new AdaGrad().toString()) ? new AdaGrad() : null;
   }
 }

@@ -1,10 +1,10 @@
-package dev.triptych.async.server;
+package dev.triptych.async.stored;
 
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.core.model.InitialWeights;
-import dev.triptych.core.optimizer.LegacyOptimizers;
+import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.state.DamagedStateException;
 import java.nio.BufferUnderflowException;
@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Decodes the OPEN_RUN message with which a shard in state format 2 begins. */
-final class LegacyShardHeader {
+public final class LegacyShardHeader {
   /** Protocol version, message type, run ID and shard index. */
   private static final int PREFIX_BYTES = 2 + Long.BYTES + Integer.BYTES;
 
@@ -28,14 +28,14 @@ final class LegacyShardHeader {
   private LegacyShardHeader() {}
 
   /** Returns the settings without the initial weights, which the stored weights supersede. */
-  static ShardSettings decode(byte[] message) throws DamagedStateException {
+  public static ShardSettings decode(byte[] message) throws DamagedStateException {
     try {
       ByteBuffer in =
           ByteBuffer.wrap(message).order(ByteOrder.LITTLE_ENDIAN).position(PREFIX_BYTES);
       return new ShardSettings(
           in.getInt(),
           in.getInt(),
-          LegacyOptimizers.of(readString(in), readDoubles(in)),
+          Optimizers.of(readString(in), readDoubles(in)),
           new StepSize(SCHEDULES.get(in.get()), in.getDouble()),
           new Consistency(KINDS.get(in.get()), in.getInt()),
           in.getLong(),
