@@ -38,7 +38,8 @@ class LibraryFlagsTest {
               + "|kkt-filter|local-steps|nodes|partition|push-every|replicas|scale)\\b");
 
   /** Any flag but spark-submit's. */
-  private static final Pattern FLAG = Pattern.compile("--(?!(driver|executor)-memory)[a-z]");
+  private static final Pattern FLAG =
+      Pattern.compile("--(?!(driver|executor)-memory|driver-class-path)[a-z]");
 
   private static final Pattern CONCATENATED_LITERALS =
       Pattern.compile("\"(?:[^\"\\\\\\n]++|\\\\.|\"\\s*\\+\\s*\")*+\"");
