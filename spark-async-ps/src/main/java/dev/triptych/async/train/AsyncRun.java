@@ -122,6 +122,10 @@ final class AsyncRun {
         break;
       }
     }
+    List<Integer> behind = underrepresented(parameters.status().get(0));
+    if (!behind.isEmpty()) {
+      throw new MissedRowsException(behind);
+    }
     return outcome(StopReason.COMPLETED);
   }
 
@@ -348,17 +352,13 @@ final class AsyncRun {
     if (!executorsLeft.isEmpty()) {
       words.put("decommissioned-executors", executorsLeft.toString());
     }
-    WorkScheduler.Tally stolen = parameters.stolen();
-    List<Integer> behind =
-        SilentWorkers.underrepresented(
-            interrupted, stolen == null ? first.clocks() : stolen.stepsByOwner());
-    if (!behind.isEmpty()) {
-      LOG.warn(
-          "workers {} were absent for most of the run; their rows are underrepresented in the model",
-          behind);
-      words.put("underrepresented-workers", behind.toString());
-    }
     return words;
+  }
+
+  private List<Integer> underrepresented(ShardStatus first) {
+    WorkScheduler.Tally stolen = parameters.stolen();
+    return SilentWorkers.underrepresented(
+        interrupted, stolen == null ? first.clocks() : stolen.stepsByOwner());
   }
 
   /** Counted at the first shard, where all see the same events. */

@@ -76,7 +76,10 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
     }
   }
 
-  /** A run that has lost a shard starts again, from its latest checkpoint if it has written one. */
+  /**
+   * A run that has lost a shard starts again, from its latest checkpoint if it has written one. One
+   * that has missed the rows of lost workers starts from the beginning.
+   */
   private static Outcome onServers(
       Objective objective,
       TrainingData data,
@@ -105,11 +108,12 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
                   outcome.shards,
                   outcome.acknowledged);
         } catch (RuntimeException e) {
-          if (attempt == MAX_OPEN_ATTEMPTS || !servers.mayReopen()) {
+          boolean hasMissedRows = e instanceof MissedRowsException;
+          if (attempt == MAX_OPEN_ATTEMPTS || !(hasMissedRows || servers.mayReopen())) {
             throw e;
           }
           LOG.warn("opening the run again: {}", e.getMessage());
-          settings = served.settingsOfRestart();
+          settings = hasMissedRows ? fromStart(settings) : served.settingsOfRestart();
         }
       }
       Validator validator = progress.validator();
@@ -117,6 +121,12 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
         validator.restart();
       }
     }
+  }
+
+  private static AsyncSettings fromStart(AsyncSettings settings) {
+    Durability given = settings.durability();
+    return settings.withDurability(
+        new Durability(given.replicas(), given.checkpoints(), null, given.automaticBackups()));
   }
 
   static void check(Objective objective, TrainingData data, AsyncSettings settings) {

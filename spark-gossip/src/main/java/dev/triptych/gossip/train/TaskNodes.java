@@ -30,7 +30,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
@@ -106,26 +105,25 @@ final class TaskNodes implements Nodes {
       Segment segment,
       @Nullable StepBudget budget,
       boolean mayRepeat) {
-    // Steps without rounds cannot be handed out twice.
-    BooleanSupplier canRepeat = () -> mayRepeat && budget == null && launch.lostTask() != null;
     long start = System.nanoTime();
     String reason;
     try {
       SegmentResult result = train(workers, segment, budget);
       long end = Objects.requireNonNullElse(result.endedEarlyAt, segment.end());
       double missed = (end - absentSince) * segment.epochsPerUpdate() / run.epochs();
-      if (result.mustRepeat
-          || absent.isEmpty()
-          || missed <= MAX_MISSED
-          || !canRepeat.getAsBoolean()) {
+      // Steps without rounds cannot be handed out twice.
+      if (result.mustRepeat || absent.isEmpty() || missed <= MAX_MISSED || budget != null) {
         return Optional.of(result);
       }
       reason = "nodes %s did not return after round %d".formatted(absent, absentSince);
+      if (!mayRepeat) {
+        throw new RunStoppedException("run " + runId + " stopped: " + reason);
+      }
     } catch (StatesLostException e) {
       lostNanos += System.nanoTime() - start;
       throw e;
     } catch (RunStoppedException e) {
-      if (!canRepeat.getAsBoolean()) {
+      if (!mayRepeat || budget != null || launch.lostTask() == null) {
         throw e;
       }
       reason = e.getMessage();
