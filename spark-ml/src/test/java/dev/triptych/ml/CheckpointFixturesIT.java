@@ -175,6 +175,23 @@ class CheckpointFixturesIT {
   }
 
   @Test
+  void aManifestAndAShardWithExplicitNamesResume() {
+    LogisticRegression logistic =
+        new LogisticRegression()
+            .setSeed(1)
+            .setMode("async")
+            .setConsistency("bsp")
+            .setOptimizer("adam")
+            .setEpochs(100)
+            .setRefinement(false);
+
+    TrainingRun run = RunSummary.of(resuming(logistic, "manifest-2").fit(DATA)).run();
+
+    assertThat(run.settings()).containsEntry("resumed", "yes");
+    assertThat(run.finalObjective()).isCloseTo(0.6920761392340148, within(1e-9));
+  }
+
+  @Test
   void implicitFeedbackResumesWithAdaGrad() {
     ALS als = resuming(new ALS(), "implicit-1").setSeed(1).setMode("gossip").setImplicitPrefs(true);
     als.setAlpha(100).setRank(2).setMaxIter(4).clear(als.batchSize());
