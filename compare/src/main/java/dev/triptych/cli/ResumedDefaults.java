@@ -7,6 +7,7 @@ import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.experiment.Mode;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
+import dev.triptych.gossip.topology.Topologies;
 import dev.triptych.gossip.train.GossipSettings;
 import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
@@ -27,13 +28,10 @@ import scala.Option;
 
 /**
  * Takes defaults from a checkpoint, so that an unchanged command resumes it: the number of workers,
- * and the former gossip defaults, D-PSGD on a ring. Explicit options always win. A later attempt of
- * a YARN application resumes the checkpoints of an earlier one.
+ * and the algorithm and topology of gossip. Explicit options always win. A later attempt of a YARN
+ * application resumes the checkpoints of an earlier one.
  */
 final class ResumedDefaults {
-  private static final String ALGORITHM = "dpsgd";
-  private static final String TOPOLOGY = "ring";
-
   private ResumedDefaults() {}
 
   static void applyTo(TrainingOptions options, CommandLine command) {
@@ -58,11 +56,10 @@ final class ResumedDefaults {
     if (directory == null) {
       return;
     }
-    Map<String, String> gossip = restoreGossip(options, command, directory, conf);
-    Map<String, String> saved =
-        gossip.isEmpty()
-            ? manifests(options, directory, conf).findFirst().orElse(Map.of())
-            : gossip;
+    if (options.modes.contains(Mode.GOSSIP)) {
+      followGossip(options.gossip, command, directory, conf);
+    }
+    Map<String, String> saved = manifests(options, directory, conf).findFirst().orElse(Map.of());
     async.hasCheckpoint = !saved.isEmpty();
     options.replicas.manifest = saved;
     if (!isSet(command, "--workers")) {
@@ -102,26 +99,24 @@ final class ResumedDefaults {
             .filter(saved -> !saved.isEmpty()));
   }
 
-  /** Returns the fingerprint of the gossip checkpoint, or an empty map. */
-  private static Map<String, String> restoreGossip(
-      TrainingOptions options, CommandLine command, String directory, Configuration conf) {
-    GossipOptions gossip = options.gossip;
-    if (!options.modes.contains(Mode.GOSSIP)
-        || gossip.algorithmNames.isEmpty()
-        || !GossipAlgorithms.names().containsAll(gossip.algorithmNames)) {
-      return Map.of();
-    }
-    Map<String, String> saved = fingerprint(directory, gossip.algorithmNames.get(0), conf);
-    if (saved.isEmpty() && !isSet(command, "--gossip-algorithm")) {
-      saved = fingerprint(directory, ALGORITHM, conf);
-      if (!saved.isEmpty()) {
-        gossip.algorithmNames = List.of(ALGORITHM);
+  /** Replicas are left out, because their algorithm and topology follow from the plan. */
+  private static void followGossip(
+      GossipOptions gossip, CommandLine command, String directory, Configuration conf) {
+    boolean isChosen = isSet(command, "--gossip-algorithm");
+    List<String> names = new ArrayList<>(gossip.algorithmNames);
+    names.addAll(isChosen ? List.of() : GossipAlgorithms.names());
+    names.retainAll(GossipAlgorithms.names());
+    for (String name : names) {
+      Map<String, String> saved = fingerprint(directory, name, conf);
+      if (!saved.isEmpty() && !saved.containsKey(LocalSteps.CORES)) {
+        gossip.algorithmNames = isChosen ? gossip.algorithmNames : List.of(name);
+        String topology = saved.getOrDefault("topology", "");
+        if (!isSet(command, "--topology") && Topologies.names().contains(topology)) {
+          gossip.topology = topology;
+        }
+        return;
       }
     }
-    if (TOPOLOGY.equals(saved.get("topology")) && !isSet(command, "--topology")) {
-      gossip.topology = TOPOLOGY;
-    }
-    return saved;
   }
 
   private static Map<String, String> fingerprint(

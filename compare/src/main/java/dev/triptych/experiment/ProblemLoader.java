@@ -15,7 +15,7 @@ import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;
-import dev.triptych.ml.EarlierCheckpoints;
+import dev.triptych.ml.ResumedManifest;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.data.CachedInput;
@@ -162,19 +162,6 @@ record ProblemLoader(
   private LoadedProblem examples() {
     LoadedInput read =
         named.load(loader, experiment.problem().test(), experiment.problem().validationData());
-    if (resumesWithIndices(read)) {
-      read.data().unpersist();
-      InputLoader numbering =
-          new InputLoader(
-              loader.spark(),
-              loader.options(),
-              loader.reading(),
-              loader.columns().withLabelsAsIndices(true),
-              loader.holdout(),
-              new InputNotes(),
-              loader.plan());
-      return new ProblemLoader(experiment, numbering, named, scaling, request).examples();
-    }
     return withFitter(
         examples(read),
         (training, rows) -> {
@@ -243,16 +230,6 @@ record ProblemLoader(
         null);
   }
 
-  /** Returns true if the checkpoint has more classes, as when it took codes for class indices. */
-  private boolean resumesWithIndices(LoadedInput input) {
-    ModelSpec spec = experiment.problem().model();
-    return spec.name().equals(ModelSpec.SOFTMAX)
-        && !loader.columns().labelsAreIndices()
-        && Long.parseLong(resumedManifest().getOrDefault("parameters", "0"))
-            > (input.data().numFeatures() + (spec.intercept() ? 1L : 0L))
-                * input.schema().classes().size();
-  }
-
   /** Returns the default penalty for the user's labels, or null if the option's value stands. */
   private @Nullable Choice<Double> adaptedLambda(SummarizedData data) {
     ModelSpec spec = experiment.problem().model();
@@ -302,7 +279,7 @@ record ProblemLoader(
                     Stream.of(each.way(), ReplicaPlan.GOSSIP_ALGORITHM)
                         .map(
                             way ->
-                                EarlierCheckpoints.manifest(
+                                ResumedManifest.of(
                                     directory,
                                     each.mode().optionName(),
                                     way,

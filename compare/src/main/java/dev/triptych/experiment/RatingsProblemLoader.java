@@ -10,7 +10,6 @@ import dev.triptych.core.plan.DefaultLambda;
 import dev.triptych.core.plan.FeedbackPlan;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.RatingsPlan;
-import dev.triptych.ml.EarlierCheckpoints;
 import dev.triptych.ml.RatingProblem;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.spark.data.LoadedInput;
@@ -205,7 +204,6 @@ record RatingsProblemLoader(ProblemLoader load) {
   private Choice<RatingsPlan.Solver> solver() {
     Experiment experiment = load.experiment();
     String setting = settingOfSingleRatings(Set.of());
-    String resumed = experiment.async().durability().resumeFrom();
     Requests requests = new Requests(experiment);
     List<Variant> variants = Variant.all(experiment);
     return RatingsPlan.ofCommand(
@@ -213,12 +211,7 @@ record RatingsProblemLoader(ProblemLoader load) {
             .map(each -> requests.of(each, experiment.run().settings().budget(), null))
             .toList(),
         setting,
-        resumed != null
-            && variants.stream()
-                .anyMatch(
-                    each ->
-                        EarlierCheckpoints.haveUserFactors(
-                            resumed, each.mode().optionName(), each.way(), spark())));
+        RatingsPlan.hasUserFactors(load.resumedManifest()));
   }
 
   private LoadedProblem byRating(

@@ -121,10 +121,11 @@ class CodesAndUnitsIT {
   }
 
   @Test
-  void aCheckpointWhoseCodesWereIndicesResumes() throws IOException {
+  void aCheckpointWhoseCodesWereIndicesResumesWithItsClasses() throws IOException {
     write("label,x", 60, i -> 10 * (i % 3) + "," + i % 7);
-    String train = "train --problem softmax --data @f.csv --mode async --epochs 4 --no-weights";
-    run(train + " --classes 21 --checkpoint-every 1epochs --checkpoint-dir @saved --out @first");
+    String train =
+        "train --problem softmax --classes 21 --data @f.csv --mode async --epochs 4 --no-weights";
+    run(train + " --checkpoint-every 1epochs --checkpoint-dir @saved --out @first");
     assertThat(run(train + " --resume @saved --out @second").out()).contains("21 classes");
   }
 

@@ -96,6 +96,14 @@ class FirstReleaseIT {
   }
 
   @Test
+  void anUnsetGossipAlgorithmFollowsTheCheckpoint() throws IOException {
+    String options = "train.libsvm --problem hinge --class-weights balanced --optimizer sgd";
+
+    assertThat(resume("gossip-extra", options).get("finalObjective").asDouble())
+        .isCloseTo(0.8792783127781835, within(1e-12));
+  }
+
+  @Test
   void migratedRunResumesFromItsNextCheckpoint() throws IOException {
     JsonNode first =
         resume(

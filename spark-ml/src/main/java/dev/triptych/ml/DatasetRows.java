@@ -23,6 +23,7 @@ import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.Sharding;
 import dev.triptych.ml.DatasetStatistics.BlockSummary;
+import dev.triptych.ml.stored.LegacyPlans;
 import dev.triptych.spark.data.BlockSummarizer;
 import dev.triptych.spark.data.BlockTransform;
 import dev.triptych.spark.data.LoadOptions;
@@ -485,7 +486,7 @@ public final class DatasetRows implements AutoCloseable {
     return params instanceof HasStandardization
         || params instanceof GeneralizedLinearRegression
         || (params instanceof FactorizationMachinesParams
-            && !EarlierCheckpoints.areResumed(params, spark()));
+            && !LegacyPlans.lacksSafeguards(ResumedManifest.of(params, spark())));
   }
 
   private static ExampleBlock withSigns(ExampleBlock block, String labelCol) {

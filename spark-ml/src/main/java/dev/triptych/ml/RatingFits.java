@@ -3,7 +3,6 @@ package dev.triptych.ml;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.ItemFactors;
@@ -15,6 +14,7 @@ import dev.triptych.core.plan.RatingUnit;
 import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.stored.LegacyPlans;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.RatingTable;
@@ -25,7 +25,6 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.read.InternalRows;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -81,7 +80,7 @@ public final class RatingFits implements AutoCloseable {
                 : RatingsPlan.ofStochastic(
                     training.request(generalization()),
                     als.getImplicitPrefs(),
-                    EarlierCheckpoints.haveUserFactors(params, spark()));
+                    RatingsPlan.hasUserFactors(ResumedManifest.of(params, spark())));
     Solver<ALSModel> solver =
         switch (choice.value()) {
           case MLLIB -> byMllib(choice.reason(), mllib);
@@ -200,7 +199,7 @@ public final class RatingFits implements AutoCloseable {
                   training.request(generalization()),
                   initial(),
                   cache())
-              .resuming(EarlierCheckpoints.manifest(params, spark()));
+              .resuming(ResumedManifest.of(params, spark()));
       releases.add(grouped::close);
     }
     return grouped;
@@ -247,7 +246,7 @@ public final class RatingFits implements AutoCloseable {
                 ratings.min(),
                 ratings.max(),
                 ratings.deviation(),
-                EarlierCheckpoints.manifest(params, spark()));
+                ResumedManifest.of(params, spark()));
     FactorizationMachine model =
         FactorizationMachine.ofRatings(
             ratings.users().length,
@@ -256,7 +255,7 @@ public final class RatingFits implements AutoCloseable {
             true,
             ratings.mean(),
             FactorizationMachine.INITIAL_SCALE_FOR_RATINGS * Math.sqrt(unit.value()));
-    double[] factors = params.isDefined(params.resumeFrom()) ? earlierScale(data) : null;
+    double[] factors = LegacyPlans.ratingScale(ResumedManifest.of(params, spark()), data);
     TrainingData rows =
         TrainingData.of(
             data.blocks(),
@@ -295,14 +294,6 @@ public final class RatingFits implements AutoCloseable {
                       als.uid(), model, weights, ratings.users(), ratings.items(), session),
               run);
         });
-  }
-
-  /** Checkpoints without weight decay weighted an L2 penalty through features of value 1/√n_j. */
-  private static double[] earlierScale(TrainingData data) {
-    double[] factors = new double[data.numFeatures()];
-    FeatureFrequency frequency = data.collectedFrequency();
-    Arrays.setAll(factors, j -> 1 / Math.sqrt(Math.max(1, frequency.count(j))));
-    return factors;
   }
 
   private RatingTable training() {

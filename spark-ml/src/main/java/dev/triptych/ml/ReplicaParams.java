@@ -54,7 +54,7 @@ final class ReplicaParams {
     if (params.isDefined(params.numWorkers())) {
       return new Choice<>(params.getNumWorkers(), Choice.SET);
     }
-    Map<String, String> saved = EarlierCheckpoints.manifest(params, spark);
+    Map<String, String> saved = ResumedManifest.of(params, spark);
     return saved.containsKey("workers") && !saved.containsKey(LocalSteps.CORES)
         ? new Choice<>(Integer.valueOf(saved.get("workers")), Planner.RESUMED)
         : null;
@@ -62,10 +62,10 @@ final class ReplicaParams {
 
   /** A run may have saved only its refinement, whose held-out rows depend on the layout too. */
   private static Map<String, String> manifest(ModeParams<?> params, SparkContext spark) {
-    Map<String, String> main = EarlierCheckpoints.manifest(params, spark);
+    Map<String, String> main = ResumedManifest.of(params, spark);
     return !main.isEmpty() || !params.isDefined(params.resumeFrom())
         ? main
-        : EarlierCheckpoints.manifest(
+        : ResumedManifest.of(
             Checkpoints.refinementDirectory(params.getResumeFrom()), "sync", "", spark);
   }
 }

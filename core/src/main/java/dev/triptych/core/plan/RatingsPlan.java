@@ -1,7 +1,9 @@
 package dev.triptych.core.plan;
 
+import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.training.Decision;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -124,6 +126,11 @@ public final class RatingsPlan {
     return family.usesServers() || family.isAdaptiveGossip()
         ? byUser(false)
         : new Choice<>(Solver.BY_RATING, "this algorithm takes plain steps");
+  }
+
+  /** Returns true for the manifest of a run on single ratings, and false for an empty one. */
+  public static boolean hasUserFactors(Map<String, String> manifest) {
+    return !manifest.isEmpty() && !ItemFactors.NAME.equals(manifest.get("model"));
   }
 
   /** Returns the solver of async and gossip modes for nonnegative factors, whatever the steps. */

@@ -29,6 +29,9 @@ public record Checkpoints(
   /** The manifest line of a run that was planned with safeguards or validation. */
   public static final String VALIDATION = "plan-validation";
 
+  /** The manifest line of a run whose held-out rows are stratified. */
+  public static final String SPLIT = "plan-split";
+
   /** The manifest line with the workers, where the fingerprint does not fix them. */
   public static final String WORKERS = "plan-workers";
 
@@ -48,11 +51,6 @@ public record Checkpoints(
   /** Returns the directory of the refinement's checkpoints within the run's. */
   public static String refinementDirectory(String directory) {
     return directory + "/refinement";
-  }
-
-  /** Returns true for the manifest of a run that was planned without safeguards or validation. */
-  public static boolean lacksSafeguards(Map<String, String> manifest) {
-    return !manifest.isEmpty() && !manifest.containsKey(VALIDATION);
   }
 
   /** Returns the lines that say where a run took place. */

@@ -33,7 +33,6 @@ import org.jspecify.annotations.Nullable;
 record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
   private static final String RECIPE = "plan-transform";
   private static final String RESCALES = "plan-rescales-weights";
-  private static final String SPLIT = "plan-split";
 
   /** Returns the folder in which the refinement of a run has its checkpoints. */
   private static String refinementFolder(String directory) {
@@ -70,14 +69,9 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
       words.put(RECIPE, word(recipe));
     }
     if (plan.safeguards().isStratified()) {
-      words.put(SPLIT, "stratified");
+      words.put(Checkpoints.SPLIT, "stratified");
     }
     return words;
-  }
-
-  /** Returns false for a checkpoint whose held-out rows were drawn without regard to the labels. */
-  boolean allowsStratifying() {
-    return manifest.isEmpty() || manifest.containsKey(SPLIT);
   }
 
   private static String word(FeatureTransform.Recipe recipe) {
@@ -119,10 +113,7 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
 
   /** Rejects another penalty scale, which the checksum of the data does not show. */
   void check(FeatureTransform transform) {
-    // Earlier releases stored only the text of the plan.
-    boolean rescaled =
-        Boolean.parseBoolean(manifest.get(RESCALES))
-            || manifest.getOrDefault("plan-features", "").contains("moved into the penalty");
+    boolean rescaled = Boolean.parseBoolean(manifest.get(RESCALES));
     require(
         rescaled == transform.rescalesWeights() && Objects.equals(recipe(), transform.recipe()),
         "%s: the checkpoint is from a run with the features scaled differently, this one has them %s; use the same data and standardization",

@@ -23,9 +23,9 @@ import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.stored.LegacyPlans;
 import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.ProgressListener;
-import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.ColumnPartitions;
 import dev.triptych.spark.data.PartitionLabels;
 import dev.triptych.spark.data.RequestedSteps;
@@ -168,7 +168,7 @@ public final class TrainingSession implements AutoCloseable {
     saved.checkReplicas(input.summary().layout());
     Safeguards safeguards =
         Planner.safeguards(
-            Checkpoints.lacksSafeguards(saved.manifest())
+            LegacyPlans.lacksSafeguards(saved.manifest())
                 ? given.with(given.method(), given.generalization().withoutSafeguards())
                 : given,
             objective.model(),
@@ -177,7 +177,9 @@ public final class TrainingSession implements AutoCloseable {
     ModelFamily family = ModelFamily.of(objective.model());
     boolean hasRatings = family.has(ModelFamily.Trait.RATINGS);
     boolean hasLabels = !hasRatings && !family.has(ModelFamily.Trait.SENTENCES);
-    if (safeguards.heldOut().value() > 0 && saved.allowsStratifying() && hasLabels) {
+    if (safeguards.heldOut().value() > 0
+        && LegacyPlans.allowsStratifying(saved.manifest())
+        && hasLabels) {
       safeguards =
           safeguards.stratified(
               labels(given).total().minoritySize(),

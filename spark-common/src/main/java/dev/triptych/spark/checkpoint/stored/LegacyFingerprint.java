@@ -55,6 +55,9 @@ public final class LegacyFingerprint {
     settings.computeIfPresent("model", (key, name) -> MODELS.getOrDefault(name, name));
     settings.computeIfPresent("loss", (key, name) -> LOSSES.getOrDefault(name, name));
     settings.computeIfPresent("optimizer", (key, text) -> optimizer(text));
+    if (settings.getOrDefault("plan-features", "").contains("moved into the penalty")) {
+      settings.put("plan-rescales-weights", "true");
+    }
     String precision = settings.remove("exchange-precision");
     if (precision != null) {
       settings.put("wire", precision);
