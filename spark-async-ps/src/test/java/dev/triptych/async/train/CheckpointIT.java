@@ -105,8 +105,7 @@ class CheckpointIT {
         2, ExampleBlock.dense(Problems.FEATURES, labels, new double[100 * Problems.FEATURES]));
     assertRefused(LOGISTIC, others, run(false), resuming, "is from a run with data ");
     RunSettings adaGrad = Problems.settings(3, 12, 10, 0.05, new AdaGrad());
-    assertRefused(
-        LOGISTIC, blocks(), adaGrad, resuming, "optimizer Adam[beta1=0.9, beta2=0.999], this one");
+    assertRefused(LOGISTIC, blocks(), adaGrad, resuming, "optimizer adam[0.9, 0.999], this one");
     Objective stronger =
         new Objective(new LinearModel(new LogisticLoss(), Problems.FEATURES, true), 1e-1);
     assertRefused(stronger, blocks(), run(false), resuming, "lambda 0.01, this one has 0.1");
