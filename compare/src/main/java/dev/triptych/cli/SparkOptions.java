@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.rdd.LocalClasses;
 import dev.triptych.spark.read.SessionSettings;
 import java.time.Duration;
@@ -116,7 +117,9 @@ final class SparkOptions {
     System.setProperty(
         "sun.java.command", Secrets.hidden(System.getProperty("sun.java.command", ""), conf));
     try {
-      return SparkSession.builder().config(conf).getOrCreate();
+      SparkSession session = SparkSession.builder().config(conf).getOrCreate();
+      HadoopConf.applyUmask(session);
+      return session;
     } catch (Exception e) {
       String url = conf.get("spark.master");
       throw new InvalidInputException(

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -173,7 +174,8 @@ public record Fetch(Path folder, @Nullable String mirror, Duration maxSilence, P
     Path part;
     try {
       Files.createDirectories(parent);
-      part = Files.createTempFile(parent, source.fileName(), ".part");
+      // A temporary file would be private whatever the umask, also in a shared folder.
+      part = Files.createFile(parent.resolve(source.fileName() + UUID.randomUUID() + ".part"));
     } catch (IOException e) {
       throw InvalidInputException.because(parent + ": cannot be written", e);
     }

@@ -96,6 +96,9 @@ class FetchIT {
     assertThat(told).isSorted().endsWith((long) MIRRORED.length);
     assertThat(first.downloaded()).isTrue();
     assertThat(first.path()).isEqualTo(cache().resolve("s/s.train.gz")).hasBinaryContent(MIRRORED);
+    assertThat(Files.getPosixFilePermissions(first.path()))
+        .as("as the umask says")
+        .isEqualTo(Files.getPosixFilePermissions(Files.createFile(dir.resolve("plain"))));
     Fetch.Fetched second = fetch.fetch(set(), "train");
     assertThat(second.downloaded()).isFalse();
     assertThat(requests).hasValue(1);

@@ -22,6 +22,11 @@ public final class HadoopConf {
             : context.hadoopConfiguration());
   }
 
+  /** Makes the session's own writers, such as those of Parquet and models, honor the umask. */
+  public static void applyUmask(org.apache.spark.sql.SparkSession session) {
+    UmaskFileSystem.settings(session.sessionState().newHadoopConf()).forEach(session.conf()::set);
+  }
+
   /** Returns a copy with which local files get this process's umask, also in tasks. */
   public static Configuration withUmask(Configuration hadoop) {
     Configuration copy = new Configuration(hadoop);

@@ -3,12 +3,12 @@ package dev.triptych.cli.output;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.UrlPasswords;
 import dev.triptych.spark.read.DataFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -39,7 +39,7 @@ public record Location(FileSystem files, Path path) {
           isRemote(name)
               ? new Path(name)
               : new Path("file", null, localPath(name).toAbsolutePath().toString());
-      FileSystem files = path.getFileSystem(hadoop);
+      FileSystem files = path.getFileSystem(HadoopConf.withUmask(hadoop));
       // The raw file system writes no checksum files.
       return new Location(
           files instanceof LocalFileSystem local ? local.getRawFileSystem() : files,
