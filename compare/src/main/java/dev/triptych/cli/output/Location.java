@@ -102,16 +102,34 @@ public record Location(FileSystem files, Path path) {
 
   /** Writes or replaces a file. A failed write leaves the old content. */
   public void write(String text) throws IOException {
-    Location temporary = parent().resolve("." + path.getName() + ".tmp");
+    Location temporary = hiddenSibling(".tmp");
+    Location old = hiddenSibling(".old");
     try {
       try (OutputStream out = files.create(temporary.path)) {
         out.write(text.getBytes(StandardCharsets.UTF_8));
       }
-      files.delete(path, false);
-      temporary.renameTo(this);
+      // HDFS and object stores do not rename onto an existing file.
+      boolean replaces = exists();
+      if (replaces) {
+        files.delete(old.path, false);
+        renameTo(old);
+      }
+      try {
+        temporary.renameTo(this);
+      } catch (IOException e) {
+        if (replaces) {
+          old.renameTo(this);
+        }
+        throw e;
+      }
+      files.delete(old.path, false);
     } finally {
       files.delete(temporary.path, false);
     }
+  }
+
+  private Location hiddenSibling(String suffix) {
+    return parent().resolve("." + path.getName() + suffix);
   }
 
   void renameTo(Location target) throws IOException {
