@@ -129,11 +129,6 @@ record ExperimentJob(Subcommand command, TrainingOptions options, Experiment exp
             return true;
           });
     }
-    if (spark.deployMode().equals("cluster") && !folder.local().isAbsolute()) {
-      Triptych.complain(
-          command.err(),
-          "warning: --out: in cluster mode the driver's working folder is deleted with the application; use a URL such as hdfs:///...");
-    }
   }
 
   private double reserveSeconds() {

@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import static dev.triptych.cli.output.Text.text;
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.cli.output.ClusterMode;
 import dev.triptych.cli.progress.TaskProgress;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.datasets.RowText;
@@ -11,8 +12,11 @@ import dev.triptych.spark.write.PartFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
+import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
+import org.apache.spark.SparkConf;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.deploy.SparkHadoopUtil;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -92,6 +96,16 @@ final class GenerateCommand extends Subcommand {
         test == null || !new Path(out).equals(new Path(test)),
         "--test-out: expected a name different from --out, got %s",
         out);
+    SparkConf conf = spark.settings.conf();
+    // A plain path is on the default file system.
+    if ("file"
+        .equals(
+            FileSystem.getDefaultUri(SparkHadoopUtil.get().newConfiguration(conf)).getScheme())) {
+      ClusterMode.requireLasting("--out", out, conf);
+      if (test != null) {
+        ClusterMode.requireLasting("--test-out", test, conf);
+      }
+    }
     try (SparkSession session = spark.open(null)) {
       JavaSparkContext context = JavaSparkContext.fromSparkContext(session.sparkContext());
       // Both are refused before either is written, and both are written before either appears.

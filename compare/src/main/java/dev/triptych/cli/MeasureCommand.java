@@ -45,8 +45,7 @@ final class MeasureCommand extends Subcommand {
   public Integer call() throws IOException {
     spark.check();
     require(workers == null || workers >= 2, "--workers: expected at least 2, got %s", workers);
-    Location target = Location.of("--out", out, spark.settings.conf());
-    target.requireNew();
+    Location target = Location.ofNew(out, spark.settings.conf());
     try (SparkOptions.Session session = spark.borrow(null)) {
       JavaSparkContext context = JavaSparkContext.fromSparkContext(session.spark().sparkContext());
       int enough = workers != null ? workers : USUAL_WORKERS;

@@ -76,8 +76,16 @@ public record Location(FileSystem files, Path path) {
     return files.exists(path);
   }
 
+  /** Resolves an {@code --out} that must not exist yet, and creates its folder. */
+  public static Location ofNew(String out, SparkConf conf) {
+    ClusterMode.requireLasting("--out", out, conf);
+    Location target = of("--out", out, conf);
+    target.requireNew();
+    return target;
+  }
+
   /** Rejects an {@code --out} that exists or whose folder cannot be created. */
-  public void requireNew() {
+  void requireNew() {
     try {
       require(!exists(), "--out: %s exists; name another file or remove it", this);
       require(files.mkdirs(path.getParent()), "--out: cannot create the folder %s", parent());

@@ -37,9 +37,7 @@ public final class PredictionWriter {
         !out.matches("(?i).*\\.(tsv|txt|jsonl?|xlsx?|orc|gz|libsvm)"),
         "--out: expected a .csv file or a Parquet folder, got %s",
         out);
-    Location target = Location.of("--out", out, conf);
-    target.requireNew();
-    return target;
+    return Location.ofNew(out, conf);
   }
 
   /** Writes one CSV file if the name ends in {@code .csv}, else a Parquet folder. */

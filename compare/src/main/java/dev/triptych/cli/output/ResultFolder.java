@@ -48,6 +48,7 @@ public final class ResultFolder implements AutoCloseable {
    * @throws InvalidInputException if it is in use or cannot be written
    */
   public static ResultFolder claim(@Nullable String out, SparkConf conf) {
+    ClusterMode.requireLasting("--out", out, conf);
     return claim(out, SparkHadoopUtil.get().newConfiguration(conf), YarnApplication.id(conf));
   }
 
