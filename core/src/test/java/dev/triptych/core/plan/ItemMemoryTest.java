@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.fail;
 
 import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.RatingLoss;
-import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
 
 class ItemMemoryTest {
   private static final Resources LOCAL = new Resources(true, true, 2, 1L << 30);
-  private static final IntSupplier NOT_COUNTED = () -> fail("the ratings were shuffled");
+
+  private static int notCounted() {
+    return fail("the ratings were shuffled");
+  }
 
   private static ItemMemory async(int numItems, Resources resources) {
     ItemFactors model = new ItemFactors(RatingLoss.ofMllib(false, 0, 0.1), numItems, 10, 1);
@@ -20,11 +22,12 @@ class ItemMemoryTest {
 
   @Test
   void onlyAModelNearTheLimitDependsOnTheBusiestUser() {
-    assertThatCode(() -> async(100_000, LOCAL).check(NOT_COUNTED)).doesNotThrowAnyException();
+    assertThatCode(() -> async(100_000, LOCAL).check(ItemMemoryTest::notCounted))
+        .doesNotThrowAnyException();
     assertThatCode(() -> async(600_000, LOCAL).check(() -> 100)).doesNotThrowAnyException();
     assertThatThrownBy(() -> async(600_000, LOCAL).check(() -> 600_000))
         .hasMessageContaining("spark.driver.memory to 1240m");
-    assertThatThrownBy(() -> async(10_000_000, LOCAL).check(NOT_COUNTED))
+    assertThatThrownBy(() -> async(10_000_000, LOCAL).check(ItemMemoryTest::notCounted))
         .hasMessageContaining("spark.driver.memory");
   }
 
@@ -32,7 +35,7 @@ class ItemMemoryTest {
   void onAClusterTheRefusalNamesTheHeapThatIsTooSmall() {
     Resources cluster = new Resources(false, false, 4, 8L << 30, 2, 2, 1L << 30, 1e9);
 
-    assertThatThrownBy(() -> async(5_000_000, cluster).check(NOT_COUNTED))
+    assertThatThrownBy(() -> async(5_000_000, cluster).check(ItemMemoryTest::notCounted))
         .hasMessageContaining("spark.executor.memory");
   }
 }
