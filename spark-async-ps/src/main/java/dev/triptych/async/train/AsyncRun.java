@@ -123,7 +123,8 @@ final class AsyncRun {
       }
     }
     List<Integer> behind = underrepresented(parameters.status().get(0));
-    if (!behind.isEmpty()) {
+    // With pinned rows, a worker that Spark has replaced may simply be slow, and would be again.
+    if (!behind.isEmpty() && parameters.stolen() != null) {
       throw new MissedRowsException(behind);
     }
     return outcome(StopReason.COMPLETED);
@@ -351,6 +352,13 @@ final class AsyncRun {
     parameters.describe(words);
     if (!executorsLeft.isEmpty()) {
       words.put("decommissioned-executors", executorsLeft.toString());
+    }
+    List<Integer> behind = underrepresented(first);
+    if (!behind.isEmpty()) {
+      LOG.warn(
+          "workers {} were absent for most of the run; their rows are underrepresented in the model",
+          behind);
+      words.put("underrepresented-workers", behind.toString());
     }
     return words;
   }

@@ -27,7 +27,6 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.testing.Decommissions;
 import dev.triptych.testing.SparkSessions;
-import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,9 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
-import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaSparkContext;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -249,50 +246,6 @@ class AsyncTrainerIT {
     assertThat(outcome.run().weights())
         .as("seed %d", Problems.SEED)
         .containsExactly(Problems.serial(LOGISTIC, blocks, run, 100), within(1e-12));
-  }
-
-  @Test
-  void aRunThatEndsBeforeALostWorkerReturnsStartsAgain(@TempDir Path folder) {
-    JavaSparkContext spark = SparkSessions.local2Context();
-    TrainingData data = Problems.data(spark, Problems.logistic(2, 100));
-    String ended = folder.resolve("ended").toString();
-    TrainingData lateRetries =
-        TrainingData.of(
-            data.blocks().map(block -> onceExists(ended, block)),
-            Problems.FEATURES,
-            data.rowsPerWorker(),
-            data.numStored(),
-            data.meanSquaredNorm());
-    Objective failing =
-        new Objective(
-            new LinearModel(
-                new FailOnceLoss(folder.resolve("failed"), 50), Problems.FEATURES, true),
-            1e-2);
-    RunSettings run = Problems.settings(2, 200, 10, 0.1, new Sgd());
-
-    TrainingRun trained =
-        new AsyncTrainer()
-            .train(
-                failing,
-                lateRetries,
-                AsyncSettings.of(
-                    run.with(run.steps().withPinnedRows(true)),
-                    1,
-                    Deployment.DRIVER,
-                    Consistency.asp()),
-                (epochs, of) -> {
-                  boolean unused = epochs >= of && new File(ended).mkdir();
-                });
-
-    assertThat(trained.settings()).containsEntry("restarts", "1");
-    assertThat(trained.workers()).allMatch(worker -> worker.batches() > 50);
-  }
-
-  private static ExampleBlock onceExists(String path, ExampleBlock block) {
-    if (TaskContext.get().attemptNumber() > 0) {
-      Awaitility.await().atMost(Duration.ofMinutes(1)).until(new File(path)::exists);
-    }
-    return block;
   }
 
   @Test

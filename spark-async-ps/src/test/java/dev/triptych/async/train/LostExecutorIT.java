@@ -62,6 +62,31 @@ class LostExecutorIT {
     assertThat(outcome.run().settings()).doesNotContainKeys("servers-lost", "replicas");
   }
 
+  /** The others finish the epochs long before Spark has a new executor. */
+  @Test
+  void aRunThatEndsBeforeTheLostWorkersReturnStillTrainsOnTheirRows() throws InterruptedException {
+    awaitTwoServers();
+    RunSettings run = Problems.settings(WORKERS, EPOCHS, 10, 0.05, new Adam(0.9, 0.999));
+    SlowUntilLoss loss = new SlowUntilLoss(folder.resolve("done"));
+    AtomicInteger killed = new AtomicInteger(-1);
+
+    AsyncTrainer.Outcome outcome =
+        AsyncTrainer.run(
+            new Objective(new LinearModel(loss, Problems.FEATURES, true), 1e-2),
+            Problems.data(
+                new JavaSparkContext(session.sparkContext()), Problems.logistic(WORKERS, 200)),
+            AsyncSettings.of(run, 1, Deployment.DRIVER, Consistency.asp()),
+            (epochs, of) -> {
+              if (epochs > 0 && killed.get() < 0) {
+                killed.set(ExecutorProcesses.killFirst());
+                loss.hurry();
+              }
+            });
+
+    assertThat(killed.get()).as("an executor was killed").isNotNegative();
+    assertThat(outcome.run().settings()).doesNotContainKey("underrepresented-workers");
+  }
+
   @Test
   void aRunThatLosesAnExecutorBeforeItsShardsAreOpenStartsAgain() throws InterruptedException {
     List<ExampleBlock> blocks = Problems.logistic(WORKERS, 200);
