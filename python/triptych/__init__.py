@@ -13,8 +13,6 @@ from triptych import _aliases  # noqa: F401
 
 # isort: split
 import atexit
-import importlib
-import warnings
 from typing import Any, Optional
 
 from pyspark.sql import DataFrame, SparkSession
@@ -66,21 +64,3 @@ def plan(model: object) -> str:
 
 def _run(model: Any) -> Any:
     return SparkSession.active()._jvm.dev.triptych.ml.RunSummary.of(model._java_obj)
-
-
-_MOVED = {
-    "FMClassifier": "triptych.ml.classification",
-    "LinearSVC": "triptych.ml.classification",
-    "LogisticRegression": "triptych.ml.classification",
-    "MultilayerPerceptronClassifier": "triptych.ml.classification",
-    "FMRegressor": "triptych.ml.regression",
-    "LinearRegression": "triptych.ml.regression",
-}
-
-
-def __getattr__(name: str) -> Any:
-    """Resolves the deprecated top-level names of the estimators."""
-    if name not in _MOVED:
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    warnings.warn(f"triptych.{name} is deprecated; import it from {_MOVED[name]}", FutureWarning, stacklevel=2)
-    return getattr(importlib.import_module(_MOVED[name]), name)

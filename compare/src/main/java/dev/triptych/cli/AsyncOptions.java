@@ -18,7 +18,6 @@ import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.experiment.AsyncSpec;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.transport.Address;
-import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -155,9 +154,6 @@ final class AsyncOptions {
   /** Whether there is something to resume; set by {@link ResumedDefaults}. */
   boolean hasCheckpoint;
 
-  /** Set by {@link DeprecatedOptions}. */
-  @Nullable Duration progressInterval;
-
   private final RunOptions run;
 
   AsyncOptions(RunOptions run) {
@@ -245,14 +241,7 @@ final class AsyncOptions {
             : new ShardPlacement(
                 numServers(), deployment == null ? usual : deployment, addresses(), spares());
     return new AsyncSpec(
-        transports,
-        placement,
-        consistency(),
-        delayRule,
-        traffic(),
-        durability(),
-        pinRows,
-        progressInterval);
+        transports, placement, consistency(), delayRule, traffic(), durability(), pinRows);
   }
 
   /** How gradients and weights travel between workers and servers. */

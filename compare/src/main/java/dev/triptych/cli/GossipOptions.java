@@ -96,8 +96,8 @@ final class GossipOptions {
       description = "Train even if the graph cannot reach consensus.")
   boolean allowDisconnected;
 
-  /** Overrides {@code --wire} for gossip; set by {@link DeprecatedOptions}. */
-  @Nullable ValueFormat precision;
+  /** Whether {@code --wire} is meant only for the async runs of a comparison. */
+  boolean ignoresWire;
 
   private final RunOptions run;
   private final AsyncOptions async;
@@ -186,6 +186,6 @@ final class GossipOptions {
   }
 
   ValueFormat wire() {
-    return precision == null ? async.wire : precision;
+    return ignoresWire ? ValueFormat.FLOAT64 : async.wire;
   }
 }

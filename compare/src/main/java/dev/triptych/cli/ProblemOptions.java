@@ -4,6 +4,7 @@ import static dev.triptych.cli.OptionValues.requirePositive;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Suggestion;
+import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.Losses;
 import dev.triptych.datasets.SyntheticSpec;
@@ -129,15 +130,19 @@ final class ProblemOptions {
   @Nullable Integer features;
 
   @Option(
+      names = "--classes",
+      paramLabel = "K",
+      description =
+          "Number of classes, if the labels are the indices 0 to K - 1 and some do not occur in the data (default: the classes of the data).")
+  @Nullable Integer classes;
+
+  @Option(
       names = "--label-column",
       paramLabel = "NAME",
       description =
           "Label column; a 1-based index if there is no header (default: label, else the"
               + " first column of a CSV file).")
   @Nullable String labelColumn;
-
-  /** Number of softmax classes; set by {@link DeprecatedOptions}. */
-  @Nullable Integer classes;
 
   @Mixin final TableOptions table = new TableOptions();
   @Mixin final ReaderOptions reader = new ReaderOptions();
@@ -200,6 +205,11 @@ final class ProblemOptions {
         "--elastic-net: expected a number from 0 to 1, got %s",
         elasticNet);
     require(features == null || features >= 1, "--features: expected at least 1, got %d", features);
+    require(
+        classes == null || (classes >= 2 && classes <= LabelRule.MAX_CLASSES),
+        "--classes: expected 2 to %d, got %d",
+        LabelRule.MAX_CLASSES,
+        classes);
     if (scale != null) {
       Scale unused = Scale.parse(scale);
     }

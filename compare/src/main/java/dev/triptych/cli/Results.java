@@ -21,7 +21,7 @@ import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.ProblemSpec;
 import dev.triptych.experiment.ResultSink;
 import dev.triptych.experiment.TimeBudget;
-import dev.triptych.ml.training.ConvergencePolicy;
+import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.report.Question;
 import dev.triptych.report.ReportFiles;
 import dev.triptych.report.Runs;
@@ -285,9 +285,9 @@ final class Results implements ResultSink {
       return run.mode() + " diverged at update " + run.divergedAtUpdate();
     }
     String metric = scores.model().isEmpty() ? "" : "; " + scores.text() + " on the test set";
-    String validation = run.settings().get(ConvergencePolicy.VALIDATION);
+    String validation = run.settings().get(PlannedRun.VALIDATION);
     String conditions = Runs.conditions(file, run);
-    String refinement = run.settings().get(ConvergencePolicy.REFINEMENT);
+    String refinement = run.settings().get(PlannedRun.REFINEMENT);
     return text(
             "%s: objective %.6g after %.2f s%s%s",
             run.mode(),

@@ -3,6 +3,7 @@ package dev.triptych.cli;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.plugin.TriptychPlugin;
+import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.core.loss.Losses;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.plan.ReplicaRequest;
@@ -86,7 +87,6 @@ final class TrainingOptions {
   @Mixin final GossipOptions gossip = new GossipOptions(run, async);
 
   @Mixin final SparkOptions spark = new SparkOptions();
-  @Mixin final DeprecatedOptions deprecated = new DeprecatedOptions();
 
   @Option(
       names = "--out",
@@ -116,6 +116,8 @@ final class TrainingOptions {
   /** Defines the problem of a comparison from code, if not null. */
   @Nullable ComparedEstimator estimator;
 
+  private boolean isResolved;
+
   TrainingOptions(boolean compares) {
     this.compares = compares;
     this.modes = compares ? List.of(Mode.SYNC, Mode.ASYNC, Mode.GOSSIP) : List.of(Mode.SYNC);
@@ -123,7 +125,7 @@ final class TrainingOptions {
 
   /** Refuses bad options before Spark starts. */
   void check() {
-    deprecated.applyTo(this);
+    resolveDefaults();
     OptionValues.requireDistinct("--modes", modes);
     require(
         compares || run.budget == null,
@@ -142,6 +144,21 @@ final class TrainingOptions {
         "--modes mllib: MLlib has no estimator for the problem %s%s",
         problem.problem,
         l1 ? " with an L1 penalty" : "");
+  }
+
+  /** Sets the values that follow from other options or from a checkpoint, once. */
+  private void resolveDefaults() {
+    if (isResolved) {
+      return;
+    }
+    isResolved = true;
+    if (async.wire == ValueFormat.INT8 && modes.containsAll(List.of(Mode.ASYNC, Mode.GOSSIP))) {
+      gossip.ignoresWire = true;
+      Triptych.complain(
+          spec.commandLine().getErr(),
+          "warning: --wire int8 applies only to async; gossip uses float64");
+    }
+    ResumedDefaults.applyTo(this, spec.commandLine());
   }
 
   /**

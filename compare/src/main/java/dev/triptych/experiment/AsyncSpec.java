@@ -9,9 +9,7 @@ import dev.triptych.async.train.ShardPlacement;
 import dev.triptych.async.train.Transport;
 import dev.triptych.async.worker.Traffic;
 import dev.triptych.core.training.RunSettings;
-import java.time.Duration;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of async mode.
@@ -19,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * @param transports each one is a variant of the mode
  * @param durability also applies to gossip
  * @param pinsRows rules out work stealing, also for gossip
- * @param progressInterval null for the default
  */
 public record AsyncSpec(
     List<Transport> transports,
@@ -28,33 +25,23 @@ public record AsyncSpec(
     DelayRule delayRule,
     Traffic traffic,
     Durability durability,
-    boolean pinsRows,
-    @Nullable Duration progressInterval) {
+    boolean pinsRows) {
   public AsyncSpec {
     transports = List.copyOf(transports);
   }
 
   AsyncSettings settings(RunSettings run, Transport transport) {
-    AsyncSettings settings =
-        transport == Transport.SOCKET
-            ? AsyncSettings.of(run, placement, consistency)
-                .withDelayRule(delayRule)
-                .withTraffic(traffic)
-            : AsyncSettings.of(run, 1, Deployment.DRIVER, consistency)
-                .withDelayRule(delayRule)
-                .withTransport(transport);
-    return progressInterval == null ? settings : settings.withProgressInterval(progressInterval);
+    return transport == Transport.SOCKET
+        ? AsyncSettings.of(run, placement, consistency)
+            .withDelayRule(delayRule)
+            .withTraffic(traffic)
+        : AsyncSettings.of(run, 1, Deployment.DRIVER, consistency)
+            .withDelayRule(delayRule)
+            .withTransport(transport);
   }
 
   AsyncSpec with(Transport only) {
     return new AsyncSpec(
-        List.of(only),
-        placement,
-        consistency,
-        delayRule,
-        traffic,
-        durability,
-        pinsRows,
-        progressInterval);
+        List.of(only), placement, consistency, delayRule, traffic, durability, pinsRows);
   }
 }

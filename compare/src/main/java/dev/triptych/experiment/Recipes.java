@@ -33,15 +33,15 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
   private static final Set<String> ONLY_FOR_COMPARING =
       names(
           "modes seeds best-effort-only no-whole-fits budget no-control slow-worker pace compute-delay snapshots no-weights workers"
-              + " epochs aggregation parallelism transport gossip-algorithm costs network sweep compression sparsify record-order replay-order");
+              + " epochs aggregation parallelism transport gossip-algorithm costs network sweep");
   private static final Set<String> SYNC =
       names("sync-algorithm backup-workers tolerance local-steps local-passes");
   private static final Set<String> ASYNC =
       names(
-          "shards servers spare-servers deployment consistency staleness delay-rule kkt-filter push-every pin-rows replicas progress-interval wire");
+          "shards servers spare-servers deployment consistency staleness delay-rule kkt-filter push-every pin-rows replicas wire");
   private static final Set<String> GOSSIP = names("topology allow-disconnected pin-rows");
   private static final Set<String> GOSSIP_ROUNDS =
-      names("mixing local-steps global-average-every exchange-precision wire");
+      names("mixing local-steps global-average-every wire");
   private static final Map<String, Set<String>> BY_GOSSIP_ALGORITHM =
       Map.of(
           "choco",

@@ -60,7 +60,7 @@ final class OptionsPage {
     for (String command : commands.keySet()) {
       List<OptionSpec> options =
           commands.get(command).getCommandSpec().options().stream()
-              .filter(option -> !option.usageHelp() && !option.versionHelp() && !option.hidden())
+              .filter(option -> !option.usageHelp() && !option.versionHelp())
               .filter(
                   option ->
                       !List.of("simulate", "predict", "recommend").contains(command)

@@ -17,8 +17,8 @@ import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.ml.training.ConvergencePolicy;
 import dev.triptych.ml.training.FitClock;
+import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.ml.training.Training;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.Checkpoints;
@@ -194,7 +194,7 @@ final class AlternatingRun implements Training {
     return last == null
         ? run
         : run.withSetting(
-            ConvergencePolicy.VALIDATION,
+            PlannedRun.VALIDATION,
             new Scorecard(
                     Map.of(Metric.RMSE, last.metric()),
                     Map.of(Metric.RMSE, heldOutMetricOfConstant()))

@@ -3,11 +3,17 @@ package dev.triptych.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.AdaGrad;
+import dev.triptych.core.optimizer.AutoStepSize;
+import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.optimizer.StepSizeProbe;
+import dev.triptych.core.plan.DataSummary;
+import dev.triptych.core.plan.StepPlan;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
@@ -18,7 +24,6 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.spark.data.Tuning;
 import dev.triptych.sync.SyncSettings.Algorithm;
 import dev.triptych.testing.Mushrooms;
 import dev.triptych.testing.SparkSessions;
@@ -47,7 +52,7 @@ class CertifiedOptimumIT {
   @EnumSource(names = {"TREE", "ALL_REDUCE"})
   void afterALocalPassAndALookAtTheCurvatureFewPassesAreLeft(Aggregation aggregation) {
     Objective objective = logistic(1e-4);
-    RunSettings run = Tuning.of(objective, DATA, 7).synchronous(settings(20, 64));
+    RunSettings run = tuned(objective);
     TrainingRun trained =
         new SyncTrainer()
             .train(
@@ -68,7 +73,7 @@ class CertifiedOptimumIT {
   @EnumSource(names = {"TREE", "ALL_REDUCE"})
   void aTargetThatTheLocalPassReachesEndsTheRunThere(Aggregation aggregation) {
     Objective objective = logistic(1e-4);
-    RunSettings run = Tuning.of(objective, DATA, 7).synchronous(settings(20, 64));
+    RunSettings run = tuned(objective);
     RunSettings toTarget = run.with(new Budget(20, 0.3, null, 64));
     TrainingRun trained =
         new SyncTrainer()
@@ -80,6 +85,19 @@ class CertifiedOptimumIT {
     assertThat(trained.stopReason()).isEqualTo(StopReason.TARGET_REACHED);
     long stepsPerPass = Math.round(1 / DATA.epochsPerStep(run.batchSize()));
     assertThat(trained.batches()).isEqualTo(WORKERS * stepsPerPass);
+  }
+
+  private static RunSettings tuned(Objective objective) {
+    double perRow = (double) DATA.numStored() / DATA.numRows();
+    ExampleBlock sample =
+        ExampleBlock.concat(DATA.sample(DataSummary.sampledRows(perRow, WORKERS)));
+    double first = AutoStepSize.of("adagrad", 1, DATA.meanSquaredNorm(), perRow);
+    return settings(20, 64)
+        .with(
+            new Steps(
+                StepPlan.smallBatch(DATA.numRows(), WORKERS),
+                StepSize.constant(StepSizeProbe.find(objective, sample, first, 7)),
+                AveragedAdaGrad.of(1)));
   }
 
   private static double passesTo(TrainingRun trained, double objective) {

@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  *     than 5 then never do
  * @param isRestart whether the minimizer continues from an iterate without its curvature pairs. Its
  *     first steps are then short, so values count as converged only after 20 of them
- * @param minTrialGain the run ends if its first {@link #TRIAL_PASSES} passes lower F by less than
- *     this share; 0 for no trial
  * @param gradientShare the run also ends when ‖∂F‖ is this share of both its first value and √F,
  *     which suits a warm start with a preconditioner; 0 for never
  */
@@ -29,11 +27,8 @@ public record StopRule(
     double tolerance,
     boolean extrapolates,
     boolean isRestart,
-    double minTrialGain,
     double gradientShare)
     implements Serializable {
-  /** Passes of L-BFGS that show whether a point is far from the minimum. */
-  public static final int TRIAL_PASSES = 6;
 
   private static final int REMEMBERED = 20;
   private static final double SMALLEST_GRADIENT = 1e-8;
@@ -41,9 +36,9 @@ public record StopRule(
 
   private static final int SHORT_WINDOW = 5;
 
-  /** The rule without a trial. */
+  /** The rule without a {@link #gradientShare}. */
   public StopRule(int maxIterations, double tolerance, boolean extrapolates, boolean isRestart) {
-    this(maxIterations, tolerance, extrapolates, isRestart, 0, 0);
+    this(maxIterations, tolerance, extrapolates, isRestart, 0);
   }
 
   /** The rule for a minimizer that starts afresh. */
@@ -61,26 +56,9 @@ public record StopRule(
     check(tolerance >= 0, "tolerance must not be negative, got %s", tolerance);
   }
 
-  /**
-   * Returns the same rule with a trial.
-   *
-   * @deprecated A few passes that gain little do not show that the minimum is near.
-   */
-  @Deprecated
-  public StopRule withTrial(double minGain) {
-    return new StopRule(maxIterations, tolerance, extrapolates, isRestart, minGain, gradientShare);
-  }
-
   /** Returns the same rule with a {@link #gradientShare}. */
   public StopRule withGradientShare(double share) {
-    return new StopRule(maxIterations, tolerance, extrapolates, isRestart, minTrialGain, share);
-  }
-
-  /** Returns true if the trial is over and has gained too little. */
-  public boolean failsTrial(int passes, double firstValue, double value) {
-    return minTrialGain > 0
-        && passes >= TRIAL_PASSES
-        && firstValue - value < minTrialGain * Math.abs(firstValue);
+    return new StopRule(maxIterations, tolerance, extrapolates, isRestart, share);
   }
 
   /**

@@ -32,21 +32,10 @@ public interface Model extends Serializable {
 
   /**
    * Parameters [0, numPenalized) are regularized, the rest (an intercept) are not. All those of
-   * features are. Every model must override this method or its deprecated spelling.
+   * features are, and by default no others.
    */
   default int numPenalized() {
-    return numPenalised();
-  }
-
-  /**
-   * The first release's spelling.
-   *
-   * @deprecated Use {@link #numPenalized}.
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  default int numPenalised() {
-    return numPenalized();
+    return numFeatureParameters();
   }
 
   /** Σ over the block's rows of c_i ℓ_i. */

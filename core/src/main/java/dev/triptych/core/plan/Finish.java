@@ -35,16 +35,14 @@ public record Finish(
   /** When synchronous L-BFGS continues from the main run's weights. */
   public enum Refinement {
     NEVER,
-    /**
-     * @deprecated No plan has it, because a flat trace does not show that a run has converged.
-     */
-    @Deprecated
-    IF_IMPROVING,
     ALWAYS
   }
 
   /** The relative decrease of the objective that the check of an unrefined run looks for. */
   public static final double MIN_GAIN = 0.005;
+
+  /** Passes of L-BFGS that show whether an unrefined run is far from the minimum. */
+  public static final int CHECK_PASSES = 6;
 
   /** Ends a refinement that never meets its tolerance. */
   public static final int MAX_PASSES = MainRun.MAX_LBFGS_PASSES;

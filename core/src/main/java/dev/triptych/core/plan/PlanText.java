@@ -232,7 +232,7 @@ record PlanText(Plan plan) {
               "Check",
               (finish.prunes() ? "prunes small weights, then " : "")
                   + (finish.checksByLbfgs()
-                      ? text("%d discarded passes of L-BFGS", StopRule.TRIAL_PASSES)
+                      ? text("%d discarded passes of L-BFGS", Finish.CHECK_PASSES)
                       : isUnchecked ? "none" : "examines the trace"),
               isUnchecked
                   ? "too many weights for L-BFGS on the driver, so the fit warns"

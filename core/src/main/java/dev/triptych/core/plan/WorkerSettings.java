@@ -49,8 +49,7 @@ public final class WorkerSettings {
           new Entry("--topology", "topology", GOSSIP, ""),
           new Entry("--mixing", "mixing", GOSSIP, ""),
           new Entry("--global-average-every", "", GOSSIP, ""),
-          new Entry("--allow-disconnected", "", GOSSIP, ""),
-          new Entry("--exchange-precision", "", GOSSIP, ""));
+          new Entry("--allow-disconnected", "", GOSSIP, ""));
 
   private WorkerSettings() {}
 

@@ -42,37 +42,6 @@ public record RunSettings(
     }
   }
 
-  /**
-   * Creates settings from the components of the budget and the steps.
-   *
-   * @deprecated Use the constructor that takes a {@link Budget} and {@link Steps}.
-   */
-  @Deprecated
-  @SuppressWarnings("InlineMeSuggester")
-  public RunSettings(
-      int numWorkers,
-      double epochs,
-      int batchSize,
-      StepSize stepSize,
-      Optimizer optimizer,
-      @Nullable Double target,
-      long seed,
-      dev.triptych.core.straggler.Stragglers stragglers,
-      Duration maxWait,
-      int snapshots) {
-    this(
-        numWorkers,
-        new Budget(epochs, target, null, snapshots),
-        new Steps(batchSize, stepSize, optimizer),
-        seed,
-        Stragglers.of(
-            stragglers.delayNanos(),
-            stragglers.exponential(),
-            stragglers.factors(),
-            stragglers.seed()),
-        maxWait);
-  }
-
   public double epochs() {
     return budget.epochs();
   }

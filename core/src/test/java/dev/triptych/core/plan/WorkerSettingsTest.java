@@ -16,7 +16,7 @@ class WorkerSettingsTest {
     "async, --push-every, 1, false",
     "async, --push-every, 2, true",
     "async, --kkt-filter, '', true",
-    "async, --compression, topk, false",
+    "async, --shards, 2, false",
     "sync, --partition, iid, false",
     "sync, --topology, ring, false",
     "gossip, topology, ring, true",

@@ -84,16 +84,6 @@ public final class ParameterRun implements AutoCloseable {
         });
   }
 
-  /**
-   * Opens a run with the given settings.
-   *
-   * @deprecated Use {@link #open(SparkContext, int, AsyncSettings)}.
-   */
-  @Deprecated
-  public static ParameterRun open(SparkContext spark, ParameterRunSettings settings) {
-    return open(spark, settings.numParameters(), settings.toAsyncSettings());
-  }
-
   /** A run without an end, whose epochs are one push of every worker. */
   private static ShardSettings ofShard(AsyncSettings settings, int length) {
     return settings.ofShard(

@@ -255,25 +255,6 @@ public final class DriverClient {
   }
 
   /**
-   * Runs a function of the deprecated kind, found through the thread's context class loader.
-   *
-   * @deprecated Use {@link #call(Class, double...)}.
-   */
-  @Deprecated
-  public double[] call(dev.triptych.async.function.FunctionCall call) throws InterruptedException {
-    ClassLoader context = Thread.currentThread().getContextClassLoader();
-    ClassLoader loader = context == null ? getClass().getClassLoader() : context;
-    try {
-      var function =
-          (dev.triptych.async.function.ServerFunction)
-              ServerFunctions.named(call.function(), loader);
-      return function.finish(call(function.getClass(), call.encode()), call);
-    } catch (IllegalArgumentException | ClassCastException e) {
-      throw new ParameterServerException(String.valueOf(e.getMessage()), e);
-    }
-  }
-
-  /**
    * Opens a shard with a state that was saved; {@link #resume} makes the run go on.
    *
    * @param total bytes of the state

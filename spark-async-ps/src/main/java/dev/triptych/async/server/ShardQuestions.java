@@ -7,9 +7,6 @@ import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.ShardId;
 import dev.triptych.async.shard.ShardMachine;
 import dev.triptych.spark.transport.Reply;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.IntToDoubleFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,8 +19,6 @@ final class ShardQuestions {
   private final ShardId id;
   private final ShardMachine<Reply> machine;
   private final Supplier<ShardState.Parts> copy;
-  // Outlives a call, because deprecated functions add their scratch vectors to it.
-  private final Map<String, IntToDoubleFunction> vectors = new TreeMap<>();
   private long frozenNumber;
   private ShardState.@Nullable Parts frozen;
 
@@ -48,9 +43,7 @@ final class ShardQuestions {
   }
 
   private Answer call(Request.CallFunction request) {
-    Slice shard = Slice.of(request.first(), machine.slice());
-    vectors.putAll(shard.vectors());
-    Slice slice = new Slice(shard.first(), shard.length(), vectors);
+    Slice slice = Slice.of(request.first(), machine.slice());
     try {
       return new Answer.FunctionResult(
           ServerFunctions.run(request.function(), slice, request.numbers()));

@@ -21,6 +21,7 @@ import dev.triptych.spark.Versions;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.worker.GangLaunch;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,6 +45,7 @@ import org.slf4j.LoggerFactory;
  * between the jobs.
  */
 final class AsyncRun {
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(10);
   private static final Logger LOG = LoggerFactory.getLogger(AsyncRun.class);
   private static final long POLL_MILLIS = 500;
 
@@ -79,7 +81,7 @@ final class AsyncRun {
     tallies = IntStream.range(0, run.numWorkers()).mapToObj(WorkerTally::new).toList();
     line =
         new ProgressLine(
-            settings.progressInterval().toNanos(), data.numRows(), run.epochs(), System.nanoTime());
+            PROGRESS_INTERVAL.toNanos(), data.numRows(), run.epochs(), System.nanoTime());
   }
 
   /** Trains until the epochs are done or there is a reason to stop earlier. */

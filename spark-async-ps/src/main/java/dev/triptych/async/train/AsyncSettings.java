@@ -14,7 +14,6 @@ import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.training.RunSettings;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  * @param transport how gradients reach the weights; all but sockets need workers of one process and
  *     make servers and everything about them meaningless
  * @param sink takes the final weights from the servers; null when the driver collects them
- * @param progressInterval time between progress lines in the driver's log
  */
 public record AsyncSettings(
     RunSettings run,
@@ -42,8 +40,7 @@ public record AsyncSettings(
     DelayRule delayRule,
     Durability durability,
     Transport transport,
-    @Nullable WeightsSink sink,
-    Duration progressInterval) {
+    @Nullable WeightsSink sink) {
   public AsyncSettings {
     check(run.optimizer(), delayRule);
     transport.check(consistency, delayRule, run.optimizer().name());
@@ -58,28 +55,6 @@ public record AsyncSettings(
         !traffic.kktFilter() || (run.optimizer() instanceof Ftrl ftrl && ftrl.l1() > 0),
         "--kkt-filter: only weights that an L1 penalty keeps at zero can be filtered; needs"
             + " --optimizer ftrl with an L1 threshold above 0");
-  }
-
-  /** Creates settings with the default progress interval. */
-  public AsyncSettings(
-      RunSettings run,
-      ShardPlacement placement,
-      Consistency consistency,
-      Traffic traffic,
-      DelayRule delayRule,
-      Durability durability,
-      Transport transport,
-      @Nullable WeightsSink sink) {
-    this(
-        run,
-        placement,
-        consistency,
-        traffic,
-        delayRule,
-        durability,
-        transport,
-        sink,
-        Duration.ofSeconds(10));
   }
 
   /**
@@ -181,58 +156,36 @@ public record AsyncSettings(
   /** The same settings with another delay rule. */
   public AsyncSettings withDelayRule(DelayRule other) {
     return new AsyncSettings(
-        run, placement, consistency, traffic, other, durability, transport, sink, progressInterval);
+        run, placement, consistency, traffic, other, durability, transport, sink);
   }
 
   /** The same settings with another way to send gradients and weights. */
   public AsyncSettings withTraffic(Traffic other) {
     return new AsyncSettings(
-        run,
-        placement,
-        consistency,
-        other,
-        delayRule,
-        durability,
-        transport,
-        sink,
-        progressInterval);
+        run, placement, consistency, other, delayRule, durability, transport, sink);
   }
 
   /** The same settings, surviving more or less. */
   public AsyncSettings withDurability(Durability other) {
     return new AsyncSettings(
-        run, placement, consistency, traffic, delayRule, other, transport, sink, progressInterval);
+        run, placement, consistency, traffic, delayRule, other, transport, sink);
   }
 
   /** Returns the same settings with other shards. */
   public AsyncSettings withPlacement(ShardPlacement other) {
     return new AsyncSettings(
-        run, other, consistency, traffic, delayRule, durability, transport, sink, progressInterval);
+        run, other, consistency, traffic, delayRule, durability, transport, sink);
   }
 
   /** The same settings with another transport. */
   public AsyncSettings withTransport(Transport other) {
     return new AsyncSettings(
-        run, placement, consistency, traffic, delayRule, durability, other, sink, progressInterval);
+        run, placement, consistency, traffic, delayRule, durability, other, sink);
   }
 
   /** The same settings, the final weights not collected: nothing of their size is on the driver. */
   public AsyncSettings withWeightsTo(WeightsSink taker) {
     return new AsyncSettings(
-        run,
-        placement,
-        consistency,
-        traffic,
-        delayRule,
-        durability,
-        transport,
-        taker,
-        progressInterval);
-  }
-
-  /** Returns the same settings with another time between progress lines. */
-  public AsyncSettings withProgressInterval(Duration other) {
-    return new AsyncSettings(
-        run, placement, consistency, traffic, delayRule, durability, transport, sink, other);
+        run, placement, consistency, traffic, delayRule, durability, transport, taker);
   }
 }

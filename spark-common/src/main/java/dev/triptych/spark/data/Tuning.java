@@ -4,69 +4,31 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Softmax;
-import dev.triptych.core.optimizer.AutoStepSize;
-import dev.triptych.core.optimizer.AveragedAdaGrad;
-import dev.triptych.core.optimizer.StepSize;
-import dev.triptych.core.optimizer.StepSizeProbe;
 import dev.triptych.core.plan.DataSummary;
-import dev.triptych.core.plan.StepPlan;
-import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.Steps;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What nobody should have to choose: the mini-batch and the step size of {@link
- * dev.triptych.core.optimizer.AveragedAdaGrad} for a problem. Chosen once, for all modes.
- *
- * @param batchSize examples per worker and mini-batch
- * @param stepSize α
- * @param scale what to multiply the features with first, see {@link Objective#ofScaledFeatures};
- *     null where they are of like size
- */
-@SuppressWarnings("ArrayRecordComponent")
-public record Tuning(int batchSize, double stepSize, double @Nullable [] scale) {
+/** The scaling of features in which the checkpoints of the first releases hold their weights. */
+public final class Tuning {
   /** Features are of unlike size when some are so many times as large as others. */
   private static final double UNLIKE = 10;
 
   private static final int MOST_SCALED = 1 << 14;
   private static final int MOST_SCALED_SPARSE = 1 << 9;
 
-  /**
-   * Tunes for the data as it is, on a sample: a Spark job, then some seconds at most in this
-   * process.
-   */
-  public static Tuning withoutScaling(Objective objective, TrainingData data, long seed) {
-    return of(objective, data, seed, false);
-  }
+  private Tuning() {}
 
   /**
-   * Also chooses a {@link #scale} from the sample. Checkpoints of the first releases hold weights
-   * in that scale, so the result must not change. New runs use {@link
-   * dev.triptych.core.conditioning.Standardization}.
+   * Returns the factors of the features from a sample, or null if they were not scaled. The result
+   * must not change.
    */
-  public static Tuning of(Objective objective, TrainingData data, long seed) {
-    return of(objective, data, seed, true);
-  }
-
-  private static Tuning of(Objective objective, TrainingData data, long seed, boolean isLegacy) {
+  public static double @Nullable [] scale(Objective objective, TrainingData data) {
+    if (!canBeScaled(objective, data)) {
+      return null;
+    }
     double meanStored = (double) data.numStored() / data.numRows();
     List<ExampleBlock> parts = data.sample(DataSummary.sampledRows(meanStored, data.numWorkers()));
-    ExampleBlock sample = ExampleBlock.concat(parts);
-    double[] scale =
-        isLegacy && canBeScaled(objective, data) ? scale(sample, objective.lambda()) : null;
-    Objective toTrain = scale == null ? objective : objective.ofScaledFeatures(scale);
-    if (scale != null) {
-      sample = sample.scaleColumns(scale);
-    }
-    double first =
-        AutoStepSize.of(
-            "adagrad", 1, scale == null ? data.meanSquaredNorm() : meanStored, meanStored);
-    double stepSize =
-        isLegacy
-            ? StepSizeProbe.find(toTrain, sample, first, seed)
-            : StepSizeProbe.findWithoutSaturation(toTrain, sample, first, seed);
-    return new Tuning(batchSize(data), stepSize, scale);
+    return scale(ExampleBlock.concat(parts), objective.lambda());
   }
 
   /**
@@ -112,40 +74,5 @@ public record Tuning(int batchSize, double stepSize, double @Nullable [] scale) 
       scale[j] = counts[j] > 0 ? scale[j] : smallest;
     }
     return scale;
-  }
-
-  /** These steps for a run whose workers do them together. */
-  public RunSettings synchronous(RunSettings run) {
-    return steps(run, 1, stepSize, batchSize);
-  }
-
-  /**
-   * These steps for a run with a parameter server. Each mini-batch costs a round trip to it, so
-   * they are twice as large.
-   *
-   * @param numInFlight gradients that are computed at the same time and applied one after the other
-   */
-  public RunSettings asynchronous(RunSettings run, int numInFlight) {
-    return steps(run, numInFlight, stepSize, Math.min(StepPlan.USUAL_BATCH, 2 * batchSize));
-  }
-
-  /**
-   * These steps for a run by gossip.
-   *
-   * @param tracksGradients whether nodes step along a tracked gradient, which is less noisy than a
-   *     mini-batch's, so that steps may be longer
-   */
-  public RunSettings gossip(RunSettings run, boolean tracksGradients) {
-    return steps(run, 1, tracksGradients ? 2 * stepSize : stepSize, batchSize);
-  }
-
-  private static RunSettings steps(RunSettings run, int numInFlight, double alpha, int batchSize) {
-    return run.with(
-        new Steps(batchSize, StepSize.constant(alpha), AveragedAdaGrad.of(numInFlight)));
-  }
-
-  /** So many that a pass has 256 steps, between 4 and 128. */
-  public static int batchSize(TrainingData data) {
-    return StepPlan.smallBatch(data.numRows(), data.numWorkers());
   }
 }

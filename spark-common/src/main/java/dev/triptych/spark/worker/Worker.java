@@ -55,14 +55,4 @@ public record Worker(
   public BatchStream batches(RunSettings run) {
     return rows.batches(run.batchSize(), run.seed(), index);
   }
-
-  /**
-   * Returns all examples as one block.
-   *
-   * @deprecated They may not fit in memory; stream {@link #rows} instead.
-   */
-  @Deprecated
-  public ExampleBlock block() {
-    return rows.rowsPerBlock().length == 1 ? rows.block(0) : rows.sample(Integer.MAX_VALUE);
-  }
 }

@@ -186,7 +186,7 @@ record FinalPhases(
     }
     return finish(result)
         .withSetting(
-            ConvergencePolicy.REFINEMENT,
+            PlannedRun.REFINEMENT,
             Math.round(Phases.last(lbfgs).epochs()) + " passes of synchronous L-BFGS");
   }
 
@@ -224,7 +224,7 @@ record FinalPhases(
     } else if (run.weights() == null || !plan.finish().checksByLbfgs()) {
       warn(run, "at the end, the objective still fell by", recent, run.finalObjective() + recent);
     } else if (!isLbfgs || run.updates() == 0 || isLarge(recent, Finish.MIN_GAIN, run)) {
-      int passes = StopRule.TRIAL_PASSES;
+      int passes = Finish.CHECK_PASSES;
       TrainingRun probe =
           lbfgs(
               objective().startingFrom(run.collectedWeights()),

@@ -25,8 +25,7 @@ record LegacyCheckpoints(
     Map<String, String> manifest,
     Objective objective,
     SummarizedData input,
-    double @Nullable [] factors,
-    long seed) {
+    double @Nullable [] factors) {
 
   /** The weights of a checkpoint refer to these rows after this transform. */
   record Variables(SummarizedData rows, FeatureTransform transform) {}
@@ -54,7 +53,7 @@ record LegacyCheckpoints(
         input.transformed(
             FeatureTransform.of(
                 new FeatureTransform.Recipe(true, false, false), objective, factors, profile));
-    double[] scale = Tuning.of(objective, rows.data(), seed).scale();
+    double[] scale = Tuning.scale(objective, rows.data());
     FeatureTransform scaled = scale == null ? null : FeatureTransform.scaledBy(scale, objective);
     return scaled != null && matches(rows, scaled) ? new Variables(rows, scaled) : null;
   }

@@ -36,6 +36,12 @@ import org.jspecify.annotations.Nullable;
 
 /** A plan with its prepared data, ready to run its phases. Valid while its session is open. */
 public final class PlannedRun implements Training {
+  /** The key in a run's settings that says how L-BFGS continued it; absent if it did not. */
+  public static final String REFINEMENT = "refinement";
+
+  /** The key in a run's settings that has its final result on the validation rows. */
+  public static final String VALIDATION = "validation";
+
   private final Plan plan;
   private final MemoryPlan memory;
   private final TrainingData data;

@@ -3,28 +3,14 @@ package dev.triptych.ml.training;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.Transport;
-import dev.triptych.core.OptionName;
-import dev.triptych.core.model.Model;
-import dev.triptych.core.model.Objective;
-import dev.triptych.core.plan.Messages;
-import dev.triptych.core.plan.Resources;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
-import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.gossip.train.GossipSettings;
-import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
-import dev.triptych.spark.data.TrainingData;
-import dev.triptych.spark.data.Tuning;
-import dev.triptych.spark.worker.TaskSlots;
-import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.ModelParallelTrainer;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.VirtualModelParallelTrainer;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import org.apache.spark.SparkContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,22 +18,6 @@ import org.jspecify.annotations.Nullable;
  * {@link RunSettings}, whose steps a {@link TrainingSession} chooses.
  */
 public sealed interface TrainingMethod {
-  /** Returns the run with tuned steps, or null if the method cannot use averaged AdaGrad. */
-  @Nullable RunSettings tuned(Supplier<Tuning> tuning, RunSettings run);
-
-  /** Trains with these steps. */
-  TrainingRun train(
-      Objective objective, TrainingData data, RunSettings run, ProgressListener progress);
-
-  /** Returns true if the algorithm is defined with plain gradient steps of constant size. */
-  default boolean takesPlainSteps() {
-    return false;
-  }
-
-  /** Returns true if the method can train with a different penalty for each feature. */
-  default boolean supportsScaling() {
-    return true;
-  }
 
   /** Returns true for L-BFGS and OWL-QN. */
   default boolean isLbfgs() {
@@ -76,28 +46,6 @@ public sealed interface TrainingMethod {
       Function<RunSettings, SyncSettings> settings)
       implements TrainingMethod {
 
-    /**
-     * Returns all-reduce where one Spark job can safely do all passes of L-BFGS. Its tasks wait for
-     * each other, and in a cluster another job may hold a slot for a long time.
-     */
-    public static Aggregation fastestAggregation(Model model, TrainingData data) {
-      SparkContext spark = data.blocks().context();
-      Resources resources = TaskSlots.resources(spark, TaskSlots.now(spark));
-      return OptionName.parse(
-          Aggregation.class,
-          Messages.lbfgsAggregation(model.numParameters(), data.numWorkers(), resources).value());
-    }
-
-    @Override
-    public @Nullable RunSettings tuned(Supplier<Tuning> tuning, RunSettings run) {
-      return isLbfgs() && localPasses > 0 ? tuning.get().synchronous(run) : null;
-    }
-
-    @Override
-    public boolean takesPlainSteps() {
-      return !algorithm.drawsMiniBatches() || algorithm == SyncSettings.Algorithm.SVRG;
-    }
-
     @Override
     public boolean isLbfgs() {
       return algorithm == SyncSettings.Algorithm.LBFGS;
@@ -107,13 +55,6 @@ public sealed interface TrainingMethod {
     public boolean isModelParallel() {
       return trainer instanceof ModelParallelTrainer
           || trainer instanceof VirtualModelParallelTrainer;
-    }
-
-    @Override
-    public TrainingRun train(
-        Objective objective, TrainingData data, RunSettings run, ProgressListener progress) {
-      int passes = run.optimizer().averages() ? localPasses : 0;
-      return trainer.train(objective, data, settings.apply(run).withLocalPasses(passes), progress);
     }
   }
 
@@ -127,31 +68,8 @@ public sealed interface TrainingMethod {
       implements TrainingMethod {
 
     @Override
-    public @Nullable RunSettings tuned(Supplier<Tuning> tuning, RunSettings run) {
-      return transport == Transport.SOCKET
-          ? tuning.get().asynchronous(run, numInFlight(run))
-          : null;
-    }
-
-    /** Returns how many gradients are computed at the same weights and applied one by one. */
-    int numInFlight(RunSettings run) {
-      return consistency.averagesClocks() ? 1 : run.numWorkers();
-    }
-
-    @Override
-    public boolean supportsScaling() {
-      return transport == Transport.SOCKET;
-    }
-
-    @Override
     public @Nullable String resumeDirectory() {
       return transport == Transport.SOCKET ? resumeFrom : null;
-    }
-
-    @Override
-    public TrainingRun train(
-        Objective objective, TrainingData data, RunSettings run, ProgressListener progress) {
-      return trainer.train(objective, data, settings.apply(run), progress);
     }
   }
 
@@ -164,26 +82,8 @@ public sealed interface TrainingMethod {
       implements TrainingMethod {
 
     @Override
-    public @Nullable RunSettings tuned(Supplier<Tuning> tuning, RunSettings run) {
-      return algorithm instanceof RoundAlgorithm && algorithm.usesOptimizer()
-          ? tuning.get().gossip(run, algorithm.tracksGradients())
-          : null;
-    }
-
-    @Override
-    public boolean takesPlainSteps() {
-      return !algorithm.usesOptimizer();
-    }
-
-    @Override
     public @Nullable String resumeDirectory() {
       return resumeFrom == null ? null : GossipSettings.checkpointFolder(resumeFrom, algorithm);
-    }
-
-    @Override
-    public TrainingRun train(
-        Objective objective, TrainingData data, RunSettings run, ProgressListener progress) {
-      return trainer.train(objective, data, settings.apply(run), progress);
     }
   }
 }

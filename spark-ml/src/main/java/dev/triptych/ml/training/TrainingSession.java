@@ -5,11 +5,13 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.Setting;
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
@@ -19,24 +21,20 @@ import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.Safeguards;
 import dev.triptych.core.plan.Workload;
-import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.stored.LegacyPlans;
 import dev.triptych.spark.HadoopConf;
-import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.ColumnPartitions;
 import dev.triptych.spark.data.PartitionLabels;
-import dev.triptych.spark.data.RequestedSteps;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.spark.data.Tuning;
 import dev.triptych.spark.evaluate.ValidationRows;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.sync.ModelParallelTrainer;
+import dev.triptych.sync.SyncSettings;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -62,7 +60,6 @@ public final class TrainingSession implements AutoCloseable {
 
   private final Objective objective;
   private final double @Nullable [] factors;
-  private final RequestedSteps requested;
   private final long seed;
   private final Map<List<?>, Prepared> prepared = new HashMap<>();
   private final Map<ColumnPartitions.Request, ColumnPartitions> columns = new HashMap<>();
@@ -79,9 +76,8 @@ public final class TrainingSession implements AutoCloseable {
   private record Prepared(TrainingData data, Workload work) {}
 
   /** Creates a session; runs no Spark job. The seed is that of tuning. */
-  public TrainingSession(
-      Objective objective, TrainingData data, RequestedSteps requested, long seed) {
-    this(objective, SummarizedData.of(data, "as loaded"), null, requested, seed);
+  public TrainingSession(Objective objective, TrainingData data, long seed) {
+    this(objective, SummarizedData.of(data, "as loaded"), null, seed);
   }
 
   /**
@@ -91,19 +87,9 @@ public final class TrainingSession implements AutoCloseable {
    */
   public TrainingSession(
       Objective objective, SummarizedData input, double @Nullable [] factors, long seed) {
-    this(objective, input, factors, RequestedSteps.NONE, seed);
-  }
-
-  private TrainingSession(
-      Objective objective,
-      SummarizedData input,
-      double @Nullable [] factors,
-      RequestedSteps requested,
-      long seed) {
     this.objective = objective;
     this.input = input;
     this.factors = factors;
-    this.requested = requested;
     this.seed = seed;
   }
 
@@ -273,7 +259,7 @@ public final class TrainingSession implements AutoCloseable {
       saved.check(transform);
       resumed = new LegacyCheckpoints.Variables(rows, transform);
     } else if (!saved.manifest().isEmpty()) {
-      resumed = new LegacyCheckpoints(saved.manifest(), minimized, rows, used, seed).find();
+      resumed = new LegacyCheckpoints(saved.manifest(), minimized, rows, used).find();
     }
     return resumed == null
         ? new Variables(rows, Planner.prepare(request, minimized, used, rows.summary()))
@@ -338,72 +324,29 @@ public final class TrainingSession implements AutoCloseable {
    * Returns the objective in the user's variables, with the start that runs with these steps share.
    */
   public Objective objective(Request.StepSettings steps) {
-    return sharedPreparation(ReleasedRequests.comparison(steps)).transform().value().original();
-  }
-
-  private Preparation sharedPreparation(Request request) {
+    Request request =
+        new Request(
+            Request.FrontEnd.COMPARE,
+            Methods.sync(SyncSettings.Algorithm.SGD, false),
+            null,
+            steps,
+            new Request.Limits(null, 1, new StopRule(0, 0), false, null),
+            null,
+            null,
+            null,
+            Generalization.NONE,
+            null);
     input = input.profiled(request.statistics(objective.model().numParameters()));
-    return Planner.prepare(request, objective, factors, input.summary());
-  }
-
-  /** Returns the objective in the user's variables, with the start that the runs share. */
-  public Objective objective() {
-    return objective(requested.settings());
+    return Planner.prepare(request, objective, factors, input.summary())
+        .transform()
+        .value()
+        .original();
   }
 
   /** Returns a trainer that partitions the columns once for all runs of this session. */
   public ModelParallelTrainer modelParallelTrainer(@Nullable Consumer<SparseWeights> sink) {
     return new ModelParallelTrainer(
         request -> columns.computeIfAbsent(request, ColumnPartitions::new), sink);
-  }
-
-  /** Returns the steps that suit the conditioned problem. */
-  public Tuning tuning() {
-    Request request = ReleasedRequests.comparison(requested.settings());
-    Preparation preparation = sharedPreparation(request);
-    Prepared problem = prepare(request, input, preparation);
-    return new Tuning(Tuning.batchSize(problem.data), problem.work.tunedStepSize(), null);
-  }
-
-  /** Returns the settings with the steps that {@link #train} would take. */
-  public RunSettings withSteps(TrainingMethod method, RunSettings settings) {
-    return settings.with(
-        plan(ReleasedRequests.of(method, settings, requested, null), method, settings)
-            .plan()
-            .steps()
-            .steps());
-  }
-
-  /** Runs the method and nothing else, as a comparison needs it. Ignores the settings' steps. */
-  public TrainingRun train(TrainingMethod method, RunSettings settings, ProgressListener progress) {
-    return train(method, settings, settings.budget(), progress);
-  }
-
-  /** Takes the steps that suit {@code settings}, but ends as {@code budget} says. */
-  public TrainingRun train(
-      TrainingMethod method, RunSettings settings, Budget budget, ProgressListener progress) {
-    return plan(ReleasedRequests.of(method, settings, requested, null), method, settings)
-        .train(budget, progress);
-  }
-
-  /**
-   * Runs the method for the sake of its model, which is then checked by the policy. If training
-   * needs the data in another form, that replaces the given cache.
-   */
-  public TrainingRun fit(
-      TrainingMethod method,
-      RunSettings settings,
-      ConvergencePolicy policy,
-      ProgressListener progress) {
-    return plan(ReleasedRequests.of(method, settings, requested, policy), method, settings)
-        .fit(
-            progress,
-            warning -> policy.warnings().accept(ReleasedRequests.spelled(warning, policy)));
-  }
-
-  /** Returns true if {@link #fit} with L-BFGS caches this data in column order. */
-  public static boolean prefersColumnOrder(Model model, TrainingData data) {
-    return Preparation.prefersColumnOrder(model, data.numRows(), data.numStored());
   }
 
   /** Unpersists the copies of the data that this session made. */

@@ -299,7 +299,7 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
         new Scorecard(
             Map.of(metric, labelUnit * result.metric()), Map.of(metric, labelUnit * constant));
     return run.withSetting(
-        ConvergencePolicy.VALIDATION,
+        PlannedRun.VALIDATION,
         String.format(Locale.ROOT, "%s on %,d rows", scores.text(), rows.size().numRows()));
   }
 }

@@ -34,7 +34,6 @@ final class QuasiNewton implements Algorithm {
   private final long maxPasses;
   private int passes;
   private boolean isRestart;
-  private double firstValue = Double.NaN;
   private @Nullable StopReason stopped;
 
   QuasiNewton(Workers workers, TrainingPlan plan) {
@@ -140,10 +139,7 @@ final class QuasiNewton implements Algorithm {
           stopped =
               observer.see(
                   before + iteration, passes, () -> coordinates.weights(point), value, false);
-          firstValue = Double.isNaN(firstValue) ? value : firstValue;
-          // A restart has forgotten where the trial began.
-          boolean failsTrial = !isRestart && settings.stop().failsTrial(passes, firstValue, value);
-          boolean goesOn = stopped == null && passes < maxPasses && !failsTrial;
+          boolean goesOn = stopped == null && passes < maxPasses;
           if (goesOn && before + iteration > 0) {
             observer.offer(before + iteration, passes, () -> List.of(coordinates.weights(point)));
           }
