@@ -106,7 +106,7 @@ public record Experiment(
         mode == Mode.ASYNC ? async.with(variant.transport()) : async,
         mode == Mode.GOSSIP ? gossip.withOnly(variant.way()) : gossip,
         false,
-        new Repetitions(1, null, false, true),
+        new Repetitions(1, null, false, true, true),
         savesModels,
         null,
         arguments,

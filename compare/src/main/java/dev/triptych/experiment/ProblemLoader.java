@@ -119,7 +119,7 @@ record ProblemLoader(
             read.labels(),
             read.labelColumn());
     LoadPlan plan =
-        new LoadPlan(own, loader.plan().weightsPerFeature(), numSlots, false, RowLimit.NONE);
+        new LoadPlan(own, loader.plan().weightsPerFeature(), numSlots, false, RowLimit.NONE, null);
     return new ProblemLoader(
         training,
         new InputLoader(

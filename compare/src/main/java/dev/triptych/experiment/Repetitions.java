@@ -17,13 +17,4 @@ public record Repetitions(
     @Nullable Duration budget,
     boolean hasControl,
     boolean isBestEffortOnly,
-    boolean recommends) {
-
-  public Repetitions(
-      @Nullable Integer seeds,
-      @Nullable Duration budget,
-      boolean hasControl,
-      boolean isBestEffortOnly) {
-    this(seeds, budget, hasControl, isBestEffortOnly, true);
-  }
-}
+    boolean recommends) {}

@@ -142,7 +142,8 @@ record Requests(Experiment experiment, Generalization ofProblem) {
         // Many validation rows rule out all-reduce.
         isValidated ? null : aggregation.optionName(),
         null,
-        generalization());
+        generalization(),
+        null);
   }
 
   private Request.Limits limits(

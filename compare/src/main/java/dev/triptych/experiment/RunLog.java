@@ -190,7 +190,8 @@ final class RunLog {
         facts,
         problem.facts(),
         experiment.compares() ? protocol(ending) : null,
-        List.copyOf(runs));
+        List.copyOf(runs),
+        null);
   }
 
   private Protocol protocol(String ending) {

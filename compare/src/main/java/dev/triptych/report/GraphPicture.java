@@ -6,6 +6,7 @@ import dev.triptych.gossip.mixing.TopologyReport;
 import dev.triptych.gossip.topology.Topology;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +40,8 @@ public final class GraphPicture {
         isDirected(mixing, union),
         report.spectralGap(),
         report.exactAfterRounds(),
-        rounds(mixing, union));
+        rounds(mixing, union),
+        Map.of());
   }
 
   /**

@@ -24,16 +24,6 @@ public record Protocol(
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> unfinished,
     @Nullable String likeForLike,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, String> failures) {
-  /** Creates the protocol of a comparison in which no mode failed. */
-  public Protocol(
-      String ending,
-      @Nullable Double budgetSeconds,
-      @Nullable String sample,
-      boolean approximateOptimum,
-      List<String> unfinished,
-      @Nullable String likeForLike) {
-    this(ending, budgetSeconds, sample, approximateOptimum, unfinished, likeForLike, Map.of());
-  }
 
   /** All runs that were needed or requested took place. */
   public static final String COMPLETE = "complete";

@@ -129,7 +129,7 @@ public final class ReportFiles {
         data,
         sample == null
             ? null
-            : new Protocol(Protocol.COMPLETE, null, sample, false, List.of(), null),
+            : new Protocol(Protocol.COMPLETE, null, sample, false, List.of(), null, Map.of()),
         runs,
         fits);
   }

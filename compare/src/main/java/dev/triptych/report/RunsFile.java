@@ -51,29 +51,6 @@ public record RunsFile(
     }
   }
 
-  /** Creates a file without whole fits. */
-  public RunsFile(
-      int schema,
-      @Nullable String command,
-      @Nullable Environment environment,
-      Problem problem,
-      Data data,
-      @Nullable Protocol protocol,
-      List<Run> runs) {
-    this(schema, command, environment, problem, data, protocol, runs, null);
-  }
-
-  /** Creates a file without a protocol. */
-  public RunsFile(
-      int schema,
-      @Nullable String command,
-      @Nullable Environment environment,
-      Problem problem,
-      Data data,
-      List<Run> runs) {
-    this(schema, command, environment, problem, data, null, runs);
-  }
-
   boolean isSimulated() {
     return environment != null && environment.isSimulated();
   }
@@ -85,7 +62,7 @@ public record RunsFile(
       Problem problem,
       Data data,
       List<Run> runs) {
-    this(SCHEMA, command, environment, problem, data, runs);
+    this(SCHEMA, command, environment, problem, data, null, runs, null);
   }
 
   /**
@@ -250,119 +227,6 @@ public record RunsFile(
       }
     }
 
-    /** Creates a run without a plan. */
-    public Run(
-        String mode,
-        String algorithm,
-        Map<String, String> settings,
-        long seed,
-        Map<String, String> versions,
-        String stopReason,
-        @Nullable Long divergedAtUpdate,
-        @Nullable Double finalObjective,
-        Map<String, Double> finalTestMetrics,
-        @Nullable Double secondsToTarget,
-        double trainSeconds,
-        @Nullable Long updates,
-        @Nullable Long batches,
-        @Nullable Long bytesSent,
-        @Nullable Long bytesReceived,
-        @Nullable Staleness staleness,
-        @Nullable Double consensusDistance,
-        List<Worker> workers,
-        List<ShardLoad> shards,
-        Map<String, Long> counters,
-        @Nullable Graph graph,
-        @Nullable Timeline timeline,
-        @Nullable String source,
-        @Nullable Slowdown slowdown,
-        @Nullable Recipe recipe,
-        List<Point> trace) {
-      this(
-          mode,
-          algorithm,
-          settings,
-          seed,
-          versions,
-          stopReason,
-          divergedAtUpdate,
-          finalObjective,
-          finalTestMetrics,
-          secondsToTarget,
-          trainSeconds,
-          updates,
-          batches,
-          bytesSent,
-          bytesReceived,
-          staleness,
-          consensusDistance,
-          workers,
-          shards,
-          counters,
-          graph,
-          timeline,
-          source,
-          slowdown,
-          recipe,
-          List.of(),
-          trace);
-    }
-
-    /** Creates a run without a recipe, whose delays are those in its settings. */
-    public Run(
-        String mode,
-        String algorithm,
-        Map<String, String> settings,
-        long seed,
-        Map<String, String> versions,
-        String stopReason,
-        @Nullable Long divergedAtUpdate,
-        @Nullable Double finalObjective,
-        Map<String, Double> finalTestMetrics,
-        @Nullable Double secondsToTarget,
-        double trainSeconds,
-        @Nullable Long updates,
-        @Nullable Long batches,
-        @Nullable Long bytesSent,
-        @Nullable Long bytesReceived,
-        @Nullable Staleness staleness,
-        @Nullable Double consensusDistance,
-        List<Worker> workers,
-        List<ShardLoad> shards,
-        Map<String, Long> counters,
-        @Nullable Graph graph,
-        @Nullable Timeline timeline,
-        @Nullable String source,
-        List<Point> trace) {
-      this(
-          mode,
-          algorithm,
-          settings,
-          seed,
-          versions,
-          stopReason,
-          divergedAtUpdate,
-          finalObjective,
-          finalTestMetrics,
-          secondsToTarget,
-          trainSeconds,
-          updates,
-          batches,
-          bytesSent,
-          bytesReceived,
-          staleness,
-          consensusDistance,
-          workers,
-          shards,
-          counters,
-          graph,
-          timeline,
-          source,
-          null,
-          null,
-          trace);
-    }
-
     Slowdown slowed() {
       return slowdown == null ? Slowdown.NONE : slowdown;
     }
@@ -417,17 +281,7 @@ public record RunsFile(
       double spectralGap,
       @Nullable Integer exactAfterRounds,
       List<List<List<Integer>>> rounds,
-      @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, List<Double>> contraction) {
-    /** Creates a graph without contraction curves. */
-    public Graph(
-        int nodes,
-        boolean directed,
-        double spectralGap,
-        @Nullable Integer exactAfterRounds,
-        List<List<List<Integer>>> rounds) {
-      this(nodes, directed, spectralGap, exactAfterRounds, rounds, Map.of());
-    }
-  }
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, List<Double>> contraction) {}
 
   /**
    * One trace point; see {@link dev.triptych.core.training.TracePoint}.
@@ -448,33 +302,7 @@ public record RunsFile(
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Double> nodeObjectives,
       @Nullable String phase,
       @Nullable Double validationLoss,
-      @Nullable Double validationMetric) {
-    /** Creates a point without a phase and without validation. */
-    public Point(
-        double seconds,
-        double epochs,
-        long updates,
-        double objective,
-        @Nullable Double testMetric,
-        @Nullable Long bytes,
-        @Nullable Double consensusDistance,
-        @Nullable Integer maxStaleness,
-        List<Double> nodeObjectives) {
-      this(
-          seconds,
-          epochs,
-          updates,
-          objective,
-          testMetric,
-          bytes,
-          consensusDistance,
-          maxStaleness,
-          nodeObjectives,
-          null,
-          null,
-          null);
-    }
-  }
+      @Nullable Double validationMetric) {}
 
   /** What one worker did; see {@link dev.triptych.core.training.WorkerActivity}. */
   public record Worker(

@@ -46,40 +46,6 @@ public record Verdict(
     List<Snippet> commands,
     @Nullable Recommendation recommendation) {
 
-  /** Creates a verdict that ranks by the time to a level. */
-  public Verdict(
-      String headline,
-      String reason,
-      String precision,
-      Level.@Nullable Way way,
-      @Nullable Level level,
-      List<Level> levels,
-      List<Contest> contests,
-      List<String> answers,
-      @Nullable ResultTable table,
-      @Nullable TextTable breakdown,
-      String hardware,
-      String conditions,
-      List<String> notes,
-      List<Snippet> commands) {
-    this(
-        headline,
-        reason,
-        precision,
-        way,
-        level,
-        levels,
-        contests,
-        answers,
-        table,
-        breakdown,
-        hardware,
-        conditions,
-        notes,
-        commands,
-        null);
-  }
-
   /** Text to copy, with its purpose. */
   public record Snippet(String title, String text) {}
 
@@ -171,7 +137,8 @@ public record Verdict(
         Notes.hardware(file, runs),
         Notes.conditions(file, runs),
         Notes.of(file, all, level, levels, contests, main),
-        main == null ? List.of() : commands(Objects.requireNonNull(answers), main));
+        main == null ? List.of() : commands(Objects.requireNonNull(answers), main),
+        null);
   }
 
   /** Returns the table, the recommendation and its limits, for a terminal. */

@@ -118,7 +118,8 @@ class FirstReleaseIT {
     try (ParameterServer server =
         ParameterServer.start(ServerSettings.of(new SparkConf(), "127.0.0.1", 0))) {
       assertThat(server.takeUp(folder.resolve("server"))).isEqualTo(1);
-      RunLocation run = new RunLocation(0x3b19ab7877f23463L, 3, List.of(server.address()));
+      RunLocation run =
+          new RunLocation(0x3b19ab7877f23463L, 3, List.of(server.address()), null, null);
       try (WorkerClient worker = new RunHandle(run, 1, Duration.ofSeconds(60)).connect(0)) {
         assertThat(worker.pull()).containsExactly(new double[] {-0.5, 0.5, 0}, within(1e-9));
         assertThat(worker.clock()).isEqualTo(1);

@@ -77,7 +77,7 @@ class ServerRestartIT {
     try (ServerProcess server = ServerProcess.start("--snapshot-dir", shards.toString());
         Endpoint endpoint =
             Endpoint.open("test", 1, (in, reply) -> {}, new SparkConf(false), "127.0.0.1", 0)) {
-      RunLocation run = new RunLocation(7, 5, List.of(server.place()));
+      RunLocation run = new RunLocation(7, 5, List.of(server.place()), null, null);
       new DriverClient(endpoint, run, LONG).open(StandaloneServersIT::twoWorkers);
       Files.deleteIfExists(shards);
       Files.createFile(shards);

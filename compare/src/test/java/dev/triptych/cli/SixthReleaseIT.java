@@ -72,7 +72,8 @@ class SixthReleaseIT {
     try (ParameterServer server =
         ParameterServer.start(ServerSettings.of(new SparkConf(), "127.0.0.1", 0))) {
       assertThat(server.takeUp(folder.resolve("server"))).isOne();
-      RunLocation run = new RunLocation(0x459fba1c6ee76f22L, 3, List.of(server.address()));
+      RunLocation run =
+          new RunLocation(0x459fba1c6ee76f22L, 3, List.of(server.address()), null, null);
       try (WorkerClient worker = new RunHandle(run, 2, Duration.ofSeconds(60)).connect(1)) {
         assertThat(worker.clock()).isOne();
         assertThat(worker.pull()).containsExactly(new double[] {-0.5, 0.5, 0}, within(1e-9));

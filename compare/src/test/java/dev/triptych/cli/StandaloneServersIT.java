@@ -91,7 +91,7 @@ class StandaloneServersIT {
     try (ServerProcess server = ServerProcess.start();
         Endpoint endpoint =
             Endpoint.open("test", 1, (in, reply) -> {}, new SparkConf(false), "127.0.0.1", 0)) {
-      RunLocation run = new RunLocation(7, 5, List.of(server.place()));
+      RunLocation run = new RunLocation(7, 5, List.of(server.place()), null, null);
       new DriverClient(endpoint, run, LONG).open(StandaloneServersIT::twoWorkers);
       ParameterClient worker = new ParameterClient(endpoint, run, 0, 1, LONG);
       CompletableFuture<RunPhase> parked = worker.pull(0, null, new double[5]);
@@ -117,7 +117,7 @@ class StandaloneServersIT {
     try (ServerProcess before = ServerProcess.start(snapshots);
         Endpoint endpoint =
             Endpoint.open("test", 1, (in, reply) -> {}, new SparkConf(false), "127.0.0.1", 0)) {
-      RunLocation run = new RunLocation(-7, 2, List.of(before.place()));
+      RunLocation run = new RunLocation(-7, 2, List.of(before.place()), null, null);
       DriverClient driver = new DriverClient(endpoint, run, LONG);
       driver.open(
           length ->

@@ -5,6 +5,7 @@ import static dev.triptych.report.HandMade.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +27,11 @@ class DoubtTest {
   private static String headline(
       @Nullable String sample, List<String> unfinished, HandMade... runs) {
     RunsFile plain = file(null, 0.0, runs);
-    Protocol protocol = new Protocol(Protocol.OUT_OF_TIME, 60.0, sample, false, unfinished, null);
+    Protocol protocol =
+        new Protocol(Protocol.OUT_OF_TIME, 60.0, sample, false, unfinished, null, Map.of());
     return Verdict.of(
-            new RunsFile(3, null, null, plain.problem(), plain.data(), protocol, plain.runs()))
+            new RunsFile(
+                3, null, null, plain.problem(), plain.data(), protocol, plain.runs(), null))
         .headline();
   }
 

@@ -52,7 +52,8 @@ final class HandMade {
 
   private static Point point(double seconds, double epochs, double objective, long bytes) {
     long updates = Math.round(10 * epochs);
-    return new Point(seconds, epochs, updates, objective, null, bytes, null, null, List.of());
+    return new Point(
+        seconds, epochs, updates, objective, null, bytes, null, null, List.of(), null, null, null);
   }
 
   HandMade algorithm(String name) {
@@ -107,7 +108,10 @@ final class HandMade {
               p.bytes(),
               null,
               null,
-              List.of()));
+              List.of(),
+              null,
+              null,
+              null));
     }
     return this;
   }

@@ -29,9 +29,9 @@ class PhaseVerdictTest {
   private static RunsFile file(HandMade... runs) {
     RunsFile file = HandMade.file(null, 0.0, runs);
     Protocol protocol =
-        new Protocol(Protocol.COMPLETE, null, null, false, List.of(), "like for like");
+        new Protocol(Protocol.COMPLETE, null, null, false, List.of(), "like for like", Map.of());
     return new RunsFile(
-        RunsFile.SCHEMA, null, null, file.problem(), file.data(), protocol, file.runs());
+        RunsFile.SCHEMA, null, null, file.problem(), file.data(), protocol, file.runs(), null);
   }
 
   @Test

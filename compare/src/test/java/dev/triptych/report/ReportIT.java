@@ -569,6 +569,9 @@ class ReportIT {
         run.graph(),
         timeline,
         null,
+        null,
+        null,
+        List.of(),
         run.trace());
   }
 

@@ -255,9 +255,15 @@ class VerdictTest {
     RunsFile runs = file(null, 0.0, run("sync", 1, .01), run("async", 2, .01));
     Protocol protocol =
         new Protocol(
-            Protocol.OUT_OF_TIME, 300.0, "about 10 of 99 rows", false, List.of("gossip"), null);
+            Protocol.OUT_OF_TIME,
+            300.0,
+            "about 10 of 99 rows",
+            false,
+            List.of("gossip"),
+            null,
+            Map.of());
     RunsFile limited =
-        new RunsFile(2, null, null, runs.problem(), runs.data(), protocol, runs.runs());
+        new RunsFile(2, null, null, runs.problem(), runs.data(), protocol, runs.runs(), null);
 
     assertThat(String.join("\n", Verdict.of(RunsJson.read("f", RunsJson.write(limited))).lines()))
         .contains(

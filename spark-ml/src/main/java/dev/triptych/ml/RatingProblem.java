@@ -345,10 +345,6 @@ public final class RatingProblem implements AutoCloseable {
     return Math.sqrt(Math.max(0, ofMean - gain / (double) test.numRatings()));
   }
 
-  public RatingTable table() {
-    return table;
-  }
-
   @Override
   public void close() {
     matrix.close();

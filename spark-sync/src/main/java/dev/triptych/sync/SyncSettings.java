@@ -95,55 +95,6 @@ public record SyncSettings(
     }
   }
 
-  /** Creates settings that no planner has completed. */
-  public SyncSettings(
-      RunSettings run,
-      Algorithm algorithm,
-      Aggregation aggregation,
-      boolean weightsWanted,
-      int backupWorkers,
-      int localSteps,
-      int localPasses,
-      StopRule stop,
-      @Nullable Checkpoints checkpoints,
-      @Nullable String resumeFrom) {
-    this(
-        run,
-        algorithm,
-        aggregation,
-        weightsWanted,
-        backupWorkers,
-        localSteps,
-        localPasses,
-        stop,
-        checkpoints,
-        resumeFrom,
-        null);
-  }
-
-  /** A run that is neither saved nor resumed. */
-  public SyncSettings(
-      RunSettings run,
-      Algorithm algorithm,
-      Aggregation aggregation,
-      boolean weightsWanted,
-      int backupWorkers,
-      int localSteps,
-      int localPasses,
-      StopRule stop) {
-    this(
-        run,
-        algorithm,
-        aggregation,
-        weightsWanted,
-        backupWorkers,
-        localSteps,
-        localPasses,
-        stop,
-        null,
-        null);
-  }
-
   /** With MLlib's tolerance. */
   public SyncSettings(RunSettings run, Algorithm algorithm) {
     this(run, algorithm, USUAL_TOLERANCE);
@@ -156,7 +107,7 @@ public record SyncSettings(
 
   /** Through the driver. */
   public SyncSettings(RunSettings run, Algorithm algorithm, StopRule stop) {
-    this(run, algorithm, Aggregation.TREE, true, 0, 1, 0, stop);
+    this(run, algorithm, Aggregation.TREE, true, 0, 1, 0, stop, null, null, null);
   }
 
   /** The same with another aggregation. */

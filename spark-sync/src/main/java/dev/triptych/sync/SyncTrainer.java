@@ -1,7 +1,6 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.plan.LbfgsPlan;
 import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
@@ -30,11 +29,6 @@ public final class SyncTrainer implements Trainer<SyncSettings> {
     TrainingPlan plan = TrainingPlan.of(objective, data, settings);
     long preparationNanos = settings.algorithm().searchesLines() ? System.nanoTime() - begin : 0;
     return settings.aggregation().runner().run(plan, data, preparationNanos, progress);
-  }
-
-  /** Returns true if L-BFGS would begin with the local passes that its settings allow. */
-  public static boolean canStartLocally(Objective objective, TrainingData data) {
-    return LbfgsPlan.obstacleToWarmStart(objective, data.isInPlace(), 1) == null;
   }
 
   /** Each step is a Spark job. */

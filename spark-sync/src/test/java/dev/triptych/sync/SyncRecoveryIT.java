@@ -16,6 +16,7 @@ import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.MergeRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.Steps;
@@ -245,7 +246,7 @@ class SyncRecoveryIT {
 
   private static SyncSettings replicas() {
     Steps local = new Steps(5, StepSize.constant(0.1), new AveragedAdaGrad(16));
-    Steps rounds = new LocalSteps(local, 4, 1, 1.5, false).outer(1);
+    Steps rounds = new LocalSteps(local, 4, 1, 1.5, false, MergeRule.MEAN).outer(1);
     return new SyncSettings(run(WORKERS, EPOCHS, rounds), SyncSettings.Algorithm.SGD)
         .with(Aggregation.ALL_REDUCE);
   }

@@ -37,15 +37,6 @@ public final class DataProfile implements Serializable {
     }
   }
 
-  /** Adds the rows of another profile of the same width, and returns this one. */
-  public DataProfile merge(DataProfile other) {
-    labels.merge(other.labels);
-    if (features != null && other.features != null) {
-      features.merge(other.features);
-    }
-    return this;
-  }
-
   public FeatureStatistics labels() {
     return labels;
   }

@@ -33,19 +33,6 @@ public final class CompactBlock implements Serializable {
     return new CompactBlock(features, block.withColumns(features), frequency);
   }
 
-  /**
-   * The block as a part of a data set.
-   *
-   * @param counts rows of the whole set that store a feature, by feature
-   * @param numRows of the whole set
-   */
-  public static CompactBlock of(ExampleBlock block, int[] counts, long numRows) {
-    int[] features = featuresOf(block);
-    int[] own = new int[features.length];
-    Arrays.setAll(own, k -> counts[features[k]]);
-    return of(block, features, new FeatureFrequency(numRows, own));
-  }
-
   /** The same with the counts of only the features that occur. */
   public static CompactBlock of(ExampleBlock block, FeatureHistogram all, long numRows) {
     int[] features = featuresOf(block);

@@ -271,15 +271,6 @@ public final class ExampleBlock implements Serializable {
     RowKernels.addProducts(rows(), row, weights, width, into, at);
   }
 
-  /**
-   * The same for a part of the matrix's columns, {@code from <= p < to}; {@code at} is where the
-   * row's product has its column 0.
-   */
-  public void addProducts(
-      int row, double[] weights, int width, int from, int to, double[] into, int at) {
-    RowKernels.addProducts(rows(), row, weights, width, from, to, into, at);
-  }
-
   /** The transposed of {@link #addProducts}: target[j·width + p] += x_j factors[at + p]. */
   public void addOuter(int row, double[] factors, int at, int width, double[] target) {
     RowKernels.addOuter(rows(), row, factors, at, width, target);
@@ -374,11 +365,6 @@ public final class ExampleBlock implements Serializable {
   /** Copies the stored entries of a row to the start of two arrays. */
   public void copyRow(int row, int[] columns, double[] values) {
     rows().copyRow(row, columns, values, 0);
-  }
-
-  /** The same to a position in them. */
-  public void copyRow(int row, int[] columns, double[] values, int at) {
-    rows().copyRow(row, columns, values, at);
   }
 
   /** Visits all stored values, in the order in which the block holds them. */

@@ -45,18 +45,4 @@ public final class FeatureFrequency implements Serializable {
     }
     return rarest == Long.MAX_VALUE ? 1 : (double) numExamples / rarest;
   }
-
-  /**
-   * How many different features the rows of a mini-batch store, on average over mini-batches of
-   * {@code batchSize} independent rows: Σ_j 1 − (1 − p_j)^b. Costs a power for each feature.
-   */
-  public double expectedTouched(int batchSize) {
-    double sum = 0;
-    for (long count : counts) {
-      if (count > 0) {
-        sum += 1 - Math.pow(1 - (double) count / numExamples, batchSize);
-      }
-    }
-    return sum;
-  }
 }

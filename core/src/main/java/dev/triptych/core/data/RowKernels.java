@@ -150,38 +150,6 @@ final class RowKernels {
     }
   }
 
-  static void addProducts(
-      RowStorage rows,
-      int row,
-      double[] weights,
-      int width,
-      int from,
-      int to,
-      double[] into,
-      int at) {
-    int length = rows.length(row);
-    if (rows.values.areCoded()) {
-      int[] columns = new int[length];
-      double[] values = new double[length];
-      rows.copyRow(row, columns, values, 0);
-      COMBINATION.add(columns, values, 0, length, weights, from, width, into, at + from, to - from);
-    } else {
-      int start = rows.start(row);
-      double[] values = rows.values.areOnes() ? null : rows.values.array();
-      COMBINATION.add(
-          rows.columns,
-          values,
-          start,
-          start + length,
-          weights,
-          from,
-          width,
-          into,
-          at + from,
-          to - from);
-    }
-  }
-
   static void addOuter(
       RowStorage rows, int row, double[] factors, int at, int width, double[] target) {
     int[] columns = rows.columns;

@@ -1,7 +1,6 @@
 package dev.triptych.core.minimizer;
 
 import dev.triptych.core.data.FeatureMoments;
-import dev.triptych.core.data.FeatureStatistics;
 import java.util.Arrays;
 import java.util.function.IntToDoubleFunction;
 
@@ -29,29 +28,8 @@ public final class Preconditioned implements Coordinates {
    * @param curvature κ > 0, of the loss along a score
    * @param lambda λ ≥ 0 by feature
    * @param hasIntercepts whether there are any
+   * @param interceptPenalty with one, the intercepts take up only a share of the means
    */
-  public Preconditioned(
-      FeatureStatistics statistics,
-      int numScores,
-      double curvature,
-      IntToDoubleFunction lambda,
-      boolean hasIntercepts) {
-    this(statistics, numScores, curvature, lambda, hasIntercepts, 0);
-  }
-
-  /** With a penalty on the intercepts, which then take up only a share of the means. */
-  public Preconditioned(
-      FeatureStatistics statistics,
-      int numScores,
-      double curvature,
-      IntToDoubleFunction lambda,
-      boolean hasIntercepts,
-      double interceptPenalty) {
-    this(
-        (FeatureMoments) statistics, numScores, curvature, lambda, hasIntercepts, interceptPenalty);
-  }
-
-  /** The same from means and deviations alone. */
   public Preconditioned(
       FeatureMoments statistics,
       int numScores,

@@ -36,14 +36,9 @@ public record StopRule(
 
   private static final int SHORT_WINDOW = 5;
 
-  /** The rule without a {@link #gradientShare}. */
-  public StopRule(int maxIterations, double tolerance, boolean extrapolates, boolean isRestart) {
-    this(maxIterations, tolerance, extrapolates, isRestart, 0);
-  }
-
   /** The rule for a minimizer that starts afresh. */
   public StopRule(int maxIterations, double tolerance, boolean extrapolates) {
-    this(maxIterations, tolerance, extrapolates, false);
+    this(maxIterations, tolerance, extrapolates, false, 0);
   }
 
   /** MLlib's rule. */

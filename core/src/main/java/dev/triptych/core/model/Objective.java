@@ -44,16 +44,7 @@ public final class Objective implements Serializable {
   }
 
   public Objective(Model model, Regularizer regularizer) {
-    this(model, regularizer, null, null, null);
-  }
-
-  private Objective(
-      Model model,
-      Regularizer regularizer,
-      double @Nullable [] scale,
-      double @Nullable [] slotScale,
-      double @Nullable [] start) {
-    this(model, regularizer, scale, slotScale, start, 1, false, null);
+    this(model, regularizer, null, null, null, 1, false, null);
   }
 
   private Objective(
@@ -162,13 +153,15 @@ public final class Objective implements Serializable {
    * weight of feature j.
    */
   public Objective ofScaledWeights(double[] byFeature, double @Nullable [] bySlot) {
-    Objective scaled = new Objective(model, regularizer, byFeature, bySlot, null);
+    Objective scaled = new Objective(model, regularizer, byFeature, bySlot, null, 1, false, null);
     return start == null ? scaled : scaled.startingFrom(scaled.times(start, -1));
   }
 
   /** Drops the scale if no penalty needs it; {@link #original} then returns weights unchanged. */
   public Objective withoutUnusedScale() {
-    return regularizer.isNone() ? new Objective(model, regularizer, null, null, start) : this;
+    return regularizer.isNone()
+        ? new Objective(model, regularizer, null, null, start, 1, false, null)
+        : this;
   }
 
   /** Returns s_j of {@link #ofScaledFeatures}, or 1. */

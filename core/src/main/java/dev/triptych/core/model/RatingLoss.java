@@ -33,21 +33,9 @@ public record RatingLoss(
   /** Up to this rank, an exact solution takes about as long as conjugate gradients. */
   private static final int MAX_EXACT_RANK = 32;
 
-  /** Creates a loss without a constraint. */
-  public RatingLoss(
-      boolean isImplicit,
-      double alpha,
-      boolean hasBiases,
-      double mean,
-      double unit,
-      WeightDecay decay,
-      double priorRatings) {
-    this(isImplicit, alpha, hasBiases, mean, unit, decay, priorRatings, false);
-  }
-
   /** Returns the objective of MLlib's ALS. */
   public static RatingLoss ofMllib(boolean isImplicit, double alpha, double regParam) {
-    return new RatingLoss(isImplicit, alpha, false, 0, 1, new WeightDecay(regParam, 0), 0);
+    return new RatingLoss(isImplicit, alpha, false, 0, 1, new WeightDecay(regParam, 0), 0, false);
   }
 
   /** Returns the objective of explicit ratings with biases, given their mean and deviation. */
@@ -59,7 +47,8 @@ public record RatingLoss(
         mean,
         deviation > 0 ? deviation : 1,
         new WeightDecay(regParam, regParam),
-        0);
+        0,
+        false);
   }
 
   /** Returns the same loss with another penalty. */

@@ -26,18 +26,9 @@ public record Layout(
   /** The input and its shuffled copy must both stay in memory. */
   private static final double MAX_SHARE_OF_STORAGE = 0.45;
 
-  /** Creates a layout of rows whose size is unknown. */
-  public Layout(
-      Choice<Integer> workers,
-      Choice<Boolean> inPlace,
-      @Nullable Replicas replicas,
-      boolean shufflesInMemory) {
-    this(workers, inPlace, replicas, shufflesInMemory, 0);
-  }
-
   /** Creates a layout whose shuffle, if any, writes files. */
   public Layout(Choice<Integer> workers, Choice<Boolean> inPlace, @Nullable Replicas replicas) {
-    this(workers, inPlace, replicas, false);
+    this(workers, inPlace, replicas, false, 0);
   }
 
   /** Creates a layout without replicas. */

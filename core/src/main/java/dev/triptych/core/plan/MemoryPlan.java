@@ -37,11 +37,6 @@ public record MemoryPlan(
     return new TrainerMemory(plan, resources).estimate();
   }
 
-  /** Estimates the memory of a direct solver. */
-  public static MemoryPlan ofLeastSquares(int numFeatures, long cacheBytes, Resources resources) {
-    return GramPlan.of(numFeatures, cacheBytes, resources).memory();
-  }
-
   /** Sizes the heaps for the peak live bytes of each process, and for one executor's cache. */
   static MemoryPlan of(double onDriver, double onExecutor, double cache, Resources resources) {
     double both = onDriver + onExecutor;

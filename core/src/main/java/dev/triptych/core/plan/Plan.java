@@ -33,33 +33,6 @@ public record Plan(
     @Nullable ReplicaPlan replicas,
     @Nullable ServerPlan servers) {
 
-  /** Creates a plan without replicas. */
-  public Plan(
-      Safeguards safeguards,
-      @Nullable ValidationPlan validation,
-      DataSummary data,
-      Preparation preparation,
-      StepPlan steps,
-      @Nullable LbfgsPlan lbfgs,
-      @Nullable Choice<String> aggregation,
-      @Nullable Choice<Boolean> sparseMessages,
-      MainRun main,
-      Finish finish) {
-    this(
-        safeguards,
-        validation,
-        data,
-        preparation,
-        steps,
-        lbfgs,
-        aggregation,
-        sparseMessages,
-        main,
-        finish,
-        null,
-        null);
-  }
-
   /** Returns the same plan with these servers. */
   public Plan with(ServerPlan placed) {
     return new Plan(

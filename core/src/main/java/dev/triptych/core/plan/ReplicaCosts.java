@@ -67,30 +67,6 @@ public record ReplicaCosts(
   /** In each epoch with servers on executors, for validating in Spark jobs. */
   private static final double SPREAD_OVERHEAD = 5e8;
 
-  /** Describes dense gradients and messages, and rows that take no memory. */
-  public ReplicaCosts(
-      Method.Family family,
-      long numRows,
-      long numStored,
-      int numFeatures,
-      int width,
-      double perValue,
-      double perPart,
-      Resources resources) {
-    this(
-        family,
-        numRows,
-        numStored,
-        numFeatures,
-        width,
-        perValue,
-        perPart,
-        resources,
-        0,
-        false,
-        null);
-  }
-
   static ReplicaCosts of(Request request, Layout.Input input, Resources resources) {
     // The objective is not known yet. Only flexible models are sure to have no default penalty.
     boolean mayPenalizeAll =

@@ -39,26 +39,6 @@ public record ReplicaPlan(
 
   private static final double MIN_BATCH = 4;
 
-  /** Creates a plan whose changes are simply averaged. */
-  public ReplicaPlan(
-      Replicas replicas,
-      Choice<Integer> batchSize,
-      Choice<Integer> numSteps,
-      double gain,
-      double serverGain,
-      boolean isSparse,
-      double sentShare) {
-    this(
-        replicas,
-        batchSize,
-        numSteps,
-        gain,
-        serverGain,
-        isSparse,
-        sentShare,
-        new Choice<>(MergeRule.MEAN, ""));
-  }
-
   static ReplicaPlan of(
       Replicas replicas,
       Safeguards safeguards,

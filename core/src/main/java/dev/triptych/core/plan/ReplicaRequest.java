@@ -17,24 +17,15 @@ public record ReplicaRequest(
     @Nullable String conflict,
     @Nullable Choice<Integer> cores) {
 
-  public ReplicaRequest(
-      @Nullable Choice<Integer> count, @Nullable Saved saved, @Nullable String conflict) {
-    this(count, saved, conflict, null);
-  }
-
   public ReplicaRequest(@Nullable Choice<Integer> count, @Nullable Saved saved) {
-    this(count, saved, null);
+    this(count, saved, null, null);
   }
 
   /** Returns a request that keeps one worker per task slot, for a reason that the plan shows. */
   public static ReplicaRequest ruledOutBy(String conflict) {
-    return new ReplicaRequest(null, null, conflict);
+    return new ReplicaRequest(null, null, conflict, null);
   }
 
   /** What a checkpoint fixes; see {@link dev.triptych.core.training.LocalSteps}. */
-  public record Saved(int cores, int numSteps, double gain, MergeRule merge) {
-    public Saved(int cores, int numSteps, double gain) {
-      this(cores, numSteps, gain, MergeRule.MEAN);
-    }
-  }
+  public record Saved(int cores, int numSteps, double gain, MergeRule merge) {}
 }

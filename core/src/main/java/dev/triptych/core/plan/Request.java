@@ -28,30 +28,6 @@ public record Request(
     Generalization generalization,
     @Nullable ReplicaRequest replicas) {
 
-  /** Creates a request that rules out replicas. */
-  public Request(
-      FrontEnd frontEnd,
-      Method method,
-      @Nullable Choice<Integer> workers,
-      StepSettings steps,
-      Limits limits,
-      @Nullable Integer localPasses,
-      @Nullable String aggregation,
-      @Nullable Choice<Boolean> refinement,
-      Generalization generalization) {
-    this(
-        frontEnd,
-        method,
-        workers,
-        steps,
-        limits,
-        localPasses,
-        aggregation,
-        refinement,
-        generalization,
-        null);
-  }
-
   /** Who asks. Front ends differ only in their released defaults, and in whether runs are timed. */
   public enum FrontEnd {
     /** Has no warm start, so that {@code maxIter} means what it does in MLlib. */

@@ -22,57 +22,6 @@ public record Resources(
   /** 1 Gbit/s. Assuming too slow a link costs little, and too fast a link much. */
   public static final double DEFAULT_LINK = 1.25e8;
 
-  /** Describes a cluster whose link speed is set or assumed. */
-  public Resources(
-      boolean isLocal,
-      boolean ownsSlots,
-      int numSlots,
-      long driverHeapBytes,
-      int numExecutors,
-      int slotsPerExecutor,
-      long executorHeapBytes,
-      double linkBytesPerSecond,
-      long maxResultBytes) {
-    this(
-        isLocal,
-        ownsSlots,
-        numSlots,
-        driverHeapBytes,
-        numExecutors,
-        slotsPerExecutor,
-        executorHeapBytes,
-        linkBytesPerSecond,
-        maxResultBytes,
-        false);
-  }
-
-  /** Describes a cluster with Spark's default limit on results. */
-  public Resources(
-      boolean isLocal,
-      boolean ownsSlots,
-      int numSlots,
-      long driverHeapBytes,
-      int numExecutors,
-      int slotsPerExecutor,
-      long executorHeapBytes,
-      double linkBytesPerSecond) {
-    this(
-        isLocal,
-        ownsSlots,
-        numSlots,
-        driverHeapBytes,
-        numExecutors,
-        slotsPerExecutor,
-        executorHeapBytes,
-        linkBytesPerSecond,
-        1L << 30);
-  }
-
-  /** Describes one executor with the driver's heap. */
-  public Resources(boolean isLocal, boolean ownsSlots, int numSlots, long driverHeapBytes) {
-    this(isLocal, ownsSlots, numSlots, driverHeapBytes, 1, numSlots, driverHeapBytes, DEFAULT_LINK);
-  }
-
   /** Returns a simulated cluster. Its memory is ample, and its links are assumed to be as these. */
   public Resources simulated(int slots, int slotsPerHost) {
     long ample = 1L << 50;
@@ -85,7 +34,8 @@ public record Resources(
         slotsPerHost,
         ample,
         linkBytesPerSecond,
-        ample);
+        ample,
+        false);
   }
 
   /** Rounds the speed to 0.3, 1, 3, 10 Gbit/s and so on, so that noise seldom changes a plan. */

@@ -36,15 +36,6 @@ public record ServerPlan(
   /** The time in which a server receives and answers an empty message. */
   private static final double SECONDS_PER_MESSAGE = 2e-5;
 
-  /** Creates a plan that one server can run. */
-  public ServerPlan(
-      Choice<Boolean> areOnExecutors,
-      int numShards,
-      Choice<Boolean> hasBackups,
-      double serverBytes) {
-    this(areOnExecutors, numShards, hasBackups, serverBytes, 1);
-  }
-
   /**
    * Plans the servers of an async plan.
    *
@@ -109,7 +100,8 @@ public record ServerPlan(
         new Choice<>(areOnExecutors, Choice.SET),
         numShards,
         new Choice<>(hasBackups, ""),
-        (hasBackups ? 2 : 1) * bytesOfAllShards(plan) * share);
+        (hasBackups ? 2 : 1) * bytesOfAllShards(plan) * share,
+        1);
   }
 
   /** Every push goes to every shard, so a shard's weights must outweigh handling a message. */

@@ -48,20 +48,10 @@ public record Budget(
     this(epochs, target, maxSeconds, snapshots, tolerance, checks, EPOCHS_BETWEEN_STOPS);
   }
 
-  /** A budget without validation. */
-  public Budget(
-      double epochs,
-      @Nullable Double target,
-      @Nullable Double maxSeconds,
-      int snapshots,
-      double tolerance) {
-    this(epochs, target, maxSeconds, snapshots, tolerance, Checks.NONE);
-  }
-
   /** A budget without a convergence test. */
   public Budget(
       double epochs, @Nullable Double target, @Nullable Double maxSeconds, int snapshots) {
-    this(epochs, target, maxSeconds, snapshots, 0);
+    this(epochs, target, maxSeconds, snapshots, 0, Checks.NONE);
   }
 
   public Budget {

@@ -38,18 +38,14 @@ public record LocalSteps(
         steps.optimizer().name());
   }
 
-  /** Creates steps whose changes are simply averaged. */
-  public LocalSteps(Steps steps, int count, int cores, double gain, boolean isSparse) {
-    this(steps, count, cores, gain, isSparse, MergeRule.MEAN);
-  }
-
   /** Returns the steps of a trainer, to which all local steps of a round are one mini-batch. */
   public Steps outer(double stepSize) {
     return new Steps(
         Math.multiplyExact(count, steps.batchSize()),
         StepSize.constant(stepSize),
         new OuterStep(),
-        this);
+        this,
+        false);
   }
 
   /** Returns the values by their keys. */

@@ -27,14 +27,9 @@ public record Steps(
     boolean pinsRows)
     implements Serializable {
 
-  /** Creates steps whose rows may move to faster workers. */
-  public Steps(int batchSize, StepSize stepSize, Optimizer optimizer, @Nullable LocalSteps local) {
-    this(batchSize, stepSize, optimizer, local, false);
-  }
-
   /** Creates steps on single mini-batches. */
   public Steps(int batchSize, StepSize stepSize, Optimizer optimizer) {
-    this(batchSize, stepSize, optimizer, null);
+    this(batchSize, stepSize, optimizer, null, false);
   }
 
   /** Returns the same steps with or without work stealing. */

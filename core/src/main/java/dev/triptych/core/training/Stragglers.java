@@ -33,16 +33,6 @@ public record Stragglers(
     int rotation)
     implements Serializable {
 
-  /** Creates stragglers that do not move. */
-  public Stragglers(
-      long delayNanos,
-      boolean isPerPass,
-      boolean isExponential,
-      SortedMap<Integer, Double> factors,
-      long seed) {
-    this(delayNanos, isPerPass, isExponential, factors, seed, 0);
-  }
-
   /**
    * @throws IllegalArgumentException if a delay is negative or a factor is below 1
    */
@@ -65,13 +55,13 @@ public record Stragglers(
 
   /** Workers whose passes over their examples take at least so long. */
   public static Stragglers paced(long passNanos, Map<Integer, Double> factors) {
-    return new Stragglers(passNanos, true, false, new TreeMap<>(factors), 0);
+    return new Stragglers(passNanos, true, false, new TreeMap<>(factors), 0, 0);
   }
 
   /** Workers whose mini-batches take at least so long. */
   public static Stragglers of(
       long delayNanos, boolean isExponential, Map<Integer, Double> factors, long seed) {
-    return new Stragglers(delayNanos, false, isExponential, new TreeMap<>(factors), seed);
+    return new Stragglers(delayNanos, false, isExponential, new TreeMap<>(factors), seed, 0);
   }
 
   /** Slow-down of a worker, 1 for a normal one. */
@@ -106,11 +96,6 @@ public record Stragglers(
    */
   public long clock(long ownStep, long meanStep) {
     return rotation == 0 ? ownStep : meanStep;
-  }
-
-  /** The same delays without slow workers: the control run. */
-  public Stragglers withoutSlowWorkers() {
-    return withSlowWorkers(Map.of());
   }
 
   /** Returns true if mini-batches or passes have a minimum duration. */

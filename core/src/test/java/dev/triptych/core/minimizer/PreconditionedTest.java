@@ -32,7 +32,7 @@ class PreconditionedTest {
     ExampleBlock rows = builder.build();
     FeatureStatistics features = new FeatureStatistics(NUM_FEATURES);
     features.add(rows);
-    Preconditioned plain = new Preconditioned(features, NUM_CLASSES, 0.5, j -> LAMBDA, true);
+    Preconditioned plain = new Preconditioned(features, NUM_CLASSES, 0.5, j -> LAMBDA, true, 0);
 
     Minimum slow = minimize(rows, plain);
     Minimum fast = minimize(rows, plain.withClassWeights(counts));

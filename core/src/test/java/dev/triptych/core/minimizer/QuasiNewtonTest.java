@@ -170,7 +170,7 @@ class QuasiNewtonTest {
     FeatureStatistics statistics = new FeatureStatistics(2);
     statistics.add(
         ExampleBlock.dense(2, new double[] {0, 0, 0}, new double[] {1, -1, 3, -3, 5, 1}));
-    Preconditioned coordinates = new Preconditioned(statistics, 1, 0.25, j -> 0.1, centred);
+    Preconditioned coordinates = new Preconditioned(statistics, 1, 0.25, j -> 0.1, centred, 0);
     int length = centred ? 3 : 2;
     Quadratic f = new Quadratic(length, 10);
     double[] u = Arrays.copyOf(new double[] {0.7, -0.4, 1.3}, length);

@@ -20,7 +20,7 @@ class StopRuleTest {
   @Test
   void aShortFirstStepDoesNotEndARestartedRun() {
     IntToDoubleFunction slowStart = k -> k < 3 ? 1 - 1e-9 * k : 0.5 + Math.pow(0.5, k);
-    StopRule.History restarted = new StopRule.History(new StopRule(100, 1e-6, false, true));
+    StopRule.History restarted = new StopRule.History(new StopRule(100, 1e-6, false, true, 0));
     int k = 0;
     while (restarted.ending(k, slowStart.applyAsDouble(k), 1) == null) {
       k++;

@@ -250,7 +250,7 @@ class ApprovedPlansTest {
     assertThat(memory.executorBytes()).isLessThan((double) given.executorHeapBytes());
 
     scenario.resources =
-        new Resources(
+        Machines.cluster(
             given.isLocal(),
             given.ownsSlots(),
             given.numSlots(),

@@ -9,7 +9,7 @@ import dev.triptych.core.model.RatingLoss;
 import org.junit.jupiter.api.Test;
 
 class ItemMemoryTest {
-  private static final Resources LOCAL = new Resources(true, true, 2, 1L << 30);
+  private static final Resources LOCAL = Machines.single(true, true, 2, 1L << 30);
 
   private static int notCounted() {
     return fail("the ratings were shuffled");
@@ -33,7 +33,7 @@ class ItemMemoryTest {
 
   @Test
   void onAClusterTheRefusalNamesTheHeapThatIsTooSmall() {
-    Resources cluster = new Resources(false, false, 4, 8L << 30, 2, 2, 1L << 30, 1e9);
+    Resources cluster = Machines.cluster(false, false, 4, 8L << 30, 2, 2, 1L << 30, 1e9);
 
     assertThatThrownBy(() -> async(5_000_000, cluster).check(ItemMemoryTest::notCounted))
         .hasMessageContaining("spark.executor.memory");

@@ -15,9 +15,9 @@ class OneLayoutTest {
 
   static Stream<Resources> machines() {
     return Stream.of(
-        new Resources(true, true, 2, HEAP),
-        new Resources(true, true, 8, HEAP),
-        new Resources(false, false, 200, HEAP, 25, 8, HEAP, Resources.DEFAULT_LINK));
+        Machines.single(true, true, 2, HEAP),
+        Machines.single(true, true, 8, HEAP),
+        Machines.cluster(false, false, 200, HEAP, 25, 8, HEAP, Resources.DEFAULT_LINK));
   }
 
   private static Layout layout(

@@ -86,7 +86,7 @@ class PlannerTest {
     assertThat(plan.finish().refinement().value()).isEqualTo(Finish.Refinement.ALWAYS);
     assertThat(plan.finish().stop()).isEqualTo(plan.main().lbfgs());
 
-    Resources crowded = new Resources(false, false, 16, 4L << 30, 2, 8, 1L << 29, 1e9);
+    Resources crowded = Machines.cluster(false, false, 16, 4L << 30, 2, 8, 1L << 29, 1e9);
     assertThat(wide.on(crowded).plan().finish().refinement())
         .isEqualTo(new Choice<>(Finish.Refinement.NEVER, "too many weights for the executors"));
   }

@@ -33,7 +33,7 @@ class ReplicasTest {
   }
 
   private static Resources cluster(int numExecutors, int slots, double link) {
-    return new Resources(
+    return Machines.cluster(
         false, false, numExecutors * slots, 4L << 30, numExecutors, slots, 4L << 30, link);
   }
 
@@ -219,7 +219,7 @@ class ReplicasTest {
 
   @Test
   void aModelThatExceedsTheHeapStaysOnTheServers() {
-    Resources small = new Resources(false, false, 8, 4L << 30, 2, 4, 32L << 20, 1e9);
+    Resources small = Machines.cluster(false, false, 8, 4L << 30, 2, 4, 32L << 20, 1e9);
 
     assertThat(Decision.text(machine(Method.Family.SERVER, 500_000, small).decisions()))
         .contains("8 (one per task slot; a replica would not fit the heap)");

@@ -33,14 +33,14 @@ import java.util.stream.Stream;
  * A problem with its request, planned without Spark. A few generated rows stand for all of them.
  */
 final class Scenario {
-  static final Resources LAPTOP = new Resources(true, true, 2, 4L << 30);
-  static final Resources CLUSTER = new Resources(false, false, 32, 8L << 30);
+  static final Resources LAPTOP = Machines.single(true, true, 2, 4L << 30);
+  static final Resources CLUSTER = Machines.single(false, false, 32, 8L << 30);
 
-  static final Resources MANY_CORES = new Resources(true, true, 32, 8L << 30);
+  static final Resources MANY_CORES = Machines.single(true, true, 32, 8L << 30);
   static final Resources TEST_HOSTS =
-      new Resources(false, false, 16, 4L << 30, 4, 4, 3L << 30, Resources.DEFAULT_LINK);
+      Machines.cluster(false, false, 16, 4L << 30, 4, 4, 3L << 30, Resources.DEFAULT_LINK);
   static final Resources LARGE_CLUSTER =
-      new Resources(false, false, 200, 4L << 30, 25, 8, 16L << 30, 1.25e9);
+      Machines.cluster(false, false, 200, 4L << 30, 25, 8, 16L << 30, 1.25e9);
 
   /** What the stored values look like. */
   enum Values {

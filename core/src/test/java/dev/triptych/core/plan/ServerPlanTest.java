@@ -25,7 +25,7 @@ class ServerPlanTest {
   }
 
   private static Resources cluster(long driverMb, long executorMb, double link) {
-    return new Resources(false, false, 32, driverMb << 20, 8, 4, executorMb << 20, link);
+    return Machines.cluster(false, false, 32, driverMb << 20, 8, 4, executorMb << 20, link);
   }
 
   @Test
@@ -62,7 +62,9 @@ class ServerPlanTest {
   void aLinkThatTakesMoreThanItsShareMovesTheServersEvenForASmallGain() {
     Plan plan =
         new Scenario(Method.Family.SERVER, 4_000_000, 100_000, 12, Scenario.Values.ONE_HOT)
-            .on(new Resources(false, false, 8, 640L << 20, 4, 2, 3L << 30, Resources.DEFAULT_LINK))
+            .on(
+                Machines.cluster(
+                    false, false, 8, 640L << 20, 4, 2, 3L << 30, Resources.DEFAULT_LINK))
             .with(
                 s -> {
                   s.model = new ItemFactors(RatingLoss.ofMllib(true, 10, 0.1), 100_000, 32, 12);

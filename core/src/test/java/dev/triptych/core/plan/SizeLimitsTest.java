@@ -22,7 +22,8 @@ class SizeLimitsTest {
         2,
         executorMegabytes << 20,
         1e9,
-        resultMegabytes << 20);
+        resultMegabytes << 20,
+        false);
   }
 
   @ParameterizedTest

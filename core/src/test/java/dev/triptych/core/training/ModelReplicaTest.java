@@ -133,7 +133,7 @@ class ModelReplicaTest {
       STEPS.optimizer().apply(expected, gradient, 0.2, state);
     }
     Arrays.setAll(expected, j -> start[j] - expected[j]);
-    LocalSteps local = new LocalSteps(STEPS, 5, cores, 2, isSparse);
+    LocalSteps local = new LocalSteps(STEPS, 5, cores, 2, isSparse, MergeRule.MEAN);
 
     assertThat(change(objective, local, Cores.ONE))
         .containsExactly(expected, within(tolerance))
@@ -142,7 +142,7 @@ class ModelReplicaTest {
 
   @Test
   void aRoundChangesExactlyTheParametersThatItAnnounces() {
-    LocalSteps local = new LocalSteps(STEPS, 5, 2, 1, true);
+    LocalSteps local = new LocalSteps(STEPS, 5, 2, 1, true, MergeRule.MEAN);
     double[] change = change(objective(0, false), local, Cores.ONE);
 
     assertThat(announced(objective(0, false), local))

@@ -52,7 +52,7 @@ class SkipGramReplicaTest {
     SkipGramReplica replica =
         new SkipGramReplica(
             model,
-            new LocalSteps(steps, 2, numCores, gain, false),
+            new LocalSteps(steps, 2, numCores, gain, false, MergeRule.MEAN),
             (double) batchSize / share,
             cores);
     double[] weights = model.initialWeights(1).toArray(model.numParameters());
@@ -86,7 +86,8 @@ class SkipGramReplicaTest {
   void theOnlyReplicaAdvancesByExactlyItsChange() {
     Steps steps = new Steps(512, StepSize.constant(0.025), new OuterStep());
     SkipGramReplica replica =
-        new SkipGramReplica(model, new LocalSteps(steps, 2, 2, 1, false), 0.125, Cores.ONE);
+        new SkipGramReplica(
+            model, new LocalSteps(steps, 2, 2, 1, false, MergeRule.MEAN), 0.125, Cores.ONE);
     BatchStream batches = new BatchStream(BlockSource.of(sentences), 512, 1, 0);
     double[] weights = model.initialWeights(1).toArray(model.numParameters());
     double[] expected = new double[weights.length];

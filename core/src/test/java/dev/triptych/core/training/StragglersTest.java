@@ -77,7 +77,7 @@ class StragglersTest {
   @Test
   void theControlRunKeepsTheDelaysAndHasNoSlowWorkers() {
     Stragglers stragglers = Stragglers.of(DELAY, true, Map.of(3, 10.0), 7);
-    Stragglers control = stragglers.withoutSlowWorkers();
+    Stragglers control = stragglers.withSlowWorkers(Map.of());
     assertThat(control.anySlow()).isFalse();
     assertThat(control.factor(3)).isEqualTo(1);
     assertThat(control.totalNanos(1, 2, 0)).isEqualTo(stragglers.totalNanos(1, 2, 0));

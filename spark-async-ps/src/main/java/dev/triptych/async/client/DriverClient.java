@@ -44,11 +44,6 @@ public final class DriverClient {
   private final RangePartition partition;
   private final @Nullable Interleaving order;
 
-  /** Asks these shards. */
-  public DriverClient(Shards shards, RangePartition partition) {
-    this(shards, partition, null);
-  }
-
   /** Asks shards that hold the weights in this order, or with null in their own. */
   public DriverClient(Shards shards, RangePartition partition, @Nullable Interleaving order) {
     this.order = order;

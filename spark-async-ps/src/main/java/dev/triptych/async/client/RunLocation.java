@@ -27,16 +27,6 @@ public record RunLocation(
     servers = List.copyOf(servers);
   }
 
-  /** Of shards that hold ranges of the parameters. */
-  public RunLocation(long run, int numParameters, List<Address> servers, @Nullable Address driver) {
-    this(run, numParameters, servers, driver, null);
-  }
-
-  /** Of shards that never move. */
-  public RunLocation(long run, int numParameters, List<Address> servers) {
-    this(run, numParameters, servers, null);
-  }
-
   /** How the parameters are spread. */
   public RangePartition partition() {
     return new RangePartition(numParameters, servers.size());

@@ -24,20 +24,10 @@ public record ShardPlacement(
     boolean isPlanned,
     int minServers) {
 
-  /** Creates a placement that one server can run. */
-  public ShardPlacement(
-      int shards,
-      Deployment deployment,
-      List<Address> addresses,
-      List<Address> spares,
-      boolean isPlanned) {
-    this(shards, deployment, addresses, spares, isPlanned, 1);
-  }
-
   /** Creates a placement that the user has chosen. */
   public ShardPlacement(
       int shards, Deployment deployment, List<Address> addresses, List<Address> spares) {
-    this(shards, deployment, addresses, spares, false);
+    this(shards, deployment, addresses, spares, false, 1);
   }
 
   public ShardPlacement {
@@ -63,7 +53,7 @@ public record ShardPlacement(
 
   /** Returns the placement of a plan. */
   public static ShardPlacement planned(int shards, Deployment deployment) {
-    return new ShardPlacement(shards, deployment, List.of(), List.of(), true);
+    return new ShardPlacement(shards, deployment, List.of(), List.of(), true, 1);
   }
 
   /** Returns the same placement for shards that need the memory of this many servers. */

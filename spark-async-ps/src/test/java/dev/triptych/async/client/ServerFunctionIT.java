@@ -46,7 +46,8 @@ class ServerFunctionIT {
     second = ParameterServer.start(ServerSettings.of(conf, "127.0.0.1", 0));
     endpoint =
         Endpoint.open("test", 1, (request, reply) -> reply.failure("no"), conf, "127.0.0.1", 0);
-    RunLocation run = new RunLocation(7, LENGTH, List.of(first.address(), second.address()));
+    RunLocation run =
+        new RunLocation(7, LENGTH, List.of(first.address(), second.address()), null, null);
     driver = new DriverClient(endpoint, run, BOUND);
     driver.open(
         length ->
@@ -107,7 +108,8 @@ class ServerFunctionIT {
 
   @Test
   void whatTheOptimizerRemembersCanBeRead() throws Exception {
-    RunLocation run = new RunLocation(8, LENGTH, List.of(first.address(), second.address()));
+    RunLocation run =
+        new RunLocation(8, LENGTH, List.of(first.address(), second.address()), null, null);
     DriverClient other = new DriverClient(endpoint, run, BOUND);
     other.open(
         length ->

@@ -38,9 +38,10 @@ final class LargeStoreMain {
             Endpoint.open(
                 "worker", 1, (request, reply) -> reply.failure("nobody"), conf, "127.0.0.1", 0)) {
       RunLocation run =
-          new RunLocation(1, NUM_PARAMETERS, List.of(first.address(), second.address()));
+          new RunLocation(
+              1, NUM_PARAMETERS, List.of(first.address(), second.address()), null, null);
       train(endpoint, run);
-      overflow(endpoint, new RunLocation(2, NUM_PARAMETERS, List.of(small.address())));
+      overflow(endpoint, new RunLocation(2, NUM_PARAMETERS, List.of(small.address()), null, null));
     }
     System.out.println("passed");
   }

@@ -44,7 +44,7 @@ class LocalCallsIT {
     SparkSessions.local();
     server = ParameterServer.start("server", 1);
     endpoint = Endpoint.open("workers");
-    run = new RunLocation(1, 2, List.of(server.address()));
+    run = new RunLocation(1, 2, List.of(server.address()), null, null);
     new DriverClient(endpoint, run, MAX_WAIT)
         .open(
             length ->

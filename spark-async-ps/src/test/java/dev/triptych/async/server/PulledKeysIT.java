@@ -46,7 +46,7 @@ class PulledKeysIT {
             new ParameterServer(64L << 20, new ServerMetrics(new MetricRegistry()));
         Endpoint server = endpoint("server", host);
         Endpoint endpoint = endpoint("worker", (request, reply) -> reply.failure("nobody"))) {
-      RunLocation run = new RunLocation(1, NUM_PARAMETERS, List.of(server.address()));
+      RunLocation run = new RunLocation(1, NUM_PARAMETERS, List.of(server.address()), null, null);
       DriverClient driver = new DriverClient(endpoint, run, MAX_WAIT);
       driver.open(
           length ->

@@ -206,7 +206,7 @@ class StandaloneSecurityIT {
   private static double[] train(ParameterServer server, SparkConf conf, Disturbance disturbance)
       throws Exception {
     try (Endpoint endpoint = endpoint(conf)) {
-      RunLocation run = new RunLocation(SEED, PARAMETERS, List.of(server.address()));
+      RunLocation run = new RunLocation(SEED, PARAMETERS, List.of(server.address()), null, null);
       DriverClient driver = new DriverClient(endpoint, run, LONG);
       driver.open(StandaloneSecurityIT::settings);
       List<ParameterClient> workers = new ArrayList<>();
@@ -258,7 +258,7 @@ class StandaloneSecurityIT {
 
   private static void assertRefused(ParameterServer server, SparkConf conf) {
     try (Endpoint stranger = endpoint(conf)) {
-      RunLocation run = new RunLocation(13, PARAMETERS, List.of(server.address()));
+      RunLocation run = new RunLocation(13, PARAMETERS, List.of(server.address()), null, null);
       assertThatThrownBy(
               () -> new DriverClient(stranger, run, SHORT).open(StandaloneSecurityIT::settings))
           .isInstanceOf(ParameterServerException.class);

@@ -72,7 +72,7 @@ class ServedEvaluationIT {
     try (ParameterServer server = ParameterServer.start("server of a test", 1);
         Endpoint endpoint = Endpoint.open("test", 1, (request, reply) -> reply.failure("no"))) {
       List<Address> servers = List.of(server.address(), server.address(), server.address());
-      RunLocation location = new RunLocation(Problems.SEED, numParameters, servers);
+      RunLocation location = new RunLocation(Problems.SEED, numParameters, servers, null, null);
       DriverClient control = new DriverClient(endpoint, location, MAX_WAIT);
       control.open(ServedEvaluationIT::shardSettings);
       push(new ParameterClient(endpoint, location, 0, 0, MAX_WAIT), numParameters);

@@ -127,28 +127,6 @@ public final class DataLoader {
   }
 
   /**
-   * Partition i, which has one block, becomes worker i's data, as it is and where it is; made when
-   * it is first used.
-   *
-   * @param statistics of the examples
-   * @param rowsPerWorker 0 is allowed for algorithms that always take all examples
-   * @param numStored stored entries of all blocks
-   */
-  public static TrainingData inPlace(
-      JavaRDD<ExampleBlock> blocks,
-      FeatureStatistics statistics,
-      long[] rowsPerWorker,
-      long numStored) {
-    return TrainingData.of(
-            blocks.setName("training set").persist(StorageLevel.MEMORY_AND_DISK()),
-            statistics.numFeatures(),
-            rowsPerWorker,
-            numStored,
-            statistics.meanSquaredNorm())
-        .withStatistics(statistics);
-  }
-
-  /**
    * Block i becomes worker i's data, as it is.
    *
    * @throws IllegalArgumentException if the blocks differ in features or layout, or one is empty
@@ -314,11 +292,5 @@ public final class DataLoader {
   /** Checkpoints hold a checksum of the scaled values, so the rounding must not change. */
   private static FeatureStatistics statisticsForScaling(PackedRows rows, int numFeatures) {
     return FeatureSums.statistics(rows.grouped(rows.parallelism()), numFeatures, false);
-  }
-
-  /** Mean, deviation and bounds of every feature; a Spark job. */
-  public static FeatureStatistics statistics(JavaRDD<ExampleBlock> blocks, int numFeatures) {
-    return FeatureSums.statistics(
-        WorkerBlocks.of(blocks, new long[blocks.getNumPartitions()]), numFeatures);
   }
 }

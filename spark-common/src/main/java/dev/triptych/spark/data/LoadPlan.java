@@ -21,16 +21,7 @@ public record LoadPlan(
     RowLimit limit,
     @Nullable CachedInput cache) {
   /** Loads every row for the requested workers, in a form that suits every algorithm. */
-  public static final LoadPlan COMPLETE = new LoadPlan(null, 1, 0, false, RowLimit.NONE);
-
-  public LoadPlan(
-      @Nullable Request request,
-      int weightsPerFeature,
-      int numSlots,
-      boolean hasStragglers,
-      RowLimit limit) {
-    this(request, weightsPerFeature, numSlots, hasStragglers, limit, null);
-  }
+  public static final LoadPlan COMPLETE = new LoadPlan(null, 1, 0, false, RowLimit.NONE, null);
 
   Layout layout(PackedRows rows, int numFeatures, LoadOptions options) {
     boolean isIid = options.distribution().kind() == DataDistribution.Kind.IID;

@@ -260,23 +260,8 @@ public final class PackedRows implements AutoCloseable {
    * transform.
    *
    * @param isCostly whether the transform is too slow to repeat in every pass
+   * @param profile whose statistics may cover none of the features
    */
-  public SummarizedData assigned(
-      Layout layout,
-      LoadOptions options,
-      BlockTransform transform,
-      boolean isCostly,
-      DataProfile profile) {
-    return assigned(
-        layout,
-        options,
-        transform,
-        isCostly,
-        profile,
-        Objects.requireNonNull(profile.features()).numFeatures());
-  }
-
-  /** The same with a profile whose statistics may cover none of the features. */
   public SummarizedData assigned(
       Layout layout,
       LoadOptions options,

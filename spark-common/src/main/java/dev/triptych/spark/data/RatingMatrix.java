@@ -44,11 +44,6 @@ public final class RatingMatrix implements AutoCloseable {
   /** The ratings by user and by item, once a borrower has asked for them. */
   private final Map<Integer, JavaRDD<ExampleBlock>> lent = new HashMap<>();
 
-  /** Numbers the IDs of a valid table that is not empty. Runs no job. */
-  public RatingMatrix(RatingTable table, int numWorkers, long seed) {
-    this(table, numWorkers, null, seed);
-  }
-
   /** The same for workers that may be the cores of replicas. */
   public RatingMatrix(RatingTable table, int numWorkers, @Nullable Replicas replicas, long seed) {
     this.replicas = replicas;

@@ -91,11 +91,6 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
     return of(other, summary.layout(), null, null, 0);
   }
 
-  /** Returns the same rows for this many simulated workers, whose shares need a new sample. */
-  public SummarizedData gathered(int numWorkers) {
-    return gathered(numWorkers, false);
-  }
-
   /** As above; {@link #holdOut} needs a partition for each worker. */
   public SummarizedData gathered(int numWorkers, boolean mayHoldOut) {
     return gathered(Layout.given(numWorkers, false, "simulated"), mayHoldOut);
@@ -132,13 +127,6 @@ public record SummarizedData(TrainingData data, DataSummary summary, long uncach
 
   /** The training rows and the validation rows of a split; neither is cached yet. */
   public record Split(SummarizedData training, JavaRDD<ExampleBlock> validation) {}
-
-  /**
-   * Holds out about this many random rows; runs no job. The statistics remain those of all rows.
-   */
-  public Split holdOut(long count, long seed) {
-    return holdOut(count, null, seed);
-  }
 
   /** The same with an equal share of each class, if the labels of these rows are given. */
   public Split holdOut(long count, @Nullable PartitionLabels labels, long seed) {

@@ -2,8 +2,6 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
-import dev.triptych.core.conditioning.RowSplitting;
-import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
@@ -11,7 +9,6 @@ import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.plan.DataSummary;
 import dev.triptych.core.plan.Layout;
-import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.rdd.TreeReduction;
 import java.util.Arrays;
 import java.util.List;
@@ -152,17 +149,6 @@ public record TrainingData(
     return measured(grouped().view(transform).copy(ROW_ORDER_BYTES * numStored), numFeatures);
   }
 
-  /** Returns a view of the same cache that transforms the training rows whenever they are read. */
-  public TrainingData view(BlockTransform transform, FeatureStatistics transformed) {
-    return of(
-            grouped().view(transform).toJavaRDD(),
-            numFeatures,
-            rowsPerWorker,
-            numStored,
-            transformed.meanSquaredNorm())
-        .withStatistics(transformed);
-  }
-
   /** Caches a view and releases the cache behind it. */
   public TrainingData materialized() {
     return withBlocks(grouped().replaceStorage(ROW_ORDER_BYTES * numStored));
@@ -278,53 +264,6 @@ public record TrainingData(
         statistics);
   }
 
-  /**
-   * The same examples with the values of feature j times {@code factors[j]}, test examples too; a
-   * second copy of the values, persisted at first use.
-   *
-   * @param factors 1 over the root mean square of the stored values
-   */
-  public TrainingData scaled(double[] factors) {
-    Broadcast<double[]> shared =
-        JavaSparkContext.fromSparkContext(blocks.context()).broadcast(factors);
-    TrainingData scaled =
-        of(
-            grouped()
-                .view(block -> block.scaleColumns(shared.value()))
-                .copy(ROW_ORDER_BYTES * numStored)
-                .toJavaRDD(),
-            numFeatures,
-            rowsPerWorker,
-            numStored,
-            (double) numStored / numRows());
-    return test == null ? scaled : scaled.withTest(scaled(test, shared));
-  }
-
-  private static JavaRDD<ExampleBlock> scaled(
-      JavaRDD<ExampleBlock> blocks, Broadcast<double[]> factors) {
-    return blocks
-        .map(block -> block.scaleColumns(factors.value()))
-        .setName("scaled examples")
-        .persist(blocks.getStorageLevel());
-  }
-
-  /** Returns a persisted copy of the training and test examples in new variables; a Spark job. */
-  public TrainingData standardized(Standardization change) {
-    Shared<Standardization> shared = new Shared<>(blocks.context(), change, numFeatures);
-    TrainingData copy = copy(block -> shared.get().apply(block));
-    return test == null
-        ? copy
-        : copy.withTest(
-            test.map(block -> shared.get().apply(block)).persist(test.getStorageLevel()));
-  }
-
-  /** Returns a persisted copy of the training examples after {@link RowSplitting}; a Spark job. */
-  public TrainingData withHeavyRowsSplit() {
-    WorkerBlocks split = grouped().withHeavyRowsSplit();
-    return measured(split.copy(numStored * RowSplitting.GROWTH * ROW_ORDER_BYTES), numFeatures)
-        .with(test, null);
-  }
-
   /** Mean, deviation and bounds of every feature; a Spark job unless they are known. */
   public FeatureStatistics featureStatistics() {
     return known != null ? known : FeatureSums.statistics(grouped(), numFeatures);
@@ -333,16 +272,6 @@ public record TrainingData(
   /** max 1/p_j over the features that some example of a sparse data set stores; a Spark job. */
   public double maxInverseFrequency() {
     return workerColumns().map(block -> block.frequency().maxInverse()).reduce(Math::max);
-  }
-
-  /**
-   * How many features a mini-batch of some worker is expected to store, of a sparse data set; a
-   * Spark job.
-   */
-  public double touchedFeatures(int batchSize) {
-    return workerColumns()
-        .map(block -> block.frequency().expectedTouched(batchSize))
-        .reduce(Math::max);
   }
 
   /**

@@ -161,7 +161,8 @@ public final class TaskSlots {
         Math.max(1, slots.total() / numExecutors),
         spark.isLocal() ? heap : (long) spark.executorMemory() << 20,
         gigabits / 8e-9,
-        PiecewiseCollect.maxResultBytes(spark));
+        PiecewiseCollect.maxResultBytes(spark),
+        false);
   }
 
   /**

@@ -28,10 +28,7 @@ class CachingIT {
     Set<Integer> before = Set.copyOf(spark.getPersistentRDDs().keySet());
     for (Runnable copy :
         List.<Runnable>of(
-            () -> data.copy(block -> block),
-            data::withHeavyRowsSplit,
-            data::copyInColumnOrder,
-            data::materialized)) {
+            () -> data.copy(block -> block), data::copyInColumnOrder, data::materialized)) {
       assertThatThrownBy(copy::run).hasMessageContaining("unreadable");
       assertThat(spark.getPersistentRDDs().keySet()).isSubsetOf(before);
     }

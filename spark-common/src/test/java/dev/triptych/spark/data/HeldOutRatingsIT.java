@@ -22,7 +22,7 @@ class HeldOutRatingsIT {
                 SparkSessions.local()
                     .range(1_100_000)
                     .selectExpr("id % 1000 AS user", "id div 1000 AS item", "1 AS rating"));
-        RatingMatrix matrix = new RatingMatrix(table, 2, 1)) {
+        RatingMatrix matrix = new RatingMatrix(table, 2, null, 1)) {
       JavaRDD<ExampleBlock> blocks = matrix.byUser();
       SummarizedData.Split split =
           matrix.forWorkers(blocks, new Choice<>(2, "")).holdOutRatings(1000, 1);

@@ -9,6 +9,7 @@ import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.MergeRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
@@ -49,7 +50,13 @@ class LentCoresIT {
             spark.parallelize(GeneratedData.sparseLogistic(1, 10, 20, 2, 1), 1),
             LoadOptions.of(1, 1, LabelKind.BINARY));
     Steps steps =
-        new LocalSteps(new Steps(1, StepSize.constant(1), AveragedAdaGrad.of(1)), 1, 4, 1, false)
+        new LocalSteps(
+                new Steps(1, StepSize.constant(1), AveragedAdaGrad.of(1)),
+                1,
+                4,
+                1,
+                false,
+                MergeRule.MEAN)
             .outer(1);
     RunSettings run = new RunSettings(1, Budget.of(1, 4), steps, 1, Stragglers.none(), WAIT);
     try {

@@ -7,9 +7,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.train.GossipSettings;
 import dev.triptych.spark.Trainer;
-import dev.triptych.sync.ModelParallelTrainer;
 import dev.triptych.sync.SyncSettings;
-import dev.triptych.sync.VirtualModelParallelTrainer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -21,11 +19,6 @@ public sealed interface TrainingMethod {
 
   /** Returns true for L-BFGS and OWL-QN. */
   default boolean isLbfgs() {
-    return false;
-  }
-
-  /** Returns true if workers hold columns instead of rows. */
-  default boolean isModelParallel() {
     return false;
   }
 
@@ -49,12 +42,6 @@ public sealed interface TrainingMethod {
     @Override
     public boolean isLbfgs() {
       return algorithm == SyncSettings.Algorithm.LBFGS;
-    }
-
-    @Override
-    public boolean isModelParallel() {
-      return trainer instanceof ModelParallelTrainer
-          || trainer instanceof VirtualModelParallelTrainer;
     }
   }
 

@@ -132,7 +132,11 @@ final class QuasiNewton implements Algorithm {
     SyncSettings settings = plan.settings();
     StopRule rule =
         new StopRule(
-                iterations, settings.stop().tolerance(), settings.stop().extrapolates(), isRestart)
+                iterations,
+                settings.stop().tolerance(),
+                settings.stop().extrapolates(),
+                isRestart,
+                0)
             .withGradientShare(settings.stop().gradientShare());
     Watcher watcher =
         (iteration, point, value) -> {

@@ -46,33 +46,6 @@ public record ColumnOptions(
         numHashed);
   }
 
-  /** Has no Unix times. */
-  public ColumnOptions(
-      @Nullable String label,
-      @Nullable String positiveClass,
-      @Nullable String weight,
-      List<String> ignored,
-      List<String> categorical,
-      @Nullable Integer numHashed,
-      @Nullable String user,
-      @Nullable String item,
-      List<String> text,
-      @Nullable String exposure) {
-    this(
-        label,
-        positiveClass,
-        weight,
-        ignored,
-        categorical,
-        numHashed,
-        user,
-        item,
-        text,
-        exposure,
-        List.of(),
-        false);
-  }
-
   /** Detects free text, and has no exposure. */
   public ColumnOptions(
       @Nullable String label,
@@ -84,7 +57,18 @@ public record ColumnOptions(
       @Nullable String user,
       @Nullable String item) {
     this(
-        label, positiveClass, weight, ignored, categorical, numHashed, user, item, List.of(), null);
+        label,
+        positiveClass,
+        weight,
+        ignored,
+        categorical,
+        numHashed,
+        user,
+        item,
+        List.of(),
+        null,
+        List.of(),
+        false);
   }
 
   /** Detects everything except, optionally, the label. */

@@ -57,33 +57,6 @@ public record FeatureColumn(
     path = List.copyOf(path);
   }
 
-  /** Creates a column of the table that holds no tags. */
-  public FeatureColumn(
-      String name,
-      Kind kind,
-      int size,
-      double mean,
-      List<String> categories,
-      boolean inUtc,
-      String unit,
-      DateParts date,
-      Words words,
-      boolean refusesInstants) {
-    this(
-        name,
-        kind,
-        size,
-        mean,
-        categories,
-        inUtc,
-        unit,
-        date,
-        words,
-        refusesInstants,
-        "",
-        List.of());
-  }
-
   /** Creates a column that accepts instants. */
   public FeatureColumn(
       String name,
@@ -95,7 +68,7 @@ public record FeatureColumn(
       String unit,
       DateParts date,
       Words words) {
-    this(name, kind, size, mean, categories, inUtc, unit, date, words, false);
+    this(name, kind, size, mean, categories, inUtc, unit, date, words, false, "", List.of());
   }
 
   /** Creates a column without a unit, date parts or words. */
@@ -121,7 +94,18 @@ public record FeatureColumn(
   static FeatureColumn ofDates(
       String name, DateParts date, boolean inUtc, boolean refusesInstants) {
     return new FeatureColumn(
-        name, Kind.DATE, date.size(), 0, List.of(), inUtc, "", date, Words.NONE, refusesInstants);
+        name,
+        Kind.DATE,
+        date.size(),
+        0,
+        List.of(),
+        inUtc,
+        "",
+        date,
+        Words.NONE,
+        refusesInstants,
+        "",
+        List.of());
   }
 
   static FeatureColumn ofText(String name, Words words) {
@@ -136,7 +120,18 @@ public record FeatureColumn(
   /** Returns this column with what was learned from the training rows. */
   FeatureColumn fitted(Kind newKind, int newSize, double newMean, List<String> newCategories) {
     return new FeatureColumn(
-        name, newKind, newSize, newMean, newCategories, inUtc, unit, date, words, refusesInstants);
+        name,
+        newKind,
+        newSize,
+        newMean,
+        newCategories,
+        inUtc,
+        unit,
+        date,
+        words,
+        refusesInstants,
+        "",
+        List.of());
   }
 
   static FeatureColumn ofTags(String name, String separator, List<String> tags) {
