@@ -5,7 +5,6 @@ import dev.triptych.core.kernel.Kernels;
 
 /** Products of rows with weights. {@link ExampleBlock} documents each operation. */
 final class RowKernels {
-  private static final RowCombination COMBINATION = RowCombination.fastest();
 
   private RowKernels() {}
 
