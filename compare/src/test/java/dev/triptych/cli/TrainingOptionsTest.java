@@ -23,7 +23,7 @@ class TrainingOptionsTest {
   @ParameterizedTest
   @ValueSource(strings = {"--classes 1", "--servers 2"})
   void badValuesAreRejected(String flags) {
-    assertThatThrownBy(() -> check(("train " + flags).split(" ")))
+    assertThatThrownBy(() -> check(("train " + flags).split(" ")).async.spec())
         .isInstanceOf(InvalidInputException.class)
         .hasMessageStartingWith(flags.split(" ")[0]);
   }

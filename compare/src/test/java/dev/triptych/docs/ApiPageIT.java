@@ -3,15 +3,18 @@ package dev.triptych.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.cli.CommandLineRun;
+import dev.triptych.cli.Comparison;
 import dev.triptych.testing.JavaProcess;
 import dev.triptych.testing.SparkSessions;
 import java.io.StringWriter;
+import java.lang.reflect.Method;
 import java.net.URI;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
@@ -47,8 +50,28 @@ class ApiPageIT {
         run("Block" + blocks++, block, saved, libsvm);
       }
     }
-    assertThat(blocks).isEqualTo(2);
+    assertThat(blocks).isEqualTo(3);
     assertThat(saved.resolve("report.html")).isNotEmptyFile();
+  }
+
+  /** Python and notebooks call these by name, so no compiler notices when one is missing. */
+  @Test
+  void theMethodsThatTheTextNamesExist() throws Exception {
+    String text = String.join("\n", Markdown.page("docs/reference/api.md").lines());
+    String section =
+        text.substring(text.indexOf("## A comparison from code"), text.indexOf("## Trainers"));
+    List<String> named =
+        Pattern.compile("`(\\w+)\\(\\d*\\)`")
+            .matcher(section)
+            .results()
+            .map(match -> match.group(1))
+            .toList();
+
+    assertThat(named).hasSizeGreaterThan(5);
+    assertThat(Comparison.class.getMethods())
+        .extracting(Method::getName)
+        .containsAll(named)
+        .contains("saveTo");
   }
 
   private void run(String name, Markdown.Block block, Path saved, Path libsvm) throws Exception {

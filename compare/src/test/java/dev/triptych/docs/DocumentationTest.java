@@ -50,6 +50,16 @@ class DocumentationTest {
           "--executor-cores",
           "--executor-memory");
 
+  /** Only the page of upgrade steps may name these. */
+  private static final Set<String> REMOVED_OPTIONS =
+      Set.of(
+          "--exchange-precision",
+          "--progress-interval",
+          "--compression",
+          "--sparsify",
+          "--record-order",
+          "--replay-order");
+
   /** What comes after a name in these blocks is output or a file, not a command. */
   private static final Set<String> LANGUAGES =
       Set.of("sh", "java", "scala", "python", "text", "yaml", "json", "mermaid", "diff");
@@ -145,7 +155,10 @@ class DocumentationTest {
       for (Markdown.Line code : page.inlineCode()) {
         Matcher matcher = option.matcher(code.text());
         while (matcher.find()) {
-          if (!known.contains(matcher.group())) {
+          boolean isUpgradeStep =
+              page.path().toString().endsWith("upgrading.md")
+                  && REMOVED_OPTIONS.contains(matcher.group());
+          if (!isUpgradeStep && !known.contains(matcher.group())) {
             unknown.add(page.path() + ":" + code.number() + ": " + matcher.group());
           }
         }
