@@ -49,7 +49,7 @@ final class ReaderOptions {
   @Option(
       names = "--encoding",
       paramLabel = "CHARSET",
-      description = "Text encoding (default: detected among UTF-8, UTF-16 and windows-1252).")
+      description = "Text encoding, such as windows-1252 or UTF-16 (default: UTF-8).")
   @Nullable Charset encoding;
 
   @Option(

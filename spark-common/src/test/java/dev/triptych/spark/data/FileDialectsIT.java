@@ -7,12 +7,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.table.ColumnOptions;
 import dev.triptych.spark.table.FeatureColumn;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -64,16 +69,41 @@ class FileDialectsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"UTF-16", "x-UTF-16LE-BOM", "windows-1252"})
-  void detectsTheEncodingAndLineBreaksInFields(String encoding) throws IOException {
+  @ValueSource(strings = {"UTF-16", "UTF-16LE", "windows-1252"})
+  void anotherEncodingIsReadOnlyIfItIsNamed(String encoding) throws IOException {
     Path file =
         Files.writeString(
             files.folder().resolve("f.csv"),
             "label,größe\n0,é€\n1,\"a\nb\"\n",
             Charset.forName(encoding));
-    FeatureColumn column = load(loader(), file, null).schema().features().get(0);
+    assertThatThrownBy(() -> rows(file)).hasMessageContainingAll("f.csv: line 1", "--encoding");
+    ReadOptions named =
+        new ReadOptions(
+            null, null, null, null, Charset.forName(encoding), null, null, List.of(), null, null);
+    InputLoader loader = loader(LabelKind.BINARY, named, ColumnOptions.ofLabel(null), null);
+    FeatureColumn column = load(loader, file, null).schema().features().get(0);
     assertThat(column.name()).isEqualTo("größe");
     assertThat(column.categories()).containsExactly("a\nb", "é€");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"%d,%s\n", "%d  %s\n", "{\"label\":%d,\"town\":\"%s\"}\n"})
+  void anInvalidByteBeyondTheSampleIsRejected(String row) throws IOException {
+    String town = "x".repeat(1000);
+    Path file =
+        files.write("late", (row.formatted(0, town) + row.formatted(1, "y" + town)).repeat(600));
+    Files.writeString(
+        file, row.formatted(1, "Köln"), StandardCharsets.ISO_8859_1, StandardOpenOption.APPEND);
+    assertThatThrownBy(() -> rows(file))
+        .isInstanceOf(InvalidInputException.class)
+        .hasMessageContainingAll("row 1201: expected UTF-8 text", "--encoding");
+  }
+
+  @Test
+  void aReplacementCharacterIsValidText() throws IOException {
+    Path file = files.write("f.csv", "label,town\n0,K\ufffdln\n1,Bonn\n");
+    assertThat(load(loader(), file, null).schema().features().get(0).categories())
+        .containsExactly("Bonn", "K\ufffdln");
   }
 
   @Test

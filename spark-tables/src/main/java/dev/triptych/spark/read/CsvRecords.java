@@ -32,9 +32,11 @@ record CsvRecords(
     List<String> header,
     String separator,
     boolean trustsQuotes,
-    Map<String, Layout> layouts)
+    Map<String, Layout> layouts,
+    SplitEncoding encoding)
     implements FlatMapFunction<Iterator<InternalRow>, InternalRow> {
   private static final UTF8String NEWLINE = UTF8String.fromString("\n");
+  private static final UTF8String REPLACEMENT = UTF8String.fromString("\ufffd");
 
   /**
    * Where one file has its data.
@@ -62,6 +64,7 @@ record CsvRecords(
       private final RecordCursor cursor = new RecordCursor(true);
       private List<Integer> order = List.of();
       private long toSkip;
+      private @Nullable Boolean isValidText; // Null until this split needs the check.
 
       @Override
       public boolean hasNext() {
@@ -79,6 +82,7 @@ record CsvRecords(
               cursor.file());
           order = Objects.requireNonNull(layout).order();
           toSkip = cursor.isFirstSplit() ? layout.numSkipped() : 0;
+          isValidText = null;
         }
         Object[] fields = new Object[width + 1];
         for (int c = 0; c < width; c++) {
@@ -87,9 +91,24 @@ record CsvRecords(
         String malformed = record.isNullAt(width) ? null : record.getString(width);
         boolean isSkipped = isEmpty(fields, malformed) || toSkip-- > 0 || repeatsHeader(fields);
         fields[width] = UTF8String.fromString(isSkipped ? "" : error(fields, malformed));
+        if (hasReplacement(record)) {
+          isValidText = isValidText == null ? encoding.isValid() : isValidText;
+          if (!isValidText) {
+            fields[width] = UTF8String.fromString(SplitEncoding.expected(encoding.charset()));
+          }
+        }
         return new GenericInternalRow(fields);
       }
     };
+  }
+
+  private boolean hasReplacement(InternalRow record) {
+    for (int c = 0; c <= width; c++) {
+      if (!record.isNullAt(c) && record.getUTF8String(c).contains(REPLACEMENT)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static String text(@Nullable Object field) {

@@ -24,6 +24,7 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import org.apache.spark.util.SerializableConfiguration;
 
 /** Reads delimited text with Spark's CSV reader, every column as a string. */
 final class CsvTable {
@@ -99,7 +100,10 @@ final class CsvTable {
                         header.names(),
                         dialect.separator(),
                         options.multiline() != null,
-                        layouts)),
+                        layouts,
+                        new SplitEncoding(
+                            sample.encoding().name(),
+                            new SerializableConfiguration(files.hadoop())))),
             schema.add(RawTable.STATUS, DataTypes.StringType));
     boolean hasHeader = !header.names().isEmpty();
     String description =

@@ -75,6 +75,9 @@ public final class DataFiles {
     } else {
       this.format = options.format();
     }
+    if (format != FileFormat.PARQUET && format != FileFormat.ORC) {
+      head.requireValidText(files.get(first));
+    }
   }
 
   /**
@@ -224,8 +227,11 @@ public final class DataFiles {
 
   /** Reads just enough of one file to find its header. */
   FileSample headOf(String file) {
-    return files.size() == 1
-        ? sample
-        : FileSample.read(file, hadoop, sample.encoding(), HEADER_SAMPLE_BYTES);
+    if (files.size() == 1) {
+      return sample;
+    }
+    FileSample head = FileSample.read(file, hadoop, sample.encoding(), HEADER_SAMPLE_BYTES);
+    head.requireValidText(file);
+    return head;
   }
 }

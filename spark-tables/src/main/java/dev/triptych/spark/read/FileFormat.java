@@ -95,7 +95,10 @@ public enum FileFormat implements OptionName {
         lines.stream().anyMatch(line -> LIBFFM_LINE.matcher(line).matches()),
         file,
         "libffm's format; remove the fields to convert it to LIBSVM");
-    reject(isBinary && named == null, file, "binary data; convert it, or set --format");
+    reject(
+        isBinary && named == null,
+        file,
+        "binary data; convert it, or set --format, or --encoding for UTF-16");
     reject(
         VOWPAL_WABBIT_LINE.matcher(StringUtils.left(lines.get(0), 1000)).matches()
             && lines.get(0).contains(":"),

@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param magic the first bytes, one character each
  * @param text whole lines, except that a line beyond {@link LineLimit#MAX_BYTES} is cut off
+ * @param invalidLine number of the first line that is not in the encoding, or 0
  */
-record FileSample(String magic, Charset encoding, String text) {
+record FileSample(String magic, Charset encoding, String text, long invalidLine) {
   private static final int MIN_LINES = 5;
 
   /** Reads about {@code numBytes} bytes, or more if the lines are long. */
@@ -44,10 +45,16 @@ record FileSample(String magic, Charset encoding, String text) {
     }
     byte[] bytes = head.toByteArray();
     String magic = new String(bytes, 0, Math.min(8, bytes.length), StandardCharsets.ISO_8859_1);
-    Charset encoding = requested == null ? detectEncoding(magic, bytes) : requested;
+    Charset encoding = requested == null ? StandardCharsets.UTF_8 : requested;
     String text = new String(bytes, encoding).replace("\r\n", "\n").replace('\r', '\n');
     int end = isComplete || text.lastIndexOf('\n') <= 0 ? text.length() : text.lastIndexOf('\n');
-    return new FileSample(magic, encoding, text.substring(text.startsWith("\ufeff") ? 1 : 0, end));
+    // UTF-16 without a byte-order mark can be valid UTF-8.
+    boolean looksWide = magic.matches("([^\0]\0){4}|(\0[^\0]){4}");
+    return new FileSample(
+        magic,
+        encoding,
+        text.substring(text.startsWith("\ufeff") ? 1 : 0, end),
+        looksWide && !isWide(encoding) ? 1 : invalidLine(bytes, encoding, isComplete));
   }
 
   /** Opens a file by URI and decompresses it according to its extension, as Spark does. */
@@ -55,29 +62,29 @@ record FileSample(String magic, Charset encoding, String text) {
     return CodecStreams.createInputStream(hadoop, new Path(URI.create(file)));
   }
 
-  private static Charset detectEncoding(String magic, byte[] bytes) {
-    if (magic.startsWith("ÿþ\0\0") || magic.startsWith("\0\0þÿ")) {
-      return Charset.forName("UTF-32");
-    }
-    if (magic.startsWith("ÿþ") || magic.startsWith("þÿ")) {
-      return StandardCharsets.UTF_16;
-    }
-    if (magic.matches("([^\0]\0){4}")) {
-      return StandardCharsets.UTF_16LE;
-    }
-    if (magic.matches("(\0[^\0]){4}")) {
-      return StandardCharsets.UTF_16BE;
-    }
-    boolean isUtf8 =
-        !StandardCharsets.UTF_8
-            .newDecoder()
-            .decode(ByteBuffer.wrap(bytes), CharBuffer.allocate(bytes.length), false)
-            .isError();
-    return isUtf8 ? StandardCharsets.UTF_8 : Charset.forName("windows-1252");
+  private static long invalidLine(byte[] bytes, Charset encoding, boolean isComplete) {
+    CharBuffer valid = CharBuffer.allocate(bytes.length);
+    return encoding.newDecoder().decode(ByteBuffer.wrap(bytes), valid, isComplete).isError()
+        ? (valid.flip() + ".").lines().count()
+        : 0;
+  }
+
+  /** Rejects a text file whose sample is not in the encoding. */
+  void requireValidText(String file) {
+    InvalidInputException.require(
+        invalidLine == 0,
+        "%s: line %d: %s",
+        DataFiles.shown(URI.create(file)),
+        invalidLine,
+        SplitEncoding.expected(encoding.name()));
   }
 
   /** Returns whether a line break takes several bytes, which Spark's line reader cannot handle. */
   boolean hasWideEncoding() {
+    return isWide(encoding);
+  }
+
+  static boolean isWide(Charset encoding) {
     return "\n".getBytes(encoding).length > 1;
   }
 }

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param separator between CSV fields; a space stands for any run of spaces and tabs
  * @param header whether a CSV file has a row of column names
  * @param skipRows number of non-blank rows above the header, or above the data if there is none
+ * @param encoding of text; null for UTF-8, because it is never detected
  * @param multiline whether quoted CSV fields may contain line breaks
  * @param missingValues markers of missing values, in addition to {@link Cells#MISSING}
  * @param indexBase index of the first LIBSVM feature, 0 or 1

@@ -68,12 +68,18 @@ final class TypedTables {
     }
     require(
         !names.isEmpty(),
-        "%s: expected one JSON object per line or one array of objects, got malformed JSON",
+        "%s: expected one JSON object per line or one array of objects, got malformed JSON; repair it, or set --encoding if it is not UTF-8",
         files.name());
     Column status =
-        functions.when(
-            table.col(CORRUPT).isNotNull(),
-            "expected a complete JSON object; repair or remove the line");
+        functions
+            .when(
+                functions
+                    .not(functions.call_function("is_valid_utf8", table.col(CORRUPT)))
+                    .and(functions.lit(sample.encoding().equals(StandardCharsets.UTF_8))),
+                SplitEncoding.expected(sample.encoding().name()))
+            .when(
+                table.col(CORRUPT).isNotNull(),
+                "expected a complete JSON object; repair or remove the line");
     return RawTable.withStatus(
         files.name(), FileFormat.JSON, table.select(functions.col("*"), status).drop(CORRUPT));
   }

@@ -176,11 +176,9 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
               ? "and "
                   + InputNotes.quoted(similar)
                   + " are separate categories; unify them if they mean the same"
-              : value.contains("\ufffd")
-                  ? "has bytes that could not be decoded; set --encoding"
-                  : each.getValue().count == 1 && folded.matches("(grand )?totals?:?")
-                      ? "occurs once; if that is a row of totals, remove it"
-                      : null;
+              : each.getValue().count == 1 && folded.matches("(grand )?totals?:?")
+                  ? "occurs once; if that is a row of totals, remove it"
+                  : null;
       if (problem != null) {
         notes.warn("column %s: %s %s".formatted(column, InputNotes.quoted(value), problem));
         return;
