@@ -30,7 +30,8 @@ import picocli.CommandLine.Option;
 
 /** How to train, whatever the mode. */
 final class RunOptions {
-  static final int DEFAULT_WORKERS = Request.FrontEnd.TRAIN.minWorkers;
+  /** Where no task slots decide: in a simulation, or for a checkpoint that names no number. */
+  static final int DEFAULT_WORKERS = 4;
 
   private static final Pattern SLOW_WORKER =
       Pattern.compile("(\\d{1,9}|moving):(\\d+(?:\\.\\d+)?)x?");
@@ -39,7 +40,7 @@ final class RunOptions {
       names = "--workers",
       paramLabel = "N",
       description =
-          "Logical workers that exchange every gradient, instead of model replicas; at most 100000. Other options of workers imply one per task slot, and at least 4 in train.")
+          "Logical workers that exchange every gradient, instead of model replicas; at most 100000. Other options of workers imply one per task slot, and at least 2 or as many as they refer to.")
   int workers = DEFAULT_WORKERS;
 
   @Option(

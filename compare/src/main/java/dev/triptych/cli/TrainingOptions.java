@@ -7,7 +7,6 @@ import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.core.loss.Losses;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.plan.ReplicaRequest;
-import dev.triptych.core.plan.Request;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Arguments;
 import dev.triptych.experiment.ComparedEstimator;
@@ -34,9 +33,8 @@ final class TrainingOptions {
   private static final Duration DEFAULT_BUDGET = Duration.ofMinutes(5);
   private static final Duration BUDGET_OF_DEFAULT_DATA = Duration.ofSeconds(60);
 
-  /** Their values can refer to the released default of at least four workers. */
-  private static final List<String> NEED_FOUR_WORKERS =
-      List.of("--slow-worker", "--backup-workers", "--topology");
+  /** On fewer nodes, most graphs are the same. */
+  private static final int MIN_NODES_OF_CHOSEN_GRAPH = 4;
 
   @Spec CommandSpec spec;
 
@@ -204,14 +202,8 @@ final class TrainingOptions {
         simulated == null
             && !async.hasCheckpoint
             && !CommandText.isSet(spec.commandLine(), "--workers");
-    if (followsSlots
-        && compares
-        && run.epochs == null
-        && async.checkpointDir == null
-        && async.resume == null
-        && NEED_FOUR_WORKERS.stream()
-            .noneMatch(option -> CommandText.isSet(spec.commandLine(), option))) {
-      run.workers = Request.FrontEnd.RACE.minWorkers;
+    if (followsSlots) {
+      run.workers = minWorkers();
     }
     CommandText text = new CommandText(spec, conf);
     Arguments arguments = new Arguments(text.command(), text.options(data));
@@ -239,6 +231,14 @@ final class TrainingOptions {
             estimator);
     checkValidation(experiment);
     return experiment;
+  }
+
+  /** Returns the fewest workers that exchange gradients and include all that an option names. */
+  private int minWorkers() {
+    int lastStraggler =
+        run.stragglers(run.seed).factors().keySet().stream().max(Integer::compare).orElse(0);
+    int minNodes = isSet("--topology") || isSet("--mixing") ? MIN_NODES_OF_CHOSEN_GRAPH : 2;
+    return Math.max(minNodes, Math.max(lastStraggler, sync.backupWorkers) + 1);
   }
 
   private boolean sweeps(Sweep.Axis axis) {

@@ -148,14 +148,11 @@ record ProblemLoader(
   /** Returns the workers of data that is assigned before the planner sees its size. */
   static Choice<Integer> workers(
       Experiment experiment, @Nullable Choice<Integer> fixed, int numSlots) {
-    int minimum =
-        Math.min(
-            experiment.run().workers(),
-            new Requests(experiment).ofLayout(null).layoutNeeds().minWorkers());
+    int minimum = new Requests(experiment).ofLayout(null).layoutNeeds().minWorkers();
     return fixed != null
         ? fixed
         : numSlots < minimum
-            ? new Choice<>(minimum, "the command line's minimum")
+            ? new Choice<>(minimum, "the fewest that the settings need")
             : new Choice<>(numSlots, "one per task slot");
   }
 

@@ -52,7 +52,8 @@ record Requests(Experiment experiment, Generalization ofProblem) {
         aggregation == null ? null : aggregation.optionName(),
         refinement(),
         generalization(),
-        variant.mode() == Mode.MLLIB ? null : experiment.run().replicas());
+        variant.mode() == Mode.MLLIB ? null : experiment.run().replicas(),
+        experiment.run().workers());
   }
 
   /** Returns the request for which the rows are laid out. Any layout suits full passes. */
@@ -143,7 +144,8 @@ record Requests(Experiment experiment, Generalization ofProblem) {
         isValidated ? null : aggregation.optionName(),
         null,
         generalization(),
-        null);
+        null,
+        experiment.run().workers());
   }
 
   private Request.Limits limits(
@@ -160,11 +162,6 @@ record Requests(Experiment experiment, Generalization ofProblem) {
     if (experiment.simulated() != null) {
       return Request.FrontEnd.SIMULATE;
     }
-    if (!experiment.compares()) {
-      return Request.FrontEnd.TRAIN;
-    }
-    return experiment.run().workers() < Request.FrontEnd.COMPARE.minWorkers
-        ? Request.FrontEnd.RACE
-        : Request.FrontEnd.COMPARE;
+    return experiment.compares() ? Request.FrontEnd.COMPARE : Request.FrontEnd.TRAIN;
   }
 }

@@ -99,7 +99,7 @@ public record RunSpec(
 
   RunSpec ofTraining(ReplicaRequest asked) {
     return new RunSpec(
-        followsSlots ? Request.FrontEnd.TRAIN.minWorkers : workers,
+        workers,
         followsSlots,
         epochs,
         target,

@@ -35,6 +35,22 @@ class TrainingOptionsTest {
     assertThat(CommandLineRun.of("train", "--help-all").out()).contains("--classes");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "train --batch=8, 2",
+    "compare --epochs=1, 2",
+    "compare --slow-worker=1:10x, 2",
+    "compare --slow-worker=3:10x, 4",
+    "train --sync-algorithm=sgd --aggregation=all-reduce --backup-workers=2, 3",
+    "train --mode=gossip --topology=torus:2x2, 4"
+  })
+  void theFewestWorkersFollowFromTheOptions(String command, int expected) {
+    var run = check(command.split(" ")).experiment(null).run();
+
+    assertThat(run.followsSlots()).isTrue();
+    assertThat(run.workers()).isEqualTo(expected);
+  }
+
   @Test
   void int8InAComparisonAppliesOnlyToAsync() {
     assertThat(check("compare", "--wire", "int8").gossip.wire()).isEqualTo(ValueFormat.FLOAT64);

@@ -170,7 +170,8 @@ record ModeTraining(ModeParams<?> params, @Nullable ShardedTrainer sharded) {
             ? new Choice<>(params.getRefinement(), Choice.SET)
             : null,
         generalization,
-        ReplicaParams.request(params, SparkContext.getOrCreate()));
+        ReplicaParams.request(params, SparkContext.getOrCreate()),
+        0);
   }
 
   /**

@@ -19,6 +19,7 @@ public record Layout(
     boolean shufflesInMemory,
     long cacheBytes) {
   private static final int MIN_ROWS_PER_WORKER = 16;
+  private static final int WORKERS_OF_FEW_ROWS = 4;
 
   /** A partition with more than this many times a worker's even share would leave cores idle. */
   private static final double MAX_SHARE = 1.5;
@@ -152,9 +153,11 @@ public record Layout(
     if (request.workers() != null) {
       return request.workers();
     } else if (minimum > 0 && resources.numSlots() < minimum) {
-      return new Choice<>(minimum, "the command line's minimum");
+      return new Choice<>(minimum, "the fewest that the settings need");
     } else if (minimum > 0 && input.numRows() < (long) MIN_ROWS_PER_WORKER * resources.numSlots()) {
-      return new Choice<>(minimum, "too few rows for one per task slot");
+      return new Choice<>(
+          Math.max(minimum, Math.min(slots, WORKERS_OF_FEW_ROWS)),
+          "too few rows for one per task slot");
     }
     double work = (double) input.numStored() * input.weightsPerFeature();
     if (minimum == 0

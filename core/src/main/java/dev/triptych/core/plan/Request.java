@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param aggregation of synchronous phases, by its option name
  * @param refinement whether L-BFGS follows mini-batch training
  * @param replicas null if a setting refers to one worker per task slot
+ * @param minWorkers that the settings need where there is a worker per task slot; 0 for any number
  */
 public record Request(
     FrontEnd frontEnd,
@@ -26,28 +27,23 @@ public record Request(
     @Nullable String aggregation,
     @Nullable Choice<Boolean> refinement,
     Generalization generalization,
-    @Nullable ReplicaRequest replicas) {
+    @Nullable ReplicaRequest replicas,
+    int minWorkers) {
 
-  /** Who asks. Front ends differ only in their released defaults, and in whether runs are timed. */
+  /** Who asks. Front ends differ only in their defaults, and in whether runs are timed. */
   public enum FrontEnd {
     /** Has no warm start, so that {@code maxIter} means what it does in MLlib. */
-    ESTIMATOR(0, 0),
-    TRAIN(4, 3),
-    COMPARE(4, 3),
-    /** A comparison whose workers need not be four, so that they do not share cores. */
-    RACE(2, 3),
+    ESTIMATOR(0),
+    TRAIN(3),
+    COMPARE(3),
     /** A comparison in which all modes take the steps of an asynchronous parameter server. */
-    SAME_OPTIMIZER(4, 3),
-    SIMULATE(4, 3);
-
-    /** The fewest workers of timed runs, and of settings that refer to workers. */
-    public final int minWorkers;
+    SAME_OPTIMIZER(3),
+    SIMULATE(3);
 
     /** After three passes, L-BFGS progresses faster than local AdaGrad. */
     public final int localPasses;
 
-    FrontEnd(int minWorkers, int localPasses) {
-      this.minWorkers = minWorkers;
+    FrontEnd(int localPasses) {
       this.localPasses = localPasses;
     }
 
@@ -92,7 +88,8 @@ public record Request(
         aggregation,
         refinement,
         asked,
-        replicas);
+        replicas,
+        minWorkers);
   }
 
   Request with(StepSettings otherSteps, Limits otherLimits) {
@@ -106,14 +103,15 @@ public record Request(
         aggregation,
         refinement,
         generalization,
-        replicas);
+        replicas,
+        minWorkers);
   }
 
   /** Default fits need no number of workers, whoever asks for them. */
   public LayoutNeeds layoutNeeds() {
     boolean refersToWorkers = replicas == null || replicas.conflict() != null;
     return new LayoutNeeds(
-        frontEnd.isTimed() || refersToWorkers ? frontEnd.minWorkers : 0,
+        frontEnd.isTimed() || refersToWorkers ? minWorkers : 0,
         frontEnd.isTimed(),
         frontEnd != FrontEnd.ESTIMATOR);
   }

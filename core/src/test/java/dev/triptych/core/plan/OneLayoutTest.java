@@ -33,7 +33,8 @@ class OneLayoutTest {
             null,
             null,
             new Generalization(width > 1, false, null, null, false, false, null, null),
-            new ReplicaRequest(null, null));
+            new ReplicaRequest(null, null),
+            who == Request.FrontEnd.ESTIMATOR ? 0 : 2);
     long[] rows = new long[400];
     Arrays.fill(rows, numRows / rows.length);
     return Planner.layout(

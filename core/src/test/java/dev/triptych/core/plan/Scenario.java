@@ -357,7 +357,8 @@ final class Scenario {
                 isAlgorithmSet,
                 null,
                 qualityTarget),
-        replicas);
+        replicas,
+        frontEnd == FrontEnd.ESTIMATOR ? 0 : 2);
   }
 
   private DataProfile profile(ExampleBlock rows) {

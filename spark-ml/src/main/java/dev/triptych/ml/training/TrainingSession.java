@@ -335,7 +335,8 @@ public final class TrainingSession implements AutoCloseable {
             null,
             null,
             Generalization.NONE,
-            null);
+            null,
+            0);
     input = input.profiled(request.statistics(objective.model().numParameters()));
     return Planner.prepare(request, objective, factors, input.summary())
         .transform()
