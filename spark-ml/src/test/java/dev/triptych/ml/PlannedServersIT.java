@@ -74,7 +74,14 @@ class PlannedServersIT {
   @Test
   void aFitResumesItsCheckpointIfBothCopiesOfAShardAreLost() throws Exception {
     FMClassifier machine = machine().setCheckpointDir(folder.toString()).setCheckpointSeconds(1e-3);
-    assertSurvives(machine, Breakpoint.atCheckpoint(2, ExecutorProcesses::killAll), "resumed");
+    // Only the first checkpoint is certain, and this message follows once the run has counted it.
+    Breakpoint fault =
+        new Breakpoint(
+            "dev.triptych.async.train.Checkpointer",
+            "checkpoint 1 after",
+            1,
+            ExecutorProcesses::killAll);
+    assertSurvives(machine, fault, "resumed");
   }
 
   private void assertSurvives(FMClassifier machine, AutoCloseable fault, String evidence)
