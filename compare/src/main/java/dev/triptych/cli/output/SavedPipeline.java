@@ -7,15 +7,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.DateParts;
-import dev.triptych.spark.table.FeatureColumn;
 import dev.triptych.spark.table.InputSchema;
 import dev.triptych.spark.table.Words;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.apache.spark.ml.PipelineModel;
 import org.jspecify.annotations.Nullable;
 
@@ -28,12 +25,8 @@ public record SavedPipeline(Location folder, InputSchema schema) {
 
   private static final String SCHEMA_FILE = "input.json";
 
-  /**
-   * Version 2 adds units, text, dates and the exposure, version 3 dates that refuse instants,
-   * version 4 tags and nested fields, and version 5 Unix times and codes that are equal as numbers.
-   * A schema is written with the lowest version that holds it.
-   */
-  private static final int VERSION = 5;
+  /** Each version has added fields or values. Earlier ones are read with the defaults below. */
+  private static final int VERSION = 6;
 
   private static final ObjectMapper JSON =
       new ObjectMapper()
@@ -41,7 +34,7 @@ public record SavedPipeline(Location folder, InputSchema schema) {
               DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES,
               DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
 
-  // Fields that are stored only if they differ from these, so that earlier releases read the rest.
+  // The values of the fields that a file of an earlier version lacks.
   private static final JsonNode SCHEMA_DEFAULTS = JSON.valueToTree(Map.of("exposure", ""));
   private static final JsonNode FEATURE_DEFAULTS =
       JSON.valueToTree(
@@ -63,38 +56,9 @@ public record SavedPipeline(Location folder, InputSchema schema) {
 
   /** Writes the schema. Call it last: it marks the pipeline as complete. */
   void writeSchema() throws IOException {
-    JsonNode tree = JSON.valueToTree(schema);
-    removeDefaults(tree, SCHEMA_DEFAULTS);
-    tree.path("features").forEach(feature -> removeDefaults(feature, FEATURE_DEFAULTS));
-    boolean fitsFirstVersion =
-        Stream.of("exposure", "unit", "date", "words")
-            .allMatch(field -> tree.findValue(field) == null);
-    boolean needsFourth =
-        schema.features().stream()
-            .anyMatch(each -> each.kind() == FeatureColumn.Kind.TAGS || !each.path().isEmpty());
-    boolean needsFifth =
-        new ClassLabels(schema.classes()).keepsSpelling()
-            || schema.features().stream()
-                .anyMatch(each -> each.keepsSpelling() || each.hasUnixTimes());
-    int version =
-        needsFifth
-            ? 5
-            : needsFourth
-                ? 4
-                : tree.findValue("refusesInstants") != null ? 3 : fitsFirstVersion ? 1 : 2;
-    folder
-        .resolve(SCHEMA_FILE)
-        .write(
-            JSON.createObjectNode().put("version", version).set("schema", tree).toPrettyString()
-                + "\n");
-  }
-
-  private static void removeDefaults(JsonNode node, JsonNode defaults) {
-    for (Map.Entry<String, JsonNode> field : defaults.properties()) {
-      if (field.getValue().equals(node.get(field.getKey()))) {
-        ((ObjectNode) node).remove(field.getKey());
-      }
-    }
+    ObjectNode file = JSON.createObjectNode().put("version", VERSION);
+    file.set("schema", JSON.valueToTree(schema));
+    folder.resolve(SCHEMA_FILE).write(file.toPrettyString() + "\n");
   }
 
   private static void addDefaults(JsonNode node, JsonNode defaults) {
