@@ -1,14 +1,17 @@
 package dev.triptych.spark.table;
 
 import dev.triptych.spark.read.InputNotes;
+import java.text.Normalizer;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
-/** Which spellings of a number are one category or ID. */
+/** Which spellings of a number or a word are one category, class or ID. */
 enum Spellings {
   /** 7, 7.0 and 007 are equal, and so are 1.1 and 1.10, as in a numeric column. */
   BY_VALUE("^(-?)0*(\\d+)(?:\\.0*|(\\.\\d*[1-9])0*)?$"),
@@ -16,6 +19,11 @@ enum Spellings {
   KEEP_FRACTIONS("^(-?)0*(\\d+)()(?:\\.0*)?$");
 
   private static final String REPLACEMENT = "$1$2$3";
+
+  /** A capital inside a word that starts no new one, as in aB3x but not in McDonald. */
+  private static final Pattern INNER_CAPITAL = Pattern.compile("\\p{Ll}\\p{Lu}(?!\\p{Ll}{2})");
+
+  private static final int MIN_LETTERS_OF_WORD = 3;
 
   private final Pattern padded;
 
@@ -51,6 +59,38 @@ enum Spellings {
       warnIfMerged(column, values, KEEP_FRACTIONS::apply, notes);
     }
     return plain.size() == spelled.size() ? plain : spelled;
+  }
+
+  /** Returns a value in Unicode's composed form, and optionally in lower case. */
+  static String folded(String value, boolean ignoresCase) {
+    String cased = ignoresCase ? value.toLowerCase(Locale.ROOT) : value;
+    return Normalizer.normalize(cased, Normalizer.Form.NFC);
+  }
+
+  /**
+   * Returns whether letter case is only a style in these distinct values, as in High and high. It
+   * has a meaning in generated IDs, and where it mostly separates symbols such as Aa and aa.
+   */
+  static boolean ignoresCase(Collection<String> values) {
+    Map<Boolean, Long> numVarying =
+        values.stream()
+            .map(value -> folded(value, false))
+            .distinct()
+            .collect(Collectors.groupingBy(value -> folded(value, true)))
+            .values()
+            .stream()
+            .filter(group -> group.size() > 1)
+            .collect(
+                Collectors.partitioningBy(
+                    group -> group.stream().allMatch(Spellings::isWord), Collectors.counting()));
+    return numVarying.getOrDefault(true, 0L) >= numVarying.getOrDefault(false, 0L)
+        && 5 * values.stream().filter(INNER_CAPITAL.asPredicate()).count() <= values.size();
+  }
+
+  private static boolean isWord(String value) {
+    return folded(value, true).chars().filter(Character::isLetter).distinct().count()
+            >= MIN_LETTERS_OF_WORD
+        && !INNER_CAPITAL.matcher(value).find();
   }
 
   static void warnIfMerged(
