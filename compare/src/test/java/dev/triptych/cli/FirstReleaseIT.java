@@ -80,13 +80,21 @@ class FirstReleaseIT {
     "async-libsvm, 0.280270612, 0.5020462739679594, 0.05, train.libsvm",
     "async-dc-asgd, 0.155229501, 0.6185478629095901, 1e-12, train.libsvm --workers 1 --consistency ssp --staleness 1 --delay-rule dc-asgd --optimizer adam",
     "gossip-softmax, 0.017655873, 0.6767386654182003, 1e-7, train.csv --problem softmax --classes 3 --intercept --scale minmax --workers 2 --batch 32 --gossip-algorithm gradient-tracking --wire float32 --optimizer sgd",
-    "gossip-mf, 0.008540173, 0.7061040295173914, 1e-12, ratings.csv --problem mf --factors 2 --workers 2",
     "gossip-extra, 0.014315288, 0.8792783127781835, 1e-12, train.libsvm --problem hinge --workers 3 --gossip-algorithm extra --class-weights balanced --optimizer sgd"
   })
   void checkpointsOfOtherModelsAndAlgorithmsResume(
       String name, double earlySeconds, double objective, double tolerance, String options)
       throws IOException {
     checkpointResumesWithTheOriginalCommand(name, earlySeconds, objective, tolerance, options);
+  }
+
+  /** No plan trains ratings without safeguards, so the optimizer restarts. */
+  @Test
+  void aMatrixFactorizationContinuesFromItsWeights() throws IOException {
+    JsonNode run = resume("gossip-mf", "ratings.csv --problem mf --factors 2 --workers 2");
+    assertThat(run.at("/trace/0/epochs").asDouble()).isEqualTo(4);
+    assertThat(run.at("/trace/0/objective").asDouble()).isCloseTo(1.214385756425849, within(1e-9));
+    assertThat(run.get("finalObjective").asDouble()).isLessThan(0.71);
   }
 
   @Test

@@ -62,7 +62,10 @@ final class AlternatingRun implements Training {
       @Nullable String resumeFrom) {
     this.ratings = ratings;
     this.settings = settings.withWorkers(ratings.workers.value());
-    this.saving = saving;
+    this.saving =
+        saving == null
+            ? null
+            : saving.withPlan(Map.of(Checkpoints.UNIT, String.valueOf(ratings.unit.value())));
     this.resumeFrom = resumeFrom;
     this.stop = request.generalization().target();
     AlternatingPlan cold =

@@ -23,7 +23,6 @@ import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.Sharding;
 import dev.triptych.ml.DatasetStatistics.BlockSummary;
-import dev.triptych.ml.stored.LegacyPlans;
 import dev.triptych.spark.data.BlockSummarizer;
 import dev.triptych.spark.data.BlockTransform;
 import dev.triptych.spark.data.LoadOptions;
@@ -262,7 +261,6 @@ public final class DatasetRows implements AutoCloseable {
     return params.getClass().equals(other.params.getClass())
         && largestClass == other.largestClass
         && aggregationDepth() == other.aggregationDepth()
-        && dropsAbsentFeatures() == other.dropsAbsentFeatures()
         && (sharded == null || other.mayShard())
         && table.sameSemantics(other.table);
   }
@@ -485,8 +483,7 @@ public final class DatasetRows implements AutoCloseable {
   private boolean dropsAbsentFeatures() {
     return params instanceof HasStandardization
         || params instanceof GeneralizedLinearRegression
-        || (params instanceof FactorizationMachinesParams
-            && !LegacyPlans.lacksSafeguards(ResumedManifest.of(params, spark())));
+        || params instanceof FactorizationMachinesParams;
   }
 
   private static ExampleBlock withSigns(ExampleBlock block, String labelCol) {

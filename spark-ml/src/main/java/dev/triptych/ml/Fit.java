@@ -134,7 +134,7 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
     double[] effective = new double[factors.length];
     Arrays.setAll(effective, j -> features.min(j) == 0 && features.max(j) == 0 ? 1 : factors[j]);
     Objective problem = trained;
-    ModeTraining training = new ModeTraining(params);
+    ModeTraining training = new ModeTraining(params, null, rows.columns());
     return training.solver(
         new TrainingProblem(
             problem,

@@ -68,12 +68,15 @@ import org.slf4j.LoggerFactory;
  * Translates an estimator's params into a request and a trainer, and executes the plan.
  *
  * @param sharded replaces the synchronous trainer, if the planner has chosen {@link Sharding}
+ * @param features the feature behind each column of the rows, or null if none is left out
  */
-record ModeTraining(ModeParams<?> params, @Nullable ShardedTrainer sharded) {
+@SuppressWarnings("ArrayRecordComponent")
+record ModeTraining(
+    ModeParams<?> params, @Nullable ShardedTrainer sharded, int @Nullable [] features) {
   private static final Logger LOG = LoggerFactory.getLogger(ModeTraining.class);
 
   ModeTraining(ModeParams<?> params) {
-    this(params, null);
+    this(params, null, null);
   }
 
   /**
@@ -98,7 +101,8 @@ record ModeTraining(ModeParams<?> params, @Nullable ShardedTrainer sharded) {
             : objective.prior() == null ? asked : IncrementalPlan.ofBatch(asked);
     SummarizedData input = problem.rows().apply(request);
     TrainingData data = input.data();
-    try (TrainingSession session = problem.session(input, params.getSeed())) {
+    try (TrainingSession session =
+        problem.session(input, params.getSeed()).withFeatures(features)) {
       TrainingMethod method =
           switch (params.getMode()) {
             case "sync" -> params.isModelParallel() ? modelParallel(session, objective) : sync();

@@ -14,8 +14,8 @@ import dev.triptych.core.plan.RatingUnit;
 import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.ml.stored.LegacyPlans;
 import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Ratings;
@@ -246,7 +246,7 @@ public final class RatingFits implements AutoCloseable {
                 ratings.min(),
                 ratings.max(),
                 ratings.deviation(),
-                ResumedManifest.of(params, spark()));
+                ResumedManifest.of(params, spark()).get(Checkpoints.UNIT));
     FactorizationMachine model =
         FactorizationMachine.ofRatings(
             ratings.users().length,
@@ -255,7 +255,6 @@ public final class RatingFits implements AutoCloseable {
             true,
             ratings.mean(),
             FactorizationMachine.INITIAL_SCALE_FOR_RATINGS * Math.sqrt(unit.value()));
-    double[] factors = LegacyPlans.ratingScale(ResumedManifest.of(params, spark()), data);
     TrainingData rows =
         TrainingData.of(
             data.blocks(),
@@ -275,7 +274,7 @@ public final class RatingFits implements AutoCloseable {
                 ? objective
                 : objective.startingFrom(known.start(model, als.getSeed(), ratings)),
             request -> SummarizedData.of(rows, "ratings"),
-            factors,
+            null,
             data::test,
             training.generalization(model, unit.decay(als.getRegParam())),
             ListUtils.union(List.of(solver), unit.lines()),
@@ -283,9 +282,6 @@ public final class RatingFits implements AutoCloseable {
             null),
         (planned, run) -> {
           double[] weights = run.collectedWeights();
-          if (factors != null && planned.plan().request().generalization().weightDecay() == null) {
-            weights = new TrainedColumns(null, factors).weightsTo(weights, model);
-          }
           SparkSession session = dataset.sparkSession();
           return RunSummary.remembered(
               known != null

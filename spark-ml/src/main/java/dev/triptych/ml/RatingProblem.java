@@ -141,7 +141,8 @@ public final class RatingProblem implements AutoCloseable {
   static RatingUnit unit(ALS als, RatingTable table, Map<String, String> manifest) {
     return als.getImplicitPrefs() || als.isSet(als.regParam())
         ? RatingUnit.ONE
-        : RatingUnit.of(table.min(), table.max(), table.standardDeviation(), manifest);
+        : RatingUnit.of(
+            table.min(), table.max(), table.standardDeviation(), manifest.get(Checkpoints.UNIT));
   }
 
   /** Shows these lines before every plan, and returns this problem. */

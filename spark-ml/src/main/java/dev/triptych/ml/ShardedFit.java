@@ -72,7 +72,7 @@ record ShardedFit(Sharding sharding, int @Nullable [] kept) {
             ? new double[0]
             : columns == null ? start : SparseWeights.restrict(j -> start[j], columns, model);
     ModeTraining training =
-        new ModeTraining(params, new ShardedTrainer(standardizes, SparseWeights.of(first)));
+        new ModeTraining(params, new ShardedTrainer(standardizes, SparseWeights.of(first)), null);
     Solver<Fit> solver =
         training.solver(
             new TrainingProblem(

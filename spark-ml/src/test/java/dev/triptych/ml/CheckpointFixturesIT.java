@@ -24,13 +24,14 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.functions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Stored checkpoints resume to the models that their own runs ended with. */
 @Tag("slow")
 class CheckpointFixturesIT {
-  private static final Dataset<Row> DATA =
+  static final Dataset<Row> DATA =
       SparkSessions.local()
           .range(0, 1200, 1, 2)
           .selectExpr(
@@ -48,39 +49,6 @@ class CheckpointFixturesIT {
         .setBatchSize(200)
         .setResumeFrom(
             Path.of("src/test/resources/checkpoints", fixture).toAbsolutePath().toString());
-  }
-
-  @ParameterizedTest
-  @CsvSource({"gossip, 0.1424617566483442, 1e-9", "sync, 0.13791933928152628, 1e-3"})
-  void aMachineWithoutSafeguardsKeepsItsPenaltyAndAllRows(
-      String mode, double intercept, double tolerance) {
-    FMClassificationModel model =
-        resuming(new FMClassifier(), "e6d4b57c/fm-" + mode)
-            .setSeed(1)
-            .setMode(mode)
-            .setFactorSize(2)
-            .setRegParam(0.001)
-            .fit(DATA);
-
-    assertThat(RunSummary.of(model.summary()).run().settings()).containsEntry("resumed", "yes");
-    assertThat(model.intercept()).isCloseTo(intercept, within(tolerance));
-  }
-
-  @Test
-  void aMatrixFactorizationWithoutWeightDecayKeepsItsScale() {
-    ALS als =
-        resuming(new ALS(), "e6d4b57c/als-gossip")
-            .setSeed(1)
-            .setMode("gossip")
-            .setRank(2)
-            .setMaxIter(4);
-
-    assertThat(
-            als.fit(DATA)
-                .transform(DATA.where("user = 1 AND item = 2"))
-                .first()
-                .<Float>getAs("prediction"))
-        .isCloseTo(2.482794f, within(1e-5f));
   }
 
   @Test
@@ -302,5 +270,16 @@ class CheckpointFixturesIT {
     assertThat(RunSummary.of(model.summary()).plan())
         .contains("averaged-rmsprop (as in the checkpoint)");
     assertThat(model.weights().apply(0)).isCloseTo(-0.20036772957340848, within(1e-6));
+  }
+
+  @Test
+  void otherLayersAreRefused(@TempDir Path folder) {
+    MultilayerPerceptronClassifier network =
+        new MultilayerPerceptronClassifier().setSeed(1).setMode("gossip").setEpochs(4);
+    network.setNumWorkers(2).setBatchSize(200).setCheckpointDir(folder.toString());
+    network.setCheckpointSeconds(1e-9).setLayers(new int[] {3, 4, 2}).fit(DATA);
+    network.setResumeFrom(folder.toString()).setLayers(new int[] {3, 3, 2, 2});
+    assertThatThrownBy(() -> network.fit(DATA))
+        .hasMessageContaining("layers [3, 4, 2], this one has [3, 3, 2, 2]");
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.testing.SparkSessions;
+import java.io.IOException;
 import java.nio.file.Path;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.recommendation.ALSModel;
@@ -88,16 +89,23 @@ class RatingUnitsIT {
     assertThat(error(mllib.copyValues(model, ParamMap.empty()), 0.02)).isLessThan(0.4);
   }
 
-  /** Earlier releases wrote the same checkpoint without {@code regParam}. */
+  /** Releases with manifest format 1 wrote the same checkpoint without {@code regParam}. */
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async"})
-  void aSetPenaltyHasNoUnitAndACheckpointKeepsIt(String mode, @TempDir Path folder) {
+  void aSetPenaltyHasNoUnitAndACheckpointKeepsIt(String mode, @TempDir Path folder)
+      throws IOException {
     Dataset<Row> rows = ratings(0, 900, 0.02);
     ALS saving = als(mode).setNonnegative(true).setRegParam(0.1).setMaxIter(4);
     ALSModel set = saving.setCheckpointDir(folder.toString()).setCheckpointSeconds(1e-9).fit(rows);
+    Manifests.rewrite(
+        folder,
+        text ->
+            text.replace("checkpoint 2", "checkpoint 1")
+                .replaceAll("setting plan-unit .*\n", "")
+                .replaceAll("\\w+ crc32\n", "48674bc7\n"));
 
-    ALSModel resumed =
-        als(mode).setNonnegative(true).setMaxIter(4).setResumeFrom(folder.toString()).fit(rows);
+    ALS resuming = als(mode).setNonnegative(true).setMaxIter(4).setResumeFrom(folder.toString());
+    ALSModel resumed = resuming.fit(rows);
 
     // The penalty exceeds the ratings, so the predictions are about 0.
     assertThat(error(set, 0.02)).isGreaterThan(2);

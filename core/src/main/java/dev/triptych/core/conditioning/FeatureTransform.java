@@ -106,7 +106,7 @@ public final class FeatureTransform {
         new Recipe(false, true, false), new Rows(null, change), new Objective(model, 0), null);
   }
 
-  /** Multiplies the values by factors that no recipe describes, as the first releases did. */
+  /** Multiplies the values by factors that no recipe describes. */
   public static FeatureTransform scaledBy(double[] factors, Objective objective) {
     return new FeatureTransform(null, new Rows(factors, null), objective, factors);
   }
@@ -143,7 +143,7 @@ public final class FeatureTransform {
     return Arrays.stream(factors).allMatch(factor -> factor == 1) ? null : factors;
   }
 
-  /** Returns null for the scaling of the first releases. */
+  /** Returns null for a transform from {@link #scaledBy}. */
   public @Nullable Recipe recipe() {
     return recipe;
   }

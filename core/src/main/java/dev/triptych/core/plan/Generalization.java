@@ -2,6 +2,7 @@ package dev.triptych.core.plan;
 
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.WeightDecay;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +31,21 @@ public record Generalization(
   public static final Generalization NONE =
       new Generalization(false, false, null, null, true, true, null, null);
 
+  /** Leaves the planner neither the penalty nor held-out rows to choose. */
+  public Generalization fixed(boolean keepsWeightDecay) {
+    return new Generalization(
+        isFlexible,
+        hasValidationRows,
+        Objects.requireNonNullElse(validationFraction, 0.0),
+        keepsWeightDecay ? weightDecay : null,
+        true,
+        isAlgorithmSet,
+        maxPasses,
+        target);
+  }
+
   /** Keeps only the validation that the user asked for. */
-  public Generalization withoutSafeguards() {
+  Generalization withoutSafeguards() {
     return new Generalization(
         false, hasValidationRows, validationFraction, null, true, true, null, target);
   }

@@ -6,6 +6,7 @@ import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.AveragedRmsProp;
 import dev.triptych.core.optimizer.Optimizer;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,11 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
   @Override
   public String storedName() {
     return "multilayer-perceptron";
+  }
+
+  @Override
+  public Map<String, String> fingerprint() {
+    return Map.of("layers", Arrays.toString(model.layers()));
   }
 
   @Override

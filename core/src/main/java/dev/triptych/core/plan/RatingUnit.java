@@ -4,7 +4,7 @@ import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.training.Decision;
 import java.util.List;
-import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The unit of explicit ratings in which an unset {@code regParam} has MLlib's default. The loss
@@ -20,32 +20,23 @@ public record RatingUnit(Choice<Double> size) {
   /** Ratings in stars are about this many standard deviations. */
   private static final double MEAN_PER_DEVIATION = 4;
 
-  /** MLlib's default, as a manifest has it. */
-  private static final String PLAIN_PENALTY = "0.100000";
-
   /**
    * Chooses the unit of ratings whose penalty is not set.
    *
-   * @param manifest of the checkpoint that the fit resumes, or empty
+   * @param saved the unit in the checkpoint that the fit resumes, or null
    */
-  public static RatingUnit of(
-      double min, double max, double deviation, Map<String, String> manifest) {
+  public static RatingUnit of(double min, double max, double deviation, @Nullable String saved) {
+    if (saved != null) {
+      return new RatingUnit(new Choice<>(Double.valueOf(saved), Planner.RESUMED));
+    }
     double spread = min < max ? deviation : Math.abs(max) / MEAN_PER_DEVIATION;
-    if (spread == 0 || hasPlainPenalty(manifest)) {
+    if (spread == 0) {
       return ONE;
     }
     return new RatingUnit(
         new Choice<>(
             Math.scalb(1.0, Math.getExponent(spread * Math.sqrt(2))),
             "the power of 2 nearest to the ratings' spread; the unset penalty refers to it"));
-  }
-
-  /** A resumed fit keeps the objective of its checkpoint. */
-  private static boolean hasPlainPenalty(Map<String, String> manifest) {
-    return manifest.containsKey("rating-loss")
-        ? manifest.get("rating-loss").contains("penalty " + PLAIN_PENALTY)
-        : !manifest.isEmpty()
-            && manifest.getOrDefault("weight-decay", PLAIN_PENALTY).equals(PLAIN_PENALTY);
   }
 
   public double value() {

@@ -3,7 +3,7 @@ package dev.triptych.async.server;
 import dev.triptych.async.protocol.Message;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.shard.ShardMachine;
-import dev.triptych.async.stored.LegacyShardHeader;
+import dev.triptych.async.stored.LegacyShardReader;
 import dev.triptych.core.message.RecordCodec;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.state.DamagedStateException;
@@ -11,13 +11,17 @@ import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import dev.triptych.spark.transport.Reply;
 import java.io.BufferedOutputStream;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.DoubleBuffer;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * @param now on the primary's clock
  * @param machine as it stood
  */
-record ShardState(ShardSettings settings, long nextIndex, long now, ShardMachine<Reply> machine) {
+public record ShardState(
+    ShardSettings settings, long nextIndex, long now, ShardMachine<Reply> machine) {
   private static final int MAX_HEAD_BYTES = 1 << 16;
   private static final RecordCodec<Head> HEAD = Message.codecOf(Head.class);
 
@@ -61,17 +66,26 @@ record ShardState(ShardSettings settings, long nextIndex, long now, ShardMachine
   static ShardState read(InputStream bytes) throws IOException {
     StateReader in = new StateReader(bytes);
     try {
-      byte[] header = in.readBytes(in.isLegacy() ? Integer.MAX_VALUE : MAX_HEAD_BYTES);
-      Head head =
-          in.isLegacy()
-              ? new Head(LegacyShardHeader.decode(header), in.readLong(), in.readLong())
-              : HEAD.decode(ByteBuffer.wrap(header));
+      if (in.isLegacy()) {
+        Parts current = new Parts();
+        LegacyShardReader.translate(in, new StateWriter(current));
+        return read(
+            new SequenceInputStream(
+                Collections.enumeration(
+                    current.all().stream().map(ByteArrayInputStream::new).toList())));
+      }
+      Head head = HEAD.decode(ByteBuffer.wrap(in.readBytes(MAX_HEAD_BYTES)));
       ShardMachine<Reply> machine = ShardMachine.read(head.settings(), NoReply.INSTANCE, in);
       in.finish();
       return new ShardState(head.settings(), head.nextIndex(), head.now(), machine);
     } catch (IllegalArgumentException e) {
       throw new DamagedStateException(String.valueOf(e.getMessage()));
     }
+  }
+
+  /** Returns the weights of a stored shard, as training would return them. */
+  public static DoubleBuffer weightsIn(InputStream bytes) throws IOException {
+    return read(bytes).machine.weights();
   }
 
   /** Bytes in parts of a size that travels well; readable by many threads once written. */

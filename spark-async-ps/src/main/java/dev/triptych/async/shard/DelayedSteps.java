@@ -10,7 +10,6 @@ import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -81,10 +80,5 @@ final class DelayedSteps extends Steps {
   @Override
   void writeTo(StateWriter out) throws IOException {
     SENT.writeAll(sent.values(), out);
-  }
-
-  /** Restores the state that {@link LegacyShardReader} has read. */
-  void restore(List<SentWeights> weights) {
-    weights.forEach(each -> sent.put(each.worker(), each));
   }
 }

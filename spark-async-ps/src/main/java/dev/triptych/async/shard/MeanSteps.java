@@ -6,7 +6,6 @@ import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -83,11 +82,5 @@ final class MeanSteps extends Steps {
       previousWeights.writeTo(out);
     }
     PUSH.writeAll(pushes.values(), out);
-  }
-
-  /** Restores the state that {@link LegacyShardReader} has read. */
-  void restore(@Nullable PagedVector previous, List<Push> pending) {
-    previousWeights = previous;
-    pending.forEach(push -> pushes.put(push.worker(), push));
   }
 }

@@ -67,9 +67,6 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
    */
   public static <T> ShardMachine<T> read(ShardSettings settings, T nobody, StateReader in)
       throws IOException {
-    if (in.isLegacy()) {
-      return new LegacyShardReader(in, settings).read(nobody);
-    }
     int numWorkers = settings.numWorkers();
     WorkerTable workers = WORKERS.read(in);
     SavedRecords.require(workers.fits(numWorkers, settings.length()), "workers of another run");

@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Decodes the OPEN_RUN message with which a shard in state format 2 begins. */
-public final class LegacyShardHeader {
+final class LegacyShardHeader {
   /** Protocol version, message type, run ID and shard index. */
   private static final int PREFIX_BYTES = 2 + Long.BYTES + Integer.BYTES;
 
@@ -28,7 +28,7 @@ public final class LegacyShardHeader {
   private LegacyShardHeader() {}
 
   /** Returns the settings without the initial weights, which the stored weights supersede. */
-  public static ShardSettings decode(byte[] message) throws DamagedStateException {
+  static ShardSettings decode(byte[] message) throws DamagedStateException {
     try {
       ByteBuffer in =
           ByteBuffer.wrap(message).order(ByteOrder.LITTLE_ENDIAN).position(PREFIX_BYTES);

@@ -168,6 +168,7 @@ public final class CheckpointDirectory {
       Map<String, String> saved = manifest(new Path(checkpoint, MANIFEST)).fingerprint();
       return saved.keySet().stream()
           .filter(name -> fingerprint.containsKey(name) && !Checkpoints.ORIGIN.contains(name))
+          .filter(name -> !Checkpoints.UNKNOWN.equals(saved.get(name)))
           .anyMatch(name -> !Objects.equals(saved.get(name), fingerprint.get(name)));
     } catch (IOException | RuntimeException | FSError e) {
       return false; // Nobody can resume it.
@@ -263,7 +264,7 @@ public final class CheckpointDirectory {
     fingerprint.forEach(
         (name, value) ->
             InvalidInputException.require(
-                value.equals(before.get(name)),
+                value.equals(before.get(name)) || Checkpoints.UNKNOWN.equals(before.get(name)),
                 "%s: the checkpoint %s is from a run with %s %s, this one has %s",
                 option,
                 saved,

@@ -32,6 +32,12 @@ public record Checkpoints(
   /** The manifest line of a run whose held-out rows are stratified. */
   public static final String SPLIT = "plan-split";
 
+  /** The manifest line with the unit of ratings, where it does not follow from the data. */
+  public static final String UNIT = "plan-unit";
+
+  /** The value of a manifest line that its writer did not record, and which matches any run. */
+  static final String UNKNOWN = "unknown";
+
   /** The manifest line with the workers, where the fingerprint does not fix them. */
   public static final String WORKERS = "plan-workers";
 

@@ -6,6 +6,7 @@ import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
+import dev.triptych.spark.data.BlockTransform;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.WorkerRows;
 import dev.triptych.spark.rdd.PlainCollect;
@@ -31,7 +32,7 @@ public final class Fingerprint {
    * its mode's own; no value may have more than one line.
    */
   public static Map<String, String> of(Objective objective, TrainingData data, RunSettings run) {
-    return of(objective, data, run, contentOf(data));
+    return of(objective, data, run, ofRows(data, false));
   }
 
   /** Like {@link #of}, but the same however the rows are ordered and assigned to workers. */
@@ -42,15 +43,22 @@ public final class Fingerprint {
 
   /** Returns the checksum of the rows that a manifest holds as {@code data}; a Spark job. */
   public static String ofRows(TrainingData data, boolean ignoresOrder) {
-    return ignoresOrder
-        ? "%016x".formatted(data.workers().map(Fingerprint::sumOfRowHashes).reduce(Long::sum))
-        : contentOf(data);
+    return ofRows(data, block -> block, ignoresOrder);
   }
 
-  private static long sumOfRowHashes(WorkerRows rows) {
+  /** Returns the checksum that the rows would have after a change. */
+  public static String ofRows(TrainingData data, BlockTransform change, boolean ignoresOrder) {
+    return ignoresOrder
+        ? "%016x"
+            .formatted(data.workers().map(rows -> sumOfRowHashes(rows, change)).reduce(Long::sum))
+        : contentOf(data, change);
+  }
+
+  private static long sumOfRowHashes(WorkerRows rows, BlockTransform change) {
     long[] sum = {0};
     rows.forEach(
-        block -> {
+        given -> {
+          ExampleBlock block = change.apply(given);
           for (int row = 0; row < block.numRows(); row++) {
             sum[0] += block.rowHash(row);
           }
@@ -58,8 +66,8 @@ public final class Fingerprint {
     return sum[0];
   }
 
-  private static Map<String, String> of(
-      Objective objective, TrainingData data, RunSettings run, String content) {
+  /** Returns only the lines of the model and the penalty, in a map that the caller may extend. */
+  public static Map<String, String> of(Objective objective) {
     Map<String, String> words = new LinkedHashMap<>();
     ModelFamily family = ModelFamily.of(objective.model());
     words.put(
@@ -70,6 +78,12 @@ public final class Fingerprint {
     words.put("parameters", String.valueOf(objective.model().numParameters()));
     words.put("lambda", String.valueOf(objective.lambda()));
     words.put("l1", String.valueOf(objective.regularizer().l1()));
+    return words;
+  }
+
+  private static Map<String, String> of(
+      Objective objective, TrainingData data, RunSettings run, String content) {
+    Map<String, String> words = of(objective);
     words.put("workers", String.valueOf(run.numWorkers()));
     words.put("rows", String.valueOf(data.numRows()));
     words.put("data", content);
@@ -87,17 +101,17 @@ public final class Fingerprint {
     return words;
   }
 
-  private static String contentOf(TrainingData data) {
+  private static String contentOf(TrainingData data, BlockTransform change) {
     CRC32C all = new CRC32C();
-    for (Long part : PlainCollect.toList(data.workers().map(Fingerprint::contentOf))) {
+    for (Long part : PlainCollect.toList(data.workers().map(rows -> contentOf(rows, change)))) {
       all.update(ByteBuffer.allocate(Long.BYTES).putLong(part).flip());
     }
     return "%08x".formatted(all.getValue());
   }
 
-  private static long contentOf(WorkerRows rows) {
+  private static long contentOf(WorkerRows rows, BlockTransform change) {
     CRC32C checksum = new CRC32C();
-    rows.forEachInOrder(block -> add(block, checksum));
+    rows.forEachInOrder(block -> add(change.apply(block), checksum));
     return checksum.getValue();
   }
 

@@ -7,6 +7,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import dev.triptych.core.training.TracePoint;
+import dev.triptych.gossip.stored.LegacyProgress;
 import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Fingerprint;
@@ -139,10 +140,22 @@ record RunCheckpoints(
     StateReader in = new StateReader(from);
     Progress progress =
         in.isLegacy()
-            ? LegacyProgress.read(in, tallies)
+            ? restore(LegacyProgress.read(in, tallies.size()), tallies)
             : CODEC.decode(ByteBuffer.wrap(in.readBytes(MAX_PROGRESS_BYTES)));
     in.finish();
     return progress;
+  }
+
+  private static Progress restore(LegacyProgress stored, List<NodeTally> tallies) {
+    for (NodeTally tally : tallies) {
+      tally.batches = stored.batches()[tally.node];
+      tally.computeSeconds = stored.computeSeconds()[tally.node];
+      tally.waitSeconds = stored.waitSeconds()[tally.node];
+    }
+    // Traffic is reported only as a sum over all nodes.
+    tallies.get(0).bytesSent = stored.bytesSent();
+    tallies.get(0).bytesReceived = stored.bytesReceived();
+    return new Progress(stored.round(), stored.seconds(), stored.trace());
   }
 
   /**

@@ -1,6 +1,6 @@
 /**
- * Which plan did a checkpoint of an earlier release follow? Start at {@link
- * dev.triptych.ml.stored.LegacyPlans}. Only reads, and knows no trainer.
+ * What do the checkpoints of earlier releases mean to today's planner? Start at {@link
+ * dev.triptych.ml.stored.LegacyCheckpoints}. Only reads.
  */
 @NullMarked
 package dev.triptych.ml.stored;

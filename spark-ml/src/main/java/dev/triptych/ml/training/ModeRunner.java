@@ -27,6 +27,7 @@ import dev.triptych.spark.checkpoint.RunDirectory;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.apache.hadoop.conf.Configuration;
@@ -96,6 +97,18 @@ record ModeRunner(
     }
     LOG.warn(
         "no checkpoint in {} yet; starting from the beginning", UrlPasswords.hidden(resumeFolder));
+    return withoutResuming();
+  }
+
+  /** Returns the runner whose manifests have these further lines. */
+  ModeRunner saving(Map<String, String> lines) {
+    return checkpoints == null
+        ? this
+        : new ModeRunner(method, checkpoints.withPlan(lines), resumeFrom, resumeFolder);
+  }
+
+  /** Returns the runner whose trainer begins with the weights of its objective. */
+  ModeRunner withoutResuming() {
     return new ModeRunner(method, checkpoints, null, null);
   }
 

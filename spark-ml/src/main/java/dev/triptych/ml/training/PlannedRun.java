@@ -1,5 +1,6 @@
 package dev.triptych.ml.training;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.SettingMessage;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
@@ -17,8 +18,10 @@ import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.Phase;
+import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
@@ -48,7 +51,7 @@ public final class PlannedRun implements Training {
   private final @Nullable ValidationRows validationRows;
   private final @Nullable ValidationRows testRows;
   private final RunSettings settings;
-  private final boolean resumesRefinement;
+  private final SavedPlan saved;
   private final List<Decision> earlier;
   private ModeRunner mode;
   private @Nullable TrainingRun fitted;
@@ -62,7 +65,7 @@ public final class PlannedRun implements Training {
       @Nullable ValidationRows testRows,
       ModeRunner mode,
       RunSettings settings,
-      boolean resumesRefinement,
+      SavedPlan saved,
       List<Decision> earlier) {
     this.earlier = earlier;
     this.plan = plan;
@@ -72,7 +75,7 @@ public final class PlannedRun implements Training {
     this.testRows = testRows;
     this.mode = mode;
     this.settings = settings.with(plan.trainerSteps());
-    this.resumesRefinement = resumesRefinement;
+    this.saved = saved;
   }
 
   @Override
@@ -173,6 +176,12 @@ public final class PlannedRun implements Training {
   @Override
   public TrainingRun fit(ProgressListener progress, Consumer<SettingMessage> warnings) {
     mode = mode.claimingDirectory(data.blocks().context());
+    if (saved.start() != null) {
+      warnings.accept(
+          new SettingMessage(
+              "%s: continuing from the checkpoint's weights after %.1f epochs; the optimizer restarts, because it ran under another plan",
+              Setting.RESUME, saved.earlierEpochs()));
+    }
     UserUnits units = new UserUnits(plan.transform());
     Budget given = settings.budget();
     RunSettings run =
@@ -186,7 +195,7 @@ public final class PlannedRun implements Training {
                     plan.main().plateauTolerance(),
                     validationRows == null ? Budget.Checks.NONE : Budget.Checks.EPOCHS)));
     boolean resumes =
-        resumesRefinement && plan.finish().refinement().value() != Finish.Refinement.NEVER;
+        saved.isRefinement() && plan.finish().refinement().value() != Finish.Refinement.NEVER;
     Phases phases = new Phases(plan.tracedObjective(), data);
     ValidatedFit validated =
         validationRows == null
@@ -230,13 +239,40 @@ public final class PlannedRun implements Training {
     return Residuals.of(rows, data.numFeatures(), weights, plan.transform().labelUnit());
   }
 
+  /** Trains for the epochs that remain after the earlier ones, but for one at least. */
   private TrainingRun main(RunSettings run, ProgressListener progress) {
+    double done = saved.earlierEpochs();
+    if (done == 0 && saved.start() == null) {
+      return main(mode, run, progress);
+    }
+    TrainingRun rest =
+        main(
+            saved.start() == null ? mode : mode.withoutResuming(),
+            run.with(run.budget().withEpochs(Math.max(1, run.epochs() - done))),
+            progress);
+    return rest.withTrace(rest.trace().stream().map(point -> after(done, point)).toList())
+        .withSetting("resumed", "yes");
+  }
+
+  private static TracePoint after(double epochs, TracePoint point) {
+    Progress at = point.progress();
+    return new TracePoint(
+        new Progress(at.updates(), at.seconds(), epochs + at.epochs(), at.bytes()),
+        point.objective(),
+        point.testMetric(),
+        point.consensusDistance(),
+        point.maxStaleness(),
+        point.nodeObjectives(),
+        point.validation());
+  }
+
+  private TrainingRun main(ModeRunner runner, RunSettings run, ProgressListener progress) {
     // Each pass of the warm start is one update.
     long numWarm = Math.min(plan.warmStartPasses(), Math.round(run.epochs()) - 1);
     ProgressListener listener = numWarm > 0 ? new WarmStartListener(progress, numWarm) : progress;
     TrainingRun result =
         DivergenceRule.judge(
-            mode.train(
+            runner.train(
                 plan,
                 plan.replicas() == null ? data : data.ofReplicas(plan.replicas().count()),
                 run,

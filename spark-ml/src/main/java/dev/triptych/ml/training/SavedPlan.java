@@ -5,21 +5,29 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.Setting;
 import dev.triptych.core.conditioning.FeatureTransform;
+import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.LocalSteps;
+import dev.triptych.ml.stored.LegacyCheckpoints;
+import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
+import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.sync.SyncSettings;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import org.apache.commons.lang3.math.NumberUtils;
 import org.apache.hadoop.conf.Configuration;
 import org.jspecify.annotations.Nullable;
 
@@ -29,10 +37,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param manifest empty if there is no checkpoint
  * @param isRefinement whether the run had finished its main phase
+ * @param start null if the trainer resumes; else the weights of the objective, with which it begins
+ *     the remaining epochs
  */
-record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
+@SuppressWarnings("ArrayRecordComponent")
+record SavedPlan(Map<String, String> manifest, boolean isRefinement, double @Nullable [] start) {
+  /** The epochs that a run had done before its trainer began. */
+  private static final String EARLIER_EPOCHS = "plan-earlier-epochs";
+
+  private static final String WEIGHT_DECAY = "weight-decay";
   private static final String RECIPE = "plan-transform";
   private static final String RESCALES = "plan-rescales-weights";
+
+  /** The weights of a checkpoint refer to these rows after this transform. */
+  record Variables(SummarizedData rows, FeatureTransform transform) {}
 
   /** Returns the folder in which the refinement of a run has its checkpoints. */
   private static String refinementFolder(String directory) {
@@ -41,12 +59,92 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
 
   static SavedPlan read(ModeRunner mode, Configuration conf) {
     if (mode.resumeFrom() == null || mode.resumeFolder() == null) {
-      return new SavedPlan(Map.of(), false);
+      return new SavedPlan(Map.of(), false, null);
     }
     Map<String, String> main = CheckpointDirectory.newestFingerprint(mode.resumeFolder(), conf);
     Map<String, String> refinement =
         CheckpointDirectory.newestFingerprint(refinementFolder(mode.resumeFrom()), conf);
-    return new SavedPlan(main.isEmpty() ? refinement : main, !refinement.isEmpty());
+    return new SavedPlan(main.isEmpty() ? refinement : main, !refinement.isEmpty(), null);
+  }
+
+  /**
+   * Returns this, unless no plan can continue the trainer's state: then only the weights and the
+   * epochs remain. The other arguments are those of {@link LegacyCheckpoints}.
+   */
+  SavedPlan continuable(
+      ModeRunner mode,
+      Generalization asked,
+      Objective objective,
+      SummarizedData rows,
+      double @Nullable [] factors,
+      int @Nullable [] features) {
+    if (isRefinement || !LegacyCheckpoints.isSuperseded(manifest, asked)) {
+      return this;
+    }
+    LegacyCheckpoints.Start found =
+        new LegacyCheckpoints(manifest, objective, rows, factors, features)
+            .start(
+                Objects.requireNonNull(mode.resumeFolder()),
+                HadoopConf.of(rows.data().blocks().context()));
+    // Sums with a binary fraction are exact, so a later resume finds the same remainder.
+    double earlier = Math.rint(found.epochs() * 1024) / 1024;
+    Map<String, String> kept = new HashMap<>(inherited());
+    kept.put(EARLIER_EPOCHS, String.valueOf(earlier));
+    if (found.hasWeightDecay()) {
+      kept.put(WEIGHT_DECAY, "");
+    }
+    Double epochs = epochs();
+    if (epochs != null) {
+      kept.put("epochs", String.valueOf(epochs - earlier));
+    }
+    return new SavedPlan(kept, false, found.weights());
+  }
+
+  /** Returns the lines that the checkpoints of the resumed run must repeat. */
+  Map<String, String> inherited() {
+    Map<String, String> lines = new HashMap<>(manifest);
+    lines.keySet().retainAll(Set.of(EARLIER_EPOCHS, Checkpoints.UNIT));
+    return lines;
+  }
+
+  /** Returns the epochs that precede those of the trainer. */
+  double earlierEpochs() {
+    return NumberUtils.toDouble(manifest.get(EARLIER_EPOCHS));
+  }
+
+  /** Later epochs keep the objective of the earlier ones, whose rows cannot validate them. */
+  Request restrict(Request given) {
+    return manifest.containsKey(EARLIER_EPOCHS)
+        ? given.with(
+            given.method(), given.generalization().fixed(manifest.containsKey(WEIGHT_DECAY)))
+        : given;
+  }
+
+  /** A resumed run holds out the rows that its checkpoint held out. */
+  boolean mayStratify() {
+    return !resumesTrainer() || manifest.containsKey(Checkpoints.SPLIT);
+  }
+
+  private boolean resumesTrainer() {
+    return start == null && !manifest.isEmpty();
+  }
+
+  /** Returns the variables of the trainer's state, or null if the planner may choose them. */
+  @Nullable Variables variables(
+      Objective objective, SummarizedData rows, double @Nullable [] factors) {
+    FeatureTransform.Recipe recipe = recipe();
+    if (recipe == null) {
+      LegacyCheckpoints.Match match =
+          resumesTrainer()
+              ? new LegacyCheckpoints(manifest, objective, rows, factors, null).match()
+              : null;
+      return match == null ? null : new Variables(match.rows(), match.transform());
+    }
+    FeatureTransform transform =
+        FeatureTransform.of(
+            recipe, objective, factors, Objects.requireNonNull(rows.summary().profile()));
+    check(transform);
+    return new Variables(rows, transform);
   }
 
   /** Returns the keys and values that a plan adds to a manifest. The trainers add the steps. */
@@ -80,7 +178,7 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
   }
 
   /** Returns null if the checkpoint has no plan. */
-  FeatureTransform.@Nullable Recipe recipe() {
+  private FeatureTransform.@Nullable Recipe recipe() {
     String word = manifest.get(RECIPE);
     return word == null
         ? null
@@ -94,7 +192,7 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
   @Nullable Double epochs() {
     return isRefinement || !manifest.containsKey("epochs")
         ? null
-        : Double.valueOf(manifest.get("epochs"));
+        : (Double) (Double.parseDouble(manifest.get("epochs")) + earlierEpochs());
   }
 
   /** Returns null unless the checkpoint is one of parameter servers. */
@@ -112,7 +210,7 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement) {
   }
 
   /** Rejects another penalty scale, which the checksum of the data does not show. */
-  void check(FeatureTransform transform) {
+  private void check(FeatureTransform transform) {
     boolean rescaled = Boolean.parseBoolean(manifest.get(RESCALES));
     require(
         rescaled == transform.rescalesWeights() && Objects.equals(recipe(), transform.recipe()),

@@ -23,7 +23,6 @@ import dev.triptych.core.plan.Safeguards;
 import dev.triptych.core.plan.Workload;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.ml.stored.LegacyPlans;
 import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.data.ColumnPartitions;
 import dev.triptych.spark.data.PartitionLabels;
@@ -39,7 +38,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Consumer;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.SparkContext;
@@ -69,6 +67,7 @@ public final class TrainingSession implements AutoCloseable {
   private @Nullable JavaRDD<ExampleBlock> tracedTest;
   private @Nullable PartitionLabels labels;
   private @Nullable Resources simulated;
+  private int @Nullable [] features;
   private boolean ownsInput;
   private boolean hasTrainedStart;
   private List<Decision> earlier = List.of();
@@ -105,6 +104,12 @@ public final class TrainingSession implements AutoCloseable {
     return this;
   }
 
+  /** Supplies the feature behind each column of the rows, or null if none is left out. */
+  public TrainingSession withFeatures(int @Nullable [] ofColumns) {
+    features = ofColumns;
+    return this;
+  }
+
   /** Plans for a simulated cluster, or with null for the real one. */
   public TrainingSession withSimulated(@Nullable Resources cluster) {
     simulated = cluster;
@@ -134,10 +139,7 @@ public final class TrainingSession implements AutoCloseable {
       return planFor(given, method, settings);
     }
     // In a comparison, full passes share the rows of replicas.
-    Request request =
-        Planner.safeguards(
-                given, objective.model(), input.data().numRows(), input.data().numStored())
-            .request();
+    Request request = safeguards(given).request();
     return layout.replicasOf(request) == null
         ? planFor(given, method, settings.withWorkers(layout.workers().value()))
         : planFor(
@@ -150,22 +152,13 @@ public final class TrainingSession implements AutoCloseable {
     SparkContext spark = input.data().blocks().context();
     Configuration hadoop = HadoopConf.of(spark);
     ModeRunner mode = ModeRunner.of(method, settings, given.steps()).resumingIfSaved(hadoop);
-    SavedPlan saved = SavedPlan.read(mode, hadoop);
-    saved.checkReplicas(input.summary().layout());
-    Safeguards safeguards =
-        Planner.safeguards(
-            LegacyPlans.lacksSafeguards(saved.manifest())
-                ? given.with(given.method(), given.generalization().withoutSafeguards())
-                : given,
-            objective.model(),
-            input.data().numRows(),
-            input.data().numStored());
+    SavedPlan saved = savedPlan(given, mode, hadoop);
+    mode = mode.saving(saved.inherited());
+    Safeguards safeguards = safeguards(saved.restrict(given));
     ModelFamily family = ModelFamily.of(objective.model());
     boolean hasRatings = family.has(ModelFamily.Trait.RATINGS);
     boolean hasLabels = !hasRatings && !family.has(ModelFamily.Trait.SENTENCES);
-    if (safeguards.heldOut().value() > 0
-        && LegacyPlans.allowsStratifying(saved.manifest())
-        && hasLabels) {
+    if (safeguards.heldOut().value() > 0 && saved.mayStratify() && hasLabels) {
       safeguards =
           safeguards.stratified(
               labels(given).total().minoritySize(),
@@ -182,7 +175,7 @@ public final class TrainingSession implements AutoCloseable {
                 : input.holdOut(
                     numHeldOut, safeguards.isStratified() ? labels(request) : null, seed);
     Variables variables = variables(safeguards, saved, split == null ? input : split.training());
-    if (hasTrainedStart) {
+    if (hasTrainedStart || saved.start() != null) {
       variables = new Variables(variables.rows, variables.preparation.withTrainedStart());
     }
     // Before the preparation releases the cache that held-out rows come from.
@@ -221,8 +214,20 @@ public final class TrainingSession implements AutoCloseable {
         isTraced ? test : null,
         mode,
         settings,
-        saved.isRefinement(),
+        saved,
         earlier);
+  }
+
+  private Safeguards safeguards(Request request) {
+    return Planner.safeguards(
+        request, objective.model(), input.data().numRows(), input.data().numStored());
+  }
+
+  private SavedPlan savedPlan(Request given, ModeRunner mode, Configuration hadoop) {
+    SavedPlan saved = SavedPlan.read(mode, hadoop);
+    saved.checkReplicas(input.summary().layout());
+    Generalization asked = safeguards(given).request().generalization();
+    return saved.continuable(mode, asked, objective, input, factors, features);
   }
 
   /**
@@ -247,20 +252,13 @@ public final class TrainingSession implements AutoCloseable {
 
   private Variables variables(Safeguards safeguards, SavedPlan saved, SummarizedData rows) {
     Request request = safeguards.request();
-    Objective minimized = safeguards.objective(objective, rows.summary());
+    double[] start = saved.start();
+    Objective minimized =
+        safeguards.objective(
+            start == null ? objective : objective.startingFrom(start), rows.summary());
     // The factors serve the objective's own penalty.
     double[] used = request.generalization().weightDecay() == null ? factors : null;
-    FeatureTransform.Recipe recipe = saved.recipe();
-    LegacyCheckpoints.Variables resumed = null;
-    if (recipe != null) {
-      FeatureTransform transform =
-          FeatureTransform.of(
-              recipe, minimized, used, Objects.requireNonNull(rows.summary().profile()));
-      saved.check(transform);
-      resumed = new LegacyCheckpoints.Variables(rows, transform);
-    } else if (!saved.manifest().isEmpty()) {
-      resumed = new LegacyCheckpoints(saved.manifest(), minimized, rows, used).find();
-    }
+    SavedPlan.Variables resumed = saved.variables(minimized, rows, used);
     return resumed == null
         ? new Variables(rows, Planner.prepare(request, minimized, used, rows.summary()))
         : new Variables(

@@ -58,6 +58,12 @@ public final class LegacyFingerprint {
     if (settings.getOrDefault("plan-features", "").contains("moved into the penalty")) {
       settings.put("plan-rescales-weights", "true");
     }
+    String model = settings.getOrDefault("model", "");
+    if (model.equals("multilayer-perceptron")) {
+      settings.put("layers", "unknown");
+    } else if (model.equals("item-factors") || model.equals("factorization-machine")) {
+      settings.put("plan-unit", "1.0"); // An unset penalty ignored the spread of ratings.
+    }
     String precision = settings.remove("exchange-precision");
     if (precision != null) {
       settings.put("wire", precision);

@@ -1,34 +1,45 @@
-package dev.triptych.spark.data;
+package dev.triptych.ml.stored;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Softmax;
 import dev.triptych.core.plan.DataSummary;
+import dev.triptych.spark.data.TrainingData;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The scaling of features in which the checkpoints of the first releases hold their weights. */
-public final class Tuning {
+final class LegacyScaling {
   /** Features are of unlike size when some are so many times as large as others. */
   private static final double UNLIKE = 10;
 
   private static final int MOST_SCALED = 1 << 14;
   private static final int MOST_SCALED_SPARSE = 1 << 9;
 
-  private Tuning() {}
+  private LegacyScaling() {}
 
   /**
    * Returns the factors of the features from a sample, or null if they were not scaled. The result
    * must not change.
    */
-  public static double @Nullable [] scale(Objective objective, TrainingData data) {
+  static double @Nullable [] ofLinearModel(Objective objective, TrainingData data) {
     if (!canBeScaled(objective, data)) {
       return null;
     }
     double meanStored = (double) data.numStored() / data.numRows();
     List<ExampleBlock> parts = data.sample(DataSummary.sampledRows(meanStored, data.numWorkers()));
     return scale(ExampleBlock.concat(parts), objective.lambda());
+  }
+
+  /** Returns the feature values 1/√n_j through which an L2 penalty on ratings was weighted. */
+  static double[] ofRatings(TrainingData data) {
+    double[] factors = new double[data.numFeatures()];
+    FeatureFrequency frequency = data.collectedFrequency();
+    Arrays.setAll(factors, j -> 1 / Math.sqrt(Math.max(1, frequency.count(j))));
+    return factors;
   }
 
   /**

@@ -1,0 +1,24 @@
+package dev.triptych.async.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Arrays;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A stored shard has these constants by position, so new ones may only be appended. */
+class StoredEnumsTest {
+  @ParameterizedTest
+  @CsvSource({
+    "core.optimizer.StepSize$Schedule, CONSTANT INVERSE INVERSE_SQRT",
+    "async.consistency.Consistency$Kind, BSP SSP ASP",
+    "async.protocol.ValueFormat, FLOAT64 FLOAT32 INT8",
+    "async.shard.Counter, BYTES_RECEIVED BYTES_SENT BYTES_PLAIN CLOCK_GAP DUPLICATES FENCED DISCARDED"
+  })
+  void constantsKeepTheirPositions(String type, String stored) throws ClassNotFoundException {
+    assertThat(
+            Arrays.stream(Class.forName("dev.triptych." + type).getEnumConstants())
+                .map(constant -> ((Enum<?>) constant).name()))
+        .startsWith(stored.split(" "));
+  }
+}
