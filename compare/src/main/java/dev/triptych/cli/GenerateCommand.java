@@ -4,19 +4,30 @@ import static dev.triptych.cli.output.Text.text;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.cli.output.ClusterMode;
+import dev.triptych.cli.output.Location;
+import dev.triptych.cli.output.StagedOutput;
 import dev.triptych.cli.progress.TaskProgress;
+import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.datasets.RowText;
 import dev.triptych.datasets.SyntheticSpec;
-import dev.triptych.spark.write.PartFiles;
-import java.io.ByteArrayOutputStream;
+import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.data.EvenRanges;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.URI;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.apache.commons.lang3.StringUtils;
+import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.SparkConf;
+import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.deploy.SparkHadoopUtil;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -96,29 +107,18 @@ final class GenerateCommand extends Subcommand {
         test == null || !new Path(out).equals(new Path(test)),
         "--test-out: expected a name different from --out, got %s",
         out);
-    SparkConf conf = spark.settings.conf();
-    // A plain path is on the default file system.
-    if ("file"
-        .equals(
-            FileSystem.getDefaultUri(SparkHadoopUtil.get().newConfiguration(conf)).getScheme())) {
-      ClusterMode.requireLasting("--out", out, conf);
-      if (test != null) {
-        ClusterMode.requireLasting("--test-out", test, conf);
-      }
-    }
-    try (SparkSession session = spark.open(null)) {
+    // Both are refused before either is written, and both are written before either appears.
+    try (StagedOutput training = staged("--out", out);
+        StagedOutput testing = test == null ? null : staged("--test-out", test);
+        SparkSession session = spark.open(null)) {
       JavaSparkContext context = JavaSparkContext.fromSparkContext(session.sparkContext());
-      // Both are refused before either is written, and both are written before either appears.
-      try (PartFiles training = PartFiles.create(context, out);
-          PartFiles testing = test == null ? null : PartFiles.create(context, test)) {
-        long rows = synthetic.rows();
-        write(context, synthetic, training, out, 0, rows);
-        if (test != null && testing != null) {
-          write(context, synthetic, testing, test, rows, rows + synthetic.testRows());
-          testing.publish(isFile(test));
-        }
-        training.publish(isFile(out));
+      long rows = synthetic.rows();
+      write(context, synthetic, training, out, 0, rows);
+      if (test != null && testing != null) {
+        write(context, synthetic, testing, test, rows, rows + synthetic.testRows());
+        publish(testing, test, synthetic);
       }
+      publish(training, out, synthetic);
     }
     PrintWriter says = out();
     says.println(out + ": " + synthetic.text());
@@ -128,33 +128,107 @@ final class GenerateCommand extends Subcommand {
     return ExitStatus.OK;
   }
 
+  /** A plain path is on the default file system. */
+  private StagedOutput staged(String option, String name) throws IOException {
+    SparkConf conf = spark.settings.conf();
+    URI home = FileSystem.getDefaultUri(SparkHadoopUtil.get().newConfiguration(conf));
+    String url = name;
+    if ("file".equals(home.getScheme())) {
+      ClusterMode.requireLasting(option, name, conf);
+    } else if (new Path(name).toUri().getScheme() == null) {
+      url =
+          Location.of(option, home.resolve("/").toString(), conf)
+              .files()
+              .makeQualified(new Path(name))
+              .toString();
+    }
+    return new StagedOutput(option, Location.of(option, url, conf));
+  }
+
   private void write(
       JavaSparkContext context,
       SyntheticSpec synthetic,
-      PartFiles files,
+      StagedOutput output,
       String name,
       long from,
       long to)
       throws IOException {
     ExampleGenerator generator = synthetic.generator();
     RowText rowText = synthetic.rowText();
-    // A file of several parts joined has its header once.
-    boolean oneHeader = isFile(name);
-    String kind = rowText == RowText.RATINGS ? ".csv" : ".libsvm";
+    int numParts =
+        parts == null
+            ? numParts(context, generator, rowText, to - from)
+            : (int) Math.min(parts, to - from);
+    EvenRanges ranges = new EvenRanges(to - from, numParts);
+    boolean hasOneHeader = isFile(name);
+    JavaRDD<String> lines =
+        context
+            .parallelize(IntStream.range(0, numParts).boxed().toList(), numParts)
+            .flatMap(
+                part -> {
+                  long first = from + ranges.start(part);
+                  return rowText.lines(
+                      generator, first, first + ranges.size(part), part == 0 || !hasOneHeader);
+                });
     try (TaskProgress progress = TaskProgress.ofFiles(name, TaskProgress.PARTS, err())) {
-      files.write(
-          context,
-          from,
-          to,
-          parts == null
-              ? numParts(context, generator, rowText, to - from)
-              : (int) Math.min(parts, to - from),
-          kind + (gzip || name.endsWith(".gz") ? ".gz" : ""),
-          (first, end, stream) ->
-              rowText.write(generator, first, end, !oneHeader || first == from, stream),
-          noProgress ? (done, all) -> {} : progress::progressed);
-      progress.end(text(": %,d rows, %,d bytes", to - from, files.bytes()));
+      PartCount count = new PartCount(noProgress ? ProgressListener.SILENT : progress, numParts);
+      context.sc().addSparkListener(count);
+      try {
+        output.saveText(lines, isPacked(name));
+      } catch (Exception e) { // Spark's exceptions are checked, but not declared.
+        throw InvalidInputException.because(
+            name + ": cannot be written", ExceptionUtils.getRootCause(e));
+      } finally {
+        context.sc().removeSparkListener(count);
+      }
+      List<Location> written = output.parts();
+      require(
+          written.size() == numParts,
+          "%s: a part that an executor wrote is not there; expected a folder that the driver and all executors share",
+          name);
+      long bytes = 0;
+      for (Location part : written) {
+        bytes += part.files().getFileStatus(part.path()).getLen();
+      }
+      count.add(numParts);
+      progress.end(text(": %,d rows, %,d bytes", to - from, bytes));
     }
+  }
+
+  /** Reports the parts that are written. */
+  private static final class PartCount extends SparkListener {
+    private final ProgressListener progress;
+    private final int numParts;
+    private int numWritten;
+
+    PartCount(ProgressListener progress, int numParts) {
+      this.progress = progress;
+      this.numParts = numParts;
+    }
+
+    @Override
+    public void onTaskEnd(SparkListenerTaskEnd end) {
+      add(end.taskInfo().successful() ? 1 : 0);
+    }
+
+    synchronized void add(int count) {
+      numWritten += count;
+      progress.progressed(numWritten, numParts);
+    }
+  }
+
+  private void publish(StagedOutput output, String name, SyntheticSpec synthetic)
+      throws IOException {
+    if (isFile(name)) {
+      output.publishJoined("");
+    } else {
+      String kind = synthetic.rowText() == RowText.RATINGS ? ".csv" : ".libsvm";
+      output.publishParts(kind + (isPacked(name) ? ".gz" : ""));
+    }
+  }
+
+  private boolean isPacked(String name) {
+    return gzip || name.endsWith(".gz");
   }
 
   private static boolean isFile(String name) {
@@ -163,12 +237,10 @@ final class GenerateCommand extends Subcommand {
 
   /** A part for each core, if that is worth it, and none too large to be written again. */
   private static int numParts(
-      JavaSparkContext context, ExampleGenerator generator, RowText rowText, long rows)
-      throws IOException {
+      JavaSparkContext context, ExampleGenerator generator, RowText rowText, long rows) {
     long tried = Math.min(TRIED_ROWS, rows);
-    ByteArrayOutputStream sample = new ByteArrayOutputStream();
-    rowText.write(generator, 0, tried, true, sample);
-    double perPart = (double) sample.size() / tried * rows / PART_BYTES;
+    String sample = StringUtils.join(rowText.lines(generator, 0, tried, true), '\n');
+    double perPart = (double) sample.length() / tried * rows / PART_BYTES;
     long most = Math.min(MAX_PARTS, Math.max(1, rows / ROWS_PER_PART));
     return (int) Math.min(most, Math.max(context.defaultParallelism(), Math.ceil(perPart)));
   }

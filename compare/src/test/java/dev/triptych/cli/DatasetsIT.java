@@ -123,7 +123,8 @@ class DatasetsIT {
             "--test-out",
             folder.toString());
     assertThat(nothing.status()).isEqualTo(ExitStatus.BAD_INPUT);
-    assertThat(nothing.err()).isEqualTo("triptych: " + folder + ": exists already\n");
+    assertThat(nothing.err())
+        .isEqualTo("triptych: --test-out: " + folder + " exists; name another file or remove it\n");
     assertThat(names(dir)).containsExactly("clicks", "clicks-test.libsvm.gz", "files", "spec");
   }
 

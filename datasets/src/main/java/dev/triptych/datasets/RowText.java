@@ -2,11 +2,7 @@ package dev.triptych.datasets;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.ExampleGenerator;
-import java.io.IOException;
-import java.io.OutputStream;
-import java.io.OutputStreamWriter;
-import java.io.Writer;
-import java.nio.charset.StandardCharsets;
+import java.util.Iterator;
 
 /**
  * Writes generated rows as text that Triptych reads back exactly. Holds a bounded number of values
@@ -54,31 +50,37 @@ public enum RowText {
   abstract void append(ExampleBlock block, int row, StringBuilder line);
 
   /**
-   * Writes rows {@code from} to {@code to} − 1, in order; does not close {@code out}.
+   * Returns rows {@code from} to {@code to} − 1 in order, many lines at a time. No text ends with a
+   * line break.
    *
    * @param withHeader whether to begin with the header, where the format has one
    */
-  public void write(
-      ExampleGenerator generator, long from, long to, boolean withHeader, OutputStream out)
-      throws IOException {
-    Writer text = new OutputStreamWriter(out, StandardCharsets.US_ASCII);
-    if (withHeader) {
-      text.write(header());
-    }
-    StringBuilder lines = new StringBuilder();
-    int rowsAtOnce = 1;
-    for (long next = from; next < to; ) {
-      ExampleBlock block = generator.rows(next, Math.min(to, next + rowsAtOnce));
-      for (int row = 0; row < block.numRows(); row++) {
-        lines.setLength(0);
-        append(block, row, lines);
-        text.append(lines.append('\n'));
+  public Iterator<String> lines(
+      ExampleGenerator generator, long from, long to, boolean withHeader) {
+    return new Iterator<>() {
+      private final StringBuilder lines = new StringBuilder(withHeader ? header() : "");
+      private long next = from;
+      private int rowsAtOnce = 1;
+
+      @Override
+      public boolean hasNext() {
+        return next < to;
       }
-      next += block.numRows();
-      int longest = Math.max(1, block.rowLength(0));
-      rowsAtOnce = Math.max(1, Math.min(MAX_ROWS_AT_ONCE, VALUES_AT_ONCE / longest));
-    }
-    text.flush();
+
+      @Override
+      public String next() {
+        ExampleBlock block = generator.rows(next, Math.min(to, next + rowsAtOnce));
+        for (int row = 0; row < block.numRows(); row++) {
+          append(block, row, lines.append(row == 0 ? "" : "\n"));
+        }
+        next += block.numRows();
+        int longest = Math.max(1, block.rowLength(0));
+        rowsAtOnce = Math.max(1, Math.min(MAX_ROWS_AT_ONCE, VALUES_AT_ONCE / longest));
+        String text = lines.toString();
+        lines.setLength(0);
+        return text;
+      }
+    };
   }
 
   /** Numbers that are whole are written without a point. */

@@ -8,9 +8,7 @@ import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.data.LibsvmParser;
 import dev.triptych.core.loss.Loss.LabelKind;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -108,29 +106,21 @@ class RowTextTest {
   static final class Counted {
     public static void main(String[] args) throws IOException {
       long[] bytes = {0};
-      OutputStream counter =
-          new OutputStream() {
-            @Override
-            public void write(int b) {
-              bytes[0]++;
-            }
-
-            @Override
-            public void write(byte[] buffer, int offset, int length) {
-              bytes[0] += length;
-            }
-          };
       for (String arg : args) {
         SyntheticSpec spec = SyntheticSpec.parse(arg);
-        spec.rowText().write(spec.generator(), 0, spec.rows(), true, counter);
+        spec.rowText()
+            .lines(spec.generator(), 0, spec.rows(), true)
+            .forEachRemaining(lines -> bytes[0] += lines.length() + 1);
       }
       System.out.println(bytes[0]);
     }
   }
 
   private static String text(SyntheticSpec spec, long from, long to) throws IOException {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    spec.rowText().write(spec.generator(), from, to, true, out);
-    return out.toString(StandardCharsets.US_ASCII);
+    StringBuilder text = new StringBuilder();
+    spec.rowText()
+        .lines(spec.generator(), from, to, true)
+        .forEachRemaining(lines -> text.append(lines).append('\n'));
+    return text.toString();
   }
 }

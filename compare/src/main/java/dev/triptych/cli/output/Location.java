@@ -80,17 +80,17 @@ public record Location(FileSystem files, Path path) {
   public static Location ofNew(String out, SparkConf conf) {
     ClusterMode.requireLasting("--out", out, conf);
     Location target = of("--out", out, conf);
-    target.requireNew();
+    target.requireNew("--out");
     return target;
   }
 
-  /** Rejects an {@code --out} that exists or whose folder cannot be created. */
-  void requireNew() {
+  /** Rejects an option's target that exists or whose folder cannot be created. */
+  void requireNew(String option) {
     try {
-      require(!exists(), "--out: %s exists; name another file or remove it", this);
-      require(files.mkdirs(path.getParent()), "--out: cannot create the folder %s", parent());
+      require(!exists(), "%s: %s exists; name another file or remove it", option, this);
+      require(files.mkdirs(path.getParent()), "%s: cannot create the folder %s", option, parent());
     } catch (IOException e) {
-      throw InvalidInputException.because("--out: cannot write to " + this, e);
+      throw InvalidInputException.because(option + ": cannot write to " + this, e);
     }
   }
 

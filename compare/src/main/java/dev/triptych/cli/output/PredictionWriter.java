@@ -4,15 +4,9 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.report.CsvCells;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -42,27 +36,18 @@ public final class PredictionWriter {
 
   /** Writes one CSV file if the name ends in {@code .csv}, else a Parquet folder. */
   public static void write(Dataset<Row> table, Location target) throws IOException {
-    Location staging = target.parent().resolve(".predictions-" + UUID.randomUUID());
-    try {
-      require(target.files().mkdirs(staging.path()), "--out: cannot write to %s", target.parent());
-      target.files().deleteOnExit(staging.path());
-      Location parts = staging.resolve("parts");
-      Location result = parts;
+    try (StagedOutput output = new StagedOutput("--out", target)) {
       if (target.path().getName().toLowerCase(Locale.ROOT).endsWith(".csv")) {
         lines(table)
             .write()
             .option("compression", "none")
             .option("maxRecordsPerFile", 0)
-            .text(parts.url());
-        result = staging.resolve("joined");
-        join(line(Arrays.stream(table.columns())), parts, result);
+            .text(output.url());
+        output.publishJoined(line(Arrays.stream(table.columns())) + "\n");
       } else {
-        table.write().parquet(parts.url());
+        table.write().parquet(output.url());
+        output.publish();
       }
-      target.requireNew();
-      result.renameTo(target);
-    } finally {
-      target.files().delete(staging.path(), true);
     }
   }
 
@@ -90,21 +75,5 @@ public final class PredictionWriter {
 
   private static String line(Stream<String> cells) {
     return cells.map(CsvCells::format).collect(Collectors.joining(","));
-  }
-
-  private static void join(String header, Location parts, Location result) throws IOException {
-    List<String> names =
-        parts.list().stream()
-            .filter(name -> name.startsWith("part-"))
-            .sorted(Comparator.comparingInt(String::length))
-            .toList();
-    try (OutputStream out = result.files().create(result.path())) {
-      out.write((header + "\n").getBytes(StandardCharsets.UTF_8));
-      for (String name : names) {
-        try (InputStream in = parts.files().open(parts.resolve(name).path())) {
-          in.transferTo(out);
-        }
-      }
-    }
   }
 }
