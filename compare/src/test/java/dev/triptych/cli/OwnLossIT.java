@@ -8,6 +8,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import javax.tools.JavaFileObject;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The loss of a user's own in the tour, word for word. */
 @Tag("slow")
@@ -30,7 +32,7 @@ class OwnLossIT {
 
   @Test
   void theLossInTheReadmeTrainsInAllThreeModes() throws Exception {
-    compile("com.acme.LogCosh", lines());
+    compile("com.acme.LogCosh", lines("LogCosh"));
     Path out = folder.resolve("out");
     CommandLineRun run =
         CommandLineRun.of(
@@ -58,6 +60,29 @@ class OwnLossIT {
           .as(trained.get("mode").asText())
           .isLessThan(0.15);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sync", "async", "gossip"})
+  void theModelOfThePageGetsThePlanOfItsFamily(String mode) throws Exception {
+    compile("com.acme.Rectifier", lines("Rectifier"));
+    Random random = new Random(5);
+    List<String> rows = new ArrayList<>();
+    for (int row = 0; row < 2000; row++) {
+      double a = random.nextGaussian();
+      double b = random.nextGaussian();
+      rows.add(Math.max(0, 2 * a - b) + " 1:" + a + " 2:" + b);
+    }
+    Path data = Files.write(folder.resolve("rows.libsvm"), rows);
+    Path out = folder.resolve("out");
+    String options = "train --problem class:com.acme.Rectifier --master local[4] --mode " + mode;
+    CommandLineRun run =
+        CommandLineRun.of(options.split(" "), "--data", data.toString(), "--out", out.toString());
+    assertThat(run.status()).as(run.err()).isZero();
+    JsonNode trained = CommandLineRun.run(out, mode);
+    assertThat(trained.at("/settings/validation").asText()).startsWith("rmse");
+    // The best linear model leaves 0.6.
+    assertThat(trained.get("finalObjective").asDouble()).isLessThan(0.01);
   }
 
   /** In shared memory too, where parameters are pulled and pushed by feature. */
@@ -127,10 +152,14 @@ class OwnLossIT {
     assertThat(folder.resolve("none")).doesNotExist();
   }
 
-  private static String lines() throws Exception {
-    String readme = Files.readString(Path.of("..", "docs", "reference", "api.md").toRealPath());
-    int begin = readme.indexOf("```java\n", readme.indexOf(MARK)) + "```java\n".length();
-    return readme.substring(begin, readme.indexOf("```", begin));
+  private static String lines(String className) throws Exception {
+    String page = Files.readString(Path.of("..", "docs", "reference", "api.md").toRealPath());
+    return Arrays.stream(page.split(MARK + "\n```java\n"))
+        .skip(1)
+        .map(rest -> rest.substring(0, rest.indexOf("```")))
+        .filter(block -> block.contains(className))
+        .findFirst()
+        .orElseThrow();
   }
 
   /** To where this test's own classes are, so that the command line finds it. */

@@ -50,7 +50,7 @@ class ApiPageIT {
         run("Block" + blocks++, block, saved, libsvm);
       }
     }
-    assertThat(blocks).isEqualTo(3);
+    assertThat(blocks).isEqualTo(4);
     assertThat(saved.resolve("report.html")).isNotEmptyFile();
   }
 
@@ -59,7 +59,7 @@ class ApiPageIT {
   void theMethodsThatTheTextNamesExist() throws Exception {
     String text = String.join("\n", Markdown.page("docs/reference/api.md").lines());
     String section =
-        text.substring(text.indexOf("## A comparison from code"), text.indexOf("## Trainers"));
+        text.substring(text.indexOf("## A comparison from code"), text.indexOf("## Estimators"));
     List<String> named =
         Pattern.compile("`(\\w+)\\(\\d*\\)`")
             .matcher(section)
@@ -67,7 +67,7 @@ class ApiPageIT {
             .map(match -> match.group(1))
             .toList();
 
-    assertThat(named).hasSizeGreaterThan(5);
+    assertThat(named).hasSizeGreaterThan(4);
     assertThat(Comparison.class.getMethods())
         .extracting(Method::getName)
         .containsAll(named)

@@ -32,6 +32,7 @@ class ReadmeIT {
   @Test
   void theLoopInTheReadmeCompilesAndFitsTheLine() throws Exception {
     compile(
+        CLASS,
         """
         package dev.triptych.async.api;
         import java.util.ArrayList;
@@ -64,22 +65,41 @@ class ReadmeIT {
     }
   }
 
-  private static String lines() throws Exception {
+  @Test
+  void theFunctionOfThePageCountsOnTheServers() throws Exception {
+    compile("com.acme.CountAbove", block("<!-- ReadmeIT compiles and calls this block. -->"));
+    var function = Class.forName("com.acme.CountAbove").asSubclass(ServerFunction.class);
+    try (SparkSession session =
+            SparkSessions.local(Map.of("spark.master", "local[4,4]", "spark.ui.enabled", "false"));
+        ParameterRun run = ParameterRun.open(session.sparkContext(), 3, 1);
+        WorkerClient client = run.handle().connect(0)) {
+      assertThat(client.pull()).containsOnly(0);
+      client.push(new double[] {-10, -4, -6});
+      assertThat(client.pull()).containsExactly(new double[] {1, 0.4, 0.6}, within(1e-12));
+      assertThat(run.call(function, 0.5)).containsExactly(2);
+    }
+  }
+
+  private static String block(String mark) throws Exception {
     String readme = Files.readString(Path.of("..", "docs", "reference", "api.md").toRealPath());
-    int begin = readme.indexOf("```java\n", readme.indexOf(MARK)) + "```java\n".length();
-    String block = readme.substring(begin, readme.indexOf("```", begin));
+    int begin = readme.indexOf("```java\n", readme.indexOf(mark)) + "```java\n".length();
+    return readme.substring(begin, readme.indexOf("```", begin));
+  }
+
+  private static String lines() throws Exception {
+    String block = block(MARK);
     assertThat(block).contains("ParameterRun.open", "client.pull()");
     return block;
   }
 
   /** To where this test's own classes are, so that Spark's tasks find it. */
-  private static void compile(String source) throws Exception {
+  private static void compile(String name, String source) throws Exception {
     Path classes =
         Path.of(ReadmeIT.class.getProtectionDomain().getCodeSource().getLocation().toURI());
     JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
     JavaFileObject file =
         new SimpleJavaFileObject(
-            URI.create("string:///" + CLASS.replace('.', '/') + ".java"),
+            URI.create("string:///" + name.replace('.', '/') + ".java"),
             JavaFileObject.Kind.SOURCE) {
           @Override
           public CharSequence getCharContent(boolean ignoreEncodingErrors) {
