@@ -37,6 +37,14 @@ final class TableOptions {
   List<String> categorical = List.of();
 
   @Option(
+      names = "--numeric-columns",
+      split = ",",
+      paramLabel = "NAME",
+      description =
+          "Columns to use as plain numbers, not as row numbers, dates, codes, markers or totals; * for all.")
+  List<String> numeric = List.of();
+
+  @Option(
       names = "--text-columns",
       split = ",",
       paramLabel = "NAME",
@@ -47,7 +55,8 @@ final class TableOptions {
       names = "--unix-time-columns",
       split = ",",
       paramLabel = "NAME",
-      description = "Columns of Unix times, in seconds to nanoseconds, to encode as dates.")
+      description =
+          "Columns of Unix times, in seconds to nanoseconds, to encode as dates (default: detected).")
   List<String> times = List.of();
 
   @Option(
@@ -109,6 +118,7 @@ final class TableOptions {
         "--exposure-column: applies only to --problem poisson");
     require(!isRatings || text.isEmpty(), "--text-columns: not supported for --problem mf");
     require(!isRatings || times.isEmpty(), "--unix-time-columns: not supported for --problem mf");
+    require(!isRatings || numeric.isEmpty(), "--numeric-columns: not supported for --problem mf");
     ColumnOptions unusedColumns = columns(null);
     if (feedback != null) {
       require(isRatings, "--feedback: applies only to --problem mf");
@@ -130,6 +140,7 @@ final class TableOptions {
         text,
         exposure,
         times,
+        numeric,
         false);
   }
 
@@ -143,6 +154,7 @@ final class TableOptions {
     details.put("positive class", Objects.toString(positiveClass, ""));
     details.put("ignored columns", String.join(",", ignored));
     details.put("categorical columns", String.join(",", categorical));
+    details.put("numeric columns", String.join(",", numeric));
     details.put("text columns", String.join(",", text));
     details.put("Unix time columns", String.join(",", times));
     details.put("exposure column", Objects.toString(exposure, ""));

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.table.CellRules;
 import dev.triptych.spark.table.DateParts;
 import dev.triptych.spark.table.InputSchema;
 import dev.triptych.spark.table.Words;
@@ -52,7 +53,9 @@ public record SavedPipeline(Location folder, InputSchema schema) {
               "separator",
               "",
               "path",
-              List.of()));
+              List.of(),
+              "rules",
+              CellRules.NONE));
 
   /** Writes the schema. Call it last: it marks the pipeline as complete. */
   void writeSchema() throws IOException {

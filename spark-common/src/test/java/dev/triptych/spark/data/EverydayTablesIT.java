@@ -61,20 +61,14 @@ class EverydayTablesIT {
   }
 
   @Test
-  void markersUnixTimesAndASortedHoldoutCauseWarnings() throws IOException {
+  void aSortedHoldoutCausesAWarning() throws IOException {
     InputLoader loader =
         InputFolder.loader(
             LabelKind.REAL, ReadOptions.DETECT, ColumnOptions.ofLabel(null), new Holdout(0.2, 1));
-    loader.load(
-        write(
-            "label,x,at",
-            i -> i % 13 + "," + (i % 20 == 0 ? -999 : i + 0.5) + "," + (1_700_000_000 + 3600 * i)),
-        null);
-    assertThat(loader.notes().warnings())
-        .hasSize(3)
-        .asString()
-        .contains(
-            "column x: -999", "--missing-values=-999", "--unix-time-columns", "random holdout");
+
+    loader.load(write("label,at", i -> i % 13 + "," + (1_700_000_000 + 3600 * i)), null);
+
+    assertThat(loader.notes().warnings()).singleElement().asString().contains("random holdout");
   }
 
   @Test

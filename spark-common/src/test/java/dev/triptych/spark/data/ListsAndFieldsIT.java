@@ -91,7 +91,7 @@ class ListsAndFieldsIT {
   }
 
   @Test
-  void codesThatPredictARareClassAreNamed() throws IOException {
+  void codesThatPredictARareClassBecomeCategories() throws IOException {
     SplittableRandom random = new SplittableRandom(1);
     InputLoader loader = loader();
 
@@ -110,10 +110,7 @@ class ListsAndFieldsIT {
                         + random.nextInt(30)),
         null);
 
-    assertThat(loader.notes().warnings())
-        .singleElement()
-        .asString()
-        .endsWith("--categorical-columns app");
+    assertThat(loader.notes().lines()).contains("Categorical: app (60 values, also a number)");
   }
 
   @ParameterizedTest

@@ -107,7 +107,7 @@ class TableEncodingIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"40, 40, oops", "10, 45, unknown", "10, 20, $%d.50", "0, 99, %d kg"})
+  @CsvSource({"40, 40, oops", "10, 45, unknown", "10, 20, $%d.50", "10, 20, %d kg"})
   void wordsInANumericColumnAreAnErrorThatNamesTheRow(int from, int to, String cell)
       throws IOException {
     Path file =

@@ -2,6 +2,7 @@ package dev.triptych.spark.table;
 
 import dev.triptych.spark.read.Cells;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.api.java.UDF1;
@@ -18,11 +19,15 @@ final class CategoryReader implements UDF1<@Nullable String, String> {
 
   private final Set<String> markers;
   private final @Nullable Spellings spellings;
+  private final boolean ignoresCase;
+  private final Map<String, String> aliases;
 
   /** Without {@code spellings}, numbers stay as they were written. */
-  CategoryReader(Cells cells, @Nullable Spellings spellings) {
+  CategoryReader(Cells cells, @Nullable Spellings spellings, CellRules rules) {
     this.markers = Set.copyOf(CleaningSql.markerTexts(cells));
     this.spellings = spellings;
+    this.ignoresCase = rules.ignoresCase();
+    this.aliases = Map.copyOf(rules.aliases());
   }
 
   /** Returns the categories of the column with this name. */
@@ -39,6 +44,8 @@ final class CategoryReader implements UDF1<@Nullable String, String> {
     } else if (lowerCase.equals("true") || lowerCase.equals("false")) {
       return lowerCase;
     }
-    return spellings == null ? text : spellings.apply(text);
+    String cased = ignoresCase ? Spellings.lowerCase(text) : text;
+    String value = spellings == null ? cased : spellings.apply(cased);
+    return aliases.getOrDefault(value, value);
   }
 }

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,26 +30,36 @@ final class CleaningSql {
   private CleaningSql() {}
 
   /** Reads a column as {@link DecimalMark#parse} does. Text that is not a number fails the job. */
-  static String number(String column, DecimalMark decimal, Cells cells, String unit) {
+  static String number(
+      String column, DecimalMark decimal, Cells cells, String unit, boolean readsRanges) {
     String text = lowerCase(column, cells);
-    String digits = unit.isEmpty() ? text : Units.stripSql(text, unit);
-    String ungrouped =
-        "if(%1$s RLIKE %2$s, regexp_replace(%1$s, %3$s, ''), %1$s)"
-            .formatted(digits, literal(decimal.groupedRegex()), literal(decimal.groupingRegex()));
+    String digits = unit.isEmpty() ? trimmed(column) : Units.stripSql(trimmed(column), unit);
+    UnaryOperator<String> parse =
+        cell ->
+            "try_cast(translate(if(%1$s RLIKE %2$s, regexp_replace(%1$s, %3$s, ''), %1$s), %4$s, '.-') AS DOUBLE)"
+                .formatted(
+                    cell,
+                    literal(decimal.groupedRegex()),
+                    literal(decimal.groupingRegex()),
+                    literal(decimal.mark() + "−"));
+    String parsed = parse.apply(digits) + (readsRanges ? ", " + Ranges.sql(digits, parse) : "");
     String value =
         """
         CASE WHEN typeof(%1$s) NOT LIKE 'string%%' THEN nanvl(try_cast(%1$s AS DOUBLE), NULL) \
         WHEN %1$s IS NULL OR %2$s IN (%3$s) THEN NULL WHEN %2$s = 'true' THEN 1 WHEN %2$s = 'false' THEN 0 \
-        ELSE coalesce(try_cast(translate(%4$s, %5$s, '.-') AS DOUBLE), raise_error('expected a number, got ' || %2$s)) END"""
-            .formatted(column, text, markers(cells), ungrouped, literal(decimal.mark() + "−"));
-    return cells.numericMarkers().isEmpty()
-        ? value
+        ELSE coalesce(%4$s, raise_error('expected a number, got ' || %2$s)) END"""
+            .formatted(column, text, markers(cells), parsed);
+    return without(value, cells.numericMarkers());
+  }
+
+  /** Replaces these numbers by null. */
+  static String without(String number, List<Double> markers) {
+    return markers.isEmpty()
+        ? number
         : "if(%1$s IN (%2$s), NULL, %1$s)"
             .formatted(
-                value,
-                cells.numericMarkers().stream()
-                    .map(marker -> marker + "D")
-                    .collect(Collectors.joining(", ")));
+                number,
+                markers.stream().map(marker -> marker + "D").collect(Collectors.joining(", ")));
   }
 
   /** Reads a column of numbers or nulls with less SQL than {@link #number}. Other cells fail. */
@@ -71,13 +82,18 @@ final class CleaningSql {
 
   /** Reads a feature's categories. Numbers fail the job if they cannot tell those apart. */
   static String category(String column, Cells cells, FeatureColumn feature) {
+    String category =
+        feature
+            .rules()
+            .categorySql(
+                Spellings.of(feature.categories()).sql(written(column, cells, feature.inUtc())));
     return !feature.keepsSpelling()
-        ? category(column, cells, feature.inUtc())
+        ? category
         : "if(typeof(%1$s) RLIKE '^(double|float|decimal)' AND string(%1$s) != 'NaN', raise_error(%2$s), %3$s)"
             .formatted(
                 column,
                 literal("column %s: expected %s".formatted(feature.name(), CODES_AS_TEXT)),
-                Spellings.KEEP_FRACTIONS.sql(written(column, cells, feature.inUtc())));
+                category);
   }
 
   /** Reads a column as non-null text, in which numbers keep their spelling. */
@@ -161,7 +177,7 @@ final class CleaningSql {
         : lowerCaseInAnyLocale(column);
   }
 
-  private static String lowerCaseInAnyLocale(String column) {
+  static String lowerCaseInAnyLocale(String column) {
     return "lower(replace(replace(%s, 'I', 'i'), %s, %s))"
         .formatted(trimmed(column), literal("İ"), literal("İ".toLowerCase(Locale.ROOT)));
   }

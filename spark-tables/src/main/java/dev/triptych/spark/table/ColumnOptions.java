@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param text columns of free text
  * @param exposure column that the expected count of a Poisson model is proportional to
  * @param times columns of Unix times
+ * @param numeric columns to use as plain numbers; {@link #ALL} stands for all that hold numbers
  * @param labelsAreIndices whether integer labels are class indices, however many do not occur
  */
 public record ColumnOptions(
@@ -31,7 +32,10 @@ public record ColumnOptions(
     List<String> text,
     @Nullable String exposure,
     List<String> times,
+    List<String> numeric,
     boolean labelsAreIndices) {
+  static final String ALL = "*";
+
   private static final int MAX_HASHED = 1 << 22;
 
   public ColumnOptions {
@@ -39,6 +43,7 @@ public record ColumnOptions(
     categorical = List.copyOf(categorical);
     text = List.copyOf(text);
     times = List.copyOf(times);
+    numeric = List.copyOf(numeric);
     require(
         numHashed == null || (numHashed >= 1 && numHashed <= MAX_HASHED),
         "--hash-features: expected 1 to %d, got %s",
@@ -68,12 +73,20 @@ public record ColumnOptions(
         List.of(),
         null,
         List.of(),
+        List.of(),
         false);
   }
 
   /** Detects everything except, optionally, the label. */
   public static ColumnOptions ofLabel(@Nullable String label) {
     return new ColumnOptions(label, null, null, List.of(), List.of(), null, null, null);
+  }
+
+  /** Takes all numbers as they stand. */
+  static ColumnOptions ofNumbers(@Nullable String label) {
+    List<String> none = List.of();
+    return new ColumnOptions(
+        label, null, null, none, none, null, null, null, none, null, none, List.of(ALL), false);
   }
 
   public ColumnOptions withLabelsAsIndices(boolean areIndices) {
@@ -89,6 +102,7 @@ public record ColumnOptions(
         text,
         exposure,
         times,
+        numeric,
         areIndices);
   }
 
@@ -99,6 +113,7 @@ public record ColumnOptions(
             categorical.stream(),
             text.stream(),
             times.stream(),
+            numeric.stream().filter(name -> !name.equals(ALL)),
             Stream.of(weight, exposure, user, item))
         .flatMap(names -> names)
         .filter(Objects::nonNull)

@@ -42,10 +42,20 @@ final class ColumnProfile implements Serializable {
     final Occurrences zero = new Occurrences();
     final Occurrences invalid = new Occurrences();
 
-    private void add(RecordCursor at, double value, @Nullable String text) {
+    /** The invalid cells other than {@link Ranges}. */
+    final Occurrences unreadable = new Occurrences();
+
+    /** Returns the value, the midpoint of a range, or NaN. */
+    private double add(RecordCursor at, double value, @Nullable String text, DecimalMark decimal) {
       if (!(Math.abs(value) <= LibsvmParser.MAX_VALUE)) {
-        invalid.add(at, text == null ? String.valueOf(value) : text);
-        return;
+        String cell = text == null ? String.valueOf(value) : text;
+        invalid.add(at, cell);
+        double midpoint = Ranges.midpoint(cell, decimal);
+        if (Math.abs(midpoint) <= LibsvmParser.MAX_VALUE) {
+          return midpoint;
+        }
+        unreadable.add(at, cell);
+        return Double.NaN;
       }
       count++;
       sum += value;
@@ -58,6 +68,11 @@ final class ColumnProfile implements Serializable {
       } else if (value == 0) {
         zero.add(at, "0");
       }
+      return value;
+    }
+
+    long numRanges() {
+      return invalid.count - unreadable.count;
     }
 
     private void merge(Numbers other) {
@@ -70,6 +85,7 @@ final class ColumnProfile implements Serializable {
       negative.merge(other.negative);
       zero.merge(other.zero);
       invalid.merge(other.invalid);
+      unreadable.merge(other.unreadable);
     }
 
     /** Rounded, so that the order in which tasks finish does not change the training data. */
@@ -98,7 +114,7 @@ final class ColumnProfile implements Serializable {
 
   final DateProfile dates = new DateProfile();
 
-  /** The cells that are a number with a percent or currency sign, by that sign. */
+  /** The cells that are a number with a unit, by that unit; only the first few units. */
   final Map<String, Occurrences> byUnit = new HashMap<>();
 
   final Occurrences withoutUnit = new Occurrences();
@@ -116,12 +132,15 @@ final class ColumnProfile implements Serializable {
   /** Whether there are cells such as 007 or 7.0. */
   boolean hasPaddedIntegers;
 
+  /** Cells such as 1.10. */
+  final Occurrences paddedFractions = new Occurrences();
+
   ColumnProfile(int maxValues) {
     values = new DistinctValues(maxValues, maxValues > FEW_VALUES);
   }
 
-  /** Returns the cell's value if it is a plain number, else NaN. */
-  double addText(RecordCursor at, UTF8String cell, Cells cells) {
+  /** Adds a cell, and stores its value in column {@code c} of the row. */
+  void addText(RecordCursor at, UTF8String cell, Cells cells, LabeledSample.Entry row, int c) {
     String raw = cell.toString();
     String text = Cells.trim(raw);
     double plain = Decimals.parse(cell.getBytes(), 0, cell.numBytes());
@@ -131,13 +150,7 @@ final class ColumnProfile implements Serializable {
     String digits = unit.isEmpty() ? text : Units.strip(text);
     if (isPlain ? cells.isMissing(plain) : cells.isMissing(digits)) {
       missing.add(at, text);
-      return Double.NaN;
-    }
-    if (unit.isEmpty()) {
-      withoutUnit.add(at, text);
-    } else {
-      byUnit.computeIfAbsent(unit, unused -> new Occurrences()).add(at, text);
-      amounts().addText(at, UTF8String.fromString(digits), cells);
+      return;
     }
     needsCleaning |= !isPlain;
     numPresent++;
@@ -153,8 +166,18 @@ final class ColumnProfile implements Serializable {
             || (point == Math.rint(point)
                 && text.length() > 1
                 && (text.charAt(0) == '0' || !StringUtils.isNumeric(text)));
-    withPoint.add(at, point, text);
-    withComma.add(at, comma, text);
+    if (dot >= 0 && text.endsWith("0") && isPlain && plain % 1 != 0) {
+      paddedFractions.add(at, text);
+    }
+    row.withPoint[c] = withPoint.add(at, point, text, DecimalMark.POINT);
+    row.withComma[c] = withComma.add(at, comma, text, DecimalMark.COMMA);
+    if (unit.isEmpty() || (byUnit.size() > FEW_VALUES && !byUnit.containsKey(unit))) {
+      withoutUnit.add(at, text);
+    } else {
+      byUnit.computeIfAbsent(unit, unused -> new Occurrences()).add(at, text);
+      amounts().addText(at, UTF8String.fromString(digits), cells, row, c);
+    }
+    row.words[c] = isPlain ? Double.hashCode(plain) + 1 : text.hashCode();
     boolean isNumber = !Double.isNaN(point) || !Double.isNaN(comma);
     dates.add(at, text, isNumber);
     if (!isNumber) {
@@ -166,7 +189,6 @@ final class ColumnProfile implements Serializable {
     } else if (point != comma && !Double.isNaN(point) && !Double.isNaN(comma)) {
       (dot < 0 ? ambiguous : ambiguousPoints).add(at, text);
     }
-    return plain;
   }
 
   private ColumnProfile amounts() {
@@ -181,8 +203,7 @@ final class ColumnProfile implements Serializable {
       return Double.NaN;
     }
     numPresent++;
-    withPoint.add(at, value, null);
-    return value;
+    return withPoint.add(at, value, null, DecimalMark.POINT);
   }
 
   void addArray(RecordCursor at, int length, ArrayData stored) {
@@ -214,10 +235,11 @@ final class ColumnProfile implements Serializable {
     numWords += other.numWords;
     numDecorated += other.numDecorated;
     hasPaddedIntegers |= other.hasPaddedIntegers;
+    paddedFractions.merge(other.paddedFractions);
     needsCleaning |= other.needsCleaning;
   }
 
-  /** Returns the sign that every cell has, or an empty string. */
+  /** Returns the unit that every cell has, or an empty string. */
   String unit() {
     return byUnit.size() == 1 && withoutUnit.count == 0 ? byUnit.keySet().iterator().next() : "";
   }
@@ -234,11 +256,16 @@ final class ColumnProfile implements Serializable {
 
   /** Returns whether a text column is meant to hold numbers, even if some cells do not. */
   boolean looksNumeric() {
-    long numbers = Math.max(withPoint.count, withComma.count);
+    long numbers = Math.max(digits().withPoint.count, digits().withComma.count);
+    long ranges = Math.max(digits().withPoint.numRanges(), digits().withComma.numRanges());
     boolean hasManyValues = values.count() > FEW_VALUES;
-    return !unit().isEmpty()
-        || numbers >= 0.9 * numPresent
+    if (!unit().isEmpty()) {
+      // Sizes such as "2 doors" and bands such as "20-29 years" are categories.
+      return numbers > ranges && (hasManyValues || Units.isSign(unit()));
+    }
+    long numeric = numbers + numDecorated + (numbers > ranges ? ranges : 0);
+    return numbers >= 0.9 * numPresent
         || (numbers > 0 && numbers == numPresent - 1)
-        || (hasManyValues && (words.isExact() || numbers + numDecorated >= 0.9 * numPresent));
+        || (hasManyValues && (words.isExact() || numeric >= 0.9 * numPresent));
   }
 }

@@ -112,6 +112,17 @@ final class DateProfile implements Serializable {
     return lead > 0 ? DateOrder.DMY : lead < 0 ? DateOrder.MDY : null;
   }
 
+  /** Returns the order in which the dates are monthly, if the other has one month of each year. */
+  @Nullable DateOrder monthlyOrder() {
+    int month = DateParts.CYCLES.indexOf(DateParts.Part.MONTH);
+    boolean variesIfDayFirst = Integer.bitCount(dayFirst.seen[month]) > 1;
+    boolean variesIfMonthFirst = Integer.bitCount(monthFirst.seen[month]) > 1;
+    boolean spansYears = (double) dayFirst.max - (double) dayFirst.min > 365 * 86_400;
+    return !spansYears || variesIfDayFirst == variesIfMonthFirst
+        ? null
+        : variesIfDayFirst ? DateOrder.DMY : DateOrder.MDY;
+  }
+
   /** Returns the cells that are dates only in the other order. */
   Occurrences misfits(@Nullable DateOrder order) {
     return range(order).misfits;

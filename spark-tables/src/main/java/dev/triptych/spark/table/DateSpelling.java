@@ -31,6 +31,8 @@ final class DateSpelling {
           new Rewrite("\\h+", " "),
           new Rewrite("^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\\.?,? ", ""),
           new Rewrite("^(\\d{4})[-/.年](\\d\\d?)[-/.月](\\d\\d?)日?", "=$1 $2 $3"),
+          new Rewrite("^(\\d{8})[t ]?(\\d\\d)(\\d\\d)(\\d\\d)?(?!\\d)", "$1 $2:$3:$4"),
+          new Rewrite("^((?:19|20)\\d\\d)(\\d\\d)(\\d\\d)(?!\\d)", "=$1 $2 $3"),
           new Rewrite("^(\\d{4})-(\\d\\d)$", "=$1 $2 1"),
           new Rewrite("^" + MONTH + "[- ](\\d{4})$", "=$2 $1 1"),
           new Rewrite("^" + MONTH + " (\\d\\d?) (\\d\\d?:.*) (\\d{4})$", "=$4 $1 $2 $3"),
@@ -51,7 +53,7 @@ final class DateSpelling {
   private static final Pattern FIELDS =
       Pattern.compile(
           "(?i)^=([1-9]\\d{3}|\\d\\d) (\\d\\d?|[a-z]{3}) (\\d\\d?)"
-              + "(?:(?:t|,? (?:at )?)([01]?\\d|2[0-3]):([0-5]\\d)(?::([0-5]\\d)(?:[.,]\\d+)?)?"
+              + "(?:(?:t|,? (?:at )?)([01]?\\d|2[0-3]):([0-5]\\d)(?::([0-5]\\d)?(?:[.,]\\d+)?)?"
               + " ?(?:([ap])\\.?m\\.?)? ?([a-z]{1,4})? ?(?:([-+])([01]?\\d):?([0-5]\\d)?)?)?$");
 
   private record Rewrite(Pattern from, String to) {

@@ -42,7 +42,11 @@ record EncodingStages(List<Transformer> stages, List<List<String>> byFeature, Li
 
   static EncodingStages of(SparkSession spark, InputSchema schema, Numbers numbers) {
     List<FeatureColumn> features = schema.features();
-    int[] oneHot = ofKind(schema, FeatureColumn.Kind.ONE_HOT).toArray();
+    int[] oneHot =
+        IntStream.concat(
+                ofKind(schema, FeatureColumn.Kind.ONE_HOT),
+                ofKind(schema, FeatureColumn.Kind.LEVELS))
+            .toArray();
     int[] indexed =
         IntStream.concat(Arrays.stream(oneHot), ofKind(schema, FeatureColumn.Kind.TEXT_ID))
             .toArray();
@@ -62,7 +66,7 @@ record EncodingStages(List<Transformer> stages, List<List<String>> byFeature, Li
     if (indexed.length > 0) {
       String[][] categories =
           Arrays.stream(indexed)
-              .mapToObj(f -> features.get(f).categories().toArray(String[]::new))
+              .mapToObj(f -> features.get(f).cleanedCategories().toArray(String[]::new))
               .toArray(String[][]::new);
       StringIndexerModel indexer =
           new StringIndexerModel(categories)

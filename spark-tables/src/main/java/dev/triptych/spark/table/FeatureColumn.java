@@ -1,5 +1,6 @@
 package dev.triptych.spark.table;
 
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -7,10 +8,10 @@ import java.util.List;
  *
  * @param size number of features; 0 for hashed columns, which share theirs
  * @param mean replaces missing values of a numeric column
- * @param categories values of a one-hot column, tags or textual ids, in feature order
+ * @param categories values of a one-hot column, tags or textual ids, in feature order; of a hashed
+ *     column, one value that shows that it {@link #keepsSpelling}
  * @param inUtc whether the categories or dates come from instants, and were written in UTC
- * @param unit the percent or currency sign of a numeric column, the unit of Unix times, or an empty
- *     string
+ * @param unit of a numeric column or of dates that are numbers, or an empty string
  * @param refusesInstants whether an instant does not tell which time was written, because the dates
  *     were {@code timestamp_ntz}, or text with zone names or with offsets in only some cells
  * @param separator of tags in text, or an empty string
@@ -28,7 +29,8 @@ public record FeatureColumn(
     Words words,
     boolean refusesInstants,
     String separator,
-    List<String> path) {
+    List<String> path,
+    CellRules rules) {
   /** The encodings. The two kinds of id are for the users and items of a ratings table. */
   public enum Kind {
     NUMERIC,
@@ -40,7 +42,9 @@ public record FeatureColumn(
     TEXT_ID,
     TEXT,
     DATE,
-    TAGS;
+    TAGS,
+    /** Indicators for some values of a column that is also {@link #NUMERIC}. */
+    LEVELS;
 
     boolean isCategorical() {
       return this == ONE_HOT || this == HASHED || this == TEXT_ID;
@@ -57,24 +61,23 @@ public record FeatureColumn(
     path = List.copyOf(path);
   }
 
-  /** Creates a column that accepts instants. */
-  public FeatureColumn(
-      String name,
-      Kind kind,
-      int size,
-      double mean,
-      List<String> categories,
-      boolean inUtc,
-      String unit,
-      DateParts date,
-      Words words) {
-    this(name, kind, size, mean, categories, inUtc, unit, date, words, false, "", List.of());
-  }
-
   /** Creates a column without a unit, date parts or words. */
   public FeatureColumn(
       String name, Kind kind, int size, double mean, List<String> categories, boolean inUtc) {
-    this(name, kind, size, mean, categories, inUtc, "", DateParts.NONE, Words.NONE);
+    this(
+        name,
+        kind,
+        size,
+        mean,
+        categories,
+        inUtc,
+        "",
+        DateParts.NONE,
+        Words.NONE,
+        false,
+        "",
+        List.of(),
+        CellRules.NONE);
   }
 
   /** Returns true if it has categories such as 1.1 and 1.10, which are equal as numbers. */
@@ -82,17 +85,25 @@ public record FeatureColumn(
     return kind.isCategorical() && Spellings.of(categories) == Spellings.KEEP_FRACTIONS;
   }
 
+  /** Returns the categories as the cleaned column spells them. */
+  List<String> cleanedCategories() {
+    return rules.ignoresCase()
+        ? categories.stream().map(each -> Spellings.folded(each, true)).toList()
+        : categories;
+  }
+
+  /** Returns true for dates that are numbers: Unix times, or digits such as 20240131. */
   public boolean hasUnixTimes() {
     return kind == Kind.DATE && !unit.isEmpty();
   }
 
-  static FeatureColumn ofNumbers(String name, double mean, String unit) {
-    return new FeatureColumn(
-        name, Kind.NUMERIC, 1, mean, List.of(), false, unit, DateParts.NONE, Words.NONE);
+  static FeatureColumn ofNumbers(String name, double mean, String unit, boolean readsRanges) {
+    return of(name, Kind.NUMERIC, 1)
+        .with(Kind.NUMERIC, 1, mean, List.of(), unit, CellRules.ofNumbers(List.of(), readsRanges));
   }
 
   static FeatureColumn ofDates(
-      String name, DateParts date, boolean inUtc, boolean refusesInstants) {
+      String name, DateParts date, String unit, boolean inUtc, boolean refusesInstants) {
     return new FeatureColumn(
         name,
         Kind.DATE,
@@ -100,38 +111,30 @@ public record FeatureColumn(
         0,
         List.of(),
         inUtc,
-        "",
+        unit,
         date,
         Words.NONE,
         refusesInstants,
         "",
-        List.of());
+        List.of(),
+        CellRules.NONE);
   }
 
   static FeatureColumn ofText(String name, Words words) {
     return new FeatureColumn(
-        name, Kind.TEXT, words.idf().size(), 0, List.of(), false, "", DateParts.NONE, words);
-  }
-
-  static FeatureColumn of(String name, Kind kind, int size) {
-    return new FeatureColumn(name, kind, size, 0, List.of(), false);
-  }
-
-  /** Returns this column with what was learned from the training rows. */
-  FeatureColumn fitted(Kind newKind, int newSize, double newMean, List<String> newCategories) {
-    return new FeatureColumn(
         name,
-        newKind,
-        newSize,
-        newMean,
-        newCategories,
-        inUtc,
-        unit,
-        date,
-        words,
-        refusesInstants,
+        Kind.TEXT,
+        words.idf().size(),
+        0,
+        List.of(),
+        false,
         "",
-        List.of());
+        DateParts.NONE,
+        words,
+        false,
+        "",
+        List.of(),
+        CellRules.NONE);
   }
 
   static FeatureColumn ofTags(String name, String separator, List<String> tags) {
@@ -147,7 +150,44 @@ public record FeatureColumn(
         Words.NONE,
         false,
         separator,
-        List.of());
+        List.of(),
+        CellRules.NONE);
+  }
+
+  static FeatureColumn of(String name, Kind kind, int size) {
+    return new FeatureColumn(name, kind, size, 0, List.of(), false);
+  }
+
+  /** Returns this column with what was learned from the training rows. */
+  FeatureColumn fitted(Kind newKind, int newSize, double newMean, List<String> newCategories) {
+    return with(newKind, newSize, newMean, newCategories, unit, rules);
+  }
+
+  FeatureColumn withRules(CellRules newRules) {
+    return with(kind, size, mean, categories, unit, newRules);
+  }
+
+  /** Returns the indicators of these values of a numeric column. */
+  FeatureColumn levels(Collection<Double> values) {
+    return fitted(Kind.LEVELS, values.size(), 0, values.stream().map(String::valueOf).toList());
+  }
+
+  private FeatureColumn with(
+      Kind kind, int size, double mean, List<String> categories, String unit, CellRules rules) {
+    return new FeatureColumn(
+        name,
+        kind,
+        size,
+        mean,
+        categories,
+        inUtc,
+        unit,
+        date,
+        words,
+        refusesInstants,
+        separator,
+        path,
+        rules);
   }
 
   FeatureColumn at(List<String> names) {
@@ -163,6 +203,7 @@ public record FeatureColumn(
         words,
         refusesInstants,
         separator,
-        names);
+        names,
+        rules);
   }
 }

@@ -2,13 +2,13 @@ package dev.triptych.spark.table;
 
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
-import java.text.Normalizer;
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
 import org.apache.commons.lang3.StringUtils;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param features by column, in the order of the model's features
  */
 record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
-  private static final int MAX_ONE_HOT = 1000;
+  static final int MAX_ONE_HOT = 1000;
   private static final int MAX_DEFAULT_HASHED = 1 << 18;
   private static final int MIN_ROWS_OF_IDENTIFIER = 20;
 
@@ -74,6 +74,7 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
                 each ->
                     each.getValue().kind().isCategorical()
                         || (each.getValue().kind() == FeatureColumn.Kind.NUMERIC
+                            && each.getValue().rules().markers().isEmpty()
                             && table.column(each.getKey()).missing.count > 0))
             .toList();
     if (open.isEmpty()) {
@@ -105,6 +106,7 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
 
     Map<Integer, FeatureColumn> fitted = new LinkedHashMap<>(chosen);
     Map<Integer, FeatureColumn> hashed = new LinkedHashMap<>();
+    List<String> merged = new ArrayList<>();
     long numHashedValues = 0;
     for (int k = 0; k < open.size(); k++) {
       int c = open.get(k).getKey();
@@ -132,18 +134,48 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
         fitted.remove(c);
         roles.dropped().put(c, "a different value in nearly every row");
       } else if (values.isExact()) {
-        List<String> categories =
+        List<String> written =
             Spellings.categories(table.raw().shownName(c), values.values().keySet(), notes);
-        fitted.put(c, feature.fitted(kind, categories.size(), 0, categories));
-        warnOfSuspectValues(table.raw().shownName(c), values.values(), notes);
+        boolean ignoresCase = ignoresCase(feature, written, roles.categorical().contains(c));
+        List<String> categories = folded(written, ignoresCase);
+        fitted.put(
+            c,
+            feature
+                .fitted(kind, categories.size(), 0, categories)
+                .withRules(CellRules.ofCategories(written, ignoresCase)));
+        if (categories.size() < written.size()) {
+          merged.add(
+              "%s (%s spellings of %s)"
+                  .formatted(
+                      table.raw().shownName(c),
+                      written.size(),
+                      InputNotes.count(categories.size(), "value")));
+        }
       } else {
         fitted.remove(c);
+        Set<String> some = values.values().keySet();
         Spellings.warnIfMerged(
-            table.raw().shownName(c), values.values().keySet(), Spellings.BY_VALUE::apply, notes);
-        hashed.put(c, feature.fitted(FeatureColumn.Kind.HASHED, 0, 0, List.of()));
+            table.raw().shownName(c), some, Spellings.KEEP_FRACTIONS::apply, notes);
+        // Only some values are known, and two codes among the others may differ in case alone.
+        boolean ignoresCase =
+            !roles.categorical().contains(c)
+                && ignoresCase(feature, some, false)
+                && 2
+                        * some.stream()
+                            .filter(value -> StringUtils.containsAny(value, "0123456789"))
+                            .count()
+                    < some.size();
+        Occurrences padded = profile.columns[k].paddedFractions;
+        List<String> example = padded.count == 0 ? List.of() : List.of(padded.text);
+        hashed.put(
+            c,
+            feature
+                .fitted(FeatureColumn.Kind.HASHED, 0, 0, example)
+                .withRules(CellRules.ofCategories(List.of(), ignoresCase)));
         numHashedValues += values.count();
       }
     }
+    notes.add("Merged", merged);
     fitted.putAll(hashed);
     int roomy = (int) Math.min(MAX_DEFAULT_HASHED, Long.highestOneBit(8 * numHashedValues));
     return new FeatureFitting(fitted, hashed.isEmpty() || numHashed == null ? roomy : numHashed);
@@ -162,27 +194,20 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
             >= Math.min(numPresent / MAX_REPEATS_OF_TEXT, MAX_DEFAULT_HASHED);
   }
 
-  private static void warnOfSuspectValues(
-      String column, Map<String, Occurrences> values, InputNotes notes) {
-    Map<String, String> spellings = new HashMap<>();
-    for (Map.Entry<String, Occurrences> each : new TreeMap<>(values).entrySet()) {
-      String value = each.getKey();
-      String folded =
-          StringUtils.stripEnd(
-              Normalizer.normalize(value, Normalizer.Form.NFKC).toLowerCase(Locale.ROOT), ".");
-      String similar = spellings.put(folded, value);
-      String problem =
-          similar != null && value.length() > 1
-              ? "and "
-                  + InputNotes.quoted(similar)
-                  + " are separate categories; unify them if they mean the same"
-              : each.getValue().count == 1 && folded.matches("(grand )?totals?:?")
-                  ? "occurs once; if that is a row of totals, remove it"
-                  : null;
-      if (problem != null) {
-        notes.warn("column %s: %s %s".formatted(column, InputNotes.quoted(value), problem));
-        return;
-      }
-    }
+  /** Never merges IDs, nor the values of a column that the user declared as categories. */
+  private static boolean ignoresCase(
+      FeatureColumn feature, Collection<String> values, boolean isDeclared) {
+    return !RowCounters.ID_NAME.matcher(feature.name()).matches()
+        && Spellings.ignoresCase(values)
+        && !(isDeclared && folded(values, true).size() < folded(values, false).size());
+  }
+
+  /** Returns the first spelling of each value, in Unicode's composed form. */
+  private static List<String> folded(Collection<String> values, boolean ignoresCase) {
+    Set<String> seen = new HashSet<>();
+    return values.stream()
+        .filter(value -> seen.add(Spellings.folded(value, ignoresCase)))
+        .map(value -> Spellings.folded(value, false))
+        .toList();
   }
 }

@@ -116,7 +116,10 @@ public record InputSchema(
             .map(FeatureColumn::kind)
             .noneMatch(
                 kind ->
-                    kind.isCategorical() || kind.isOptional() || kind == FeatureColumn.Kind.TAGS);
+                    kind.isCategorical()
+                        || kind.isOptional()
+                        || kind == FeatureColumn.Kind.TAGS
+                        || kind == FeatureColumn.Kind.LEVELS);
   }
 
   /** Returns whether all features come from one column called {@code features}. */

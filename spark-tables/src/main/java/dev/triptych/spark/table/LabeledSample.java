@@ -1,15 +1,15 @@
 package dev.triptych.spark.table;
 
-import dev.triptych.spark.read.RecordCursor;
 import java.io.Serializable;
-import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Arrays;
 import java.util.List;
-import java.util.SplittableRandom;
-import java.util.function.Supplier;
-import java.util.stream.DoubleStream;
+import java.util.TreeMap;
+import org.apache.spark.sql.catalyst.expressions.XXH64;
 
-/** A uniform sample of a table's rows, of bounded size: their plain numbers and their label. */
+/**
+ * A uniform sample of a table's distinct rows, of bounded size. It depends only on the cells, so
+ * that the order and the partitioning of the rows do not change how columns are encoded.
+ */
 final class LabeledSample implements Serializable {
   private static final int MAX_ROWS = 10_000;
   private static final int MAX_CELLS = 200_000;
@@ -18,23 +18,28 @@ final class LabeledSample implements Serializable {
   final int label;
 
   private final int capacity;
-  private final List<Entry> rows = new ArrayList<>();
-  private long maxRank = Long.MAX_VALUE;
+  private final TreeMap<Long, Entry> byHash = new TreeMap<>();
 
-  /** A class, because Kryo cannot read records. */
+  /** The cells of a row, by column. A class, because Kryo cannot read records. */
   static final class Entry implements Serializable {
-    /** By column; NaN for any other cell. */
-    final double[] numbers;
+    // NaN where the cell is no number under that decimal mark.
+    final double[] withPoint;
+    final double[] withComma;
+
+    /** The hash codes of the text cells; 0 for any other. */
+    final int[] words;
 
     /** Empty unless the label was read as text. */
-    final String labelText;
+    String labelText = "";
 
-    private final long rank;
+    /** How many rows have these cells. */
+    long count = 1;
 
-    private Entry(double[] numbers, String labelText, long rank) {
-      this.numbers = numbers;
-      this.labelText = labelText;
-      this.rank = rank;
+    Entry(int width) {
+      withPoint = new double[width];
+      Arrays.fill(withPoint, Double.NaN);
+      withComma = withPoint.clone();
+      words = new int[width];
     }
   }
 
@@ -43,35 +48,32 @@ final class LabeledSample implements Serializable {
     this.capacity = Math.max(1, Math.min(MAX_ROWS, MAX_CELLS / width));
   }
 
-  void add(RecordCursor at, double[] numbers, Supplier<String> labelText) {
-    long rank = new SplittableRandom(((long) at.split().hashCode() << 32) + at.record()).nextLong();
-    if (rank <= maxRank) {
-      rows.add(new Entry(numbers, labelText.get(), rank));
-      if (rows.size() > 2 * capacity) {
-        trim();
+  void add(Entry row) {
+    long hash = row.labelText.hashCode();
+    for (int c = 0; c < row.words.length; c++) {
+      double number = Double.isNaN(row.withPoint[c]) ? row.withComma[c] : row.withPoint[c];
+      hash = XXH64.hashLong(Double.doubleToLongBits(number) + row.words[c], hash);
+    }
+    add(hash, row);
+  }
+
+  /** Keeps the rows with the lowest hashes. */
+  private void add(long hash, Entry row) {
+    if (byHash.size() < capacity || hash <= byHash.lastKey()) {
+      Entry same = byHash.putIfAbsent(hash, row);
+      if (same != null) {
+        same.count += row.count;
+      } else if (byHash.size() > capacity) {
+        byHash.pollLastEntry();
       }
     }
   }
 
   void merge(LabeledSample other) {
-    rows.addAll(other.rows);
-    trim();
+    other.byHash.forEach(this::add);
   }
 
   List<Entry> rows() {
-    return rows;
-  }
-
-  DoubleStream numbers(int c) {
-    return rows.stream().mapToDouble(row -> row.numbers[c]).filter(Double::isFinite);
-  }
-
-  /** Keeps the rows with the lowest random ranks. */
-  private void trim() {
-    rows.sort(Comparator.comparingLong(entry -> entry.rank));
-    if (rows.size() > capacity) {
-      rows.subList(capacity, rows.size()).clear();
-      maxRank = rows.get(capacity - 1).rank;
-    }
+    return List.copyOf(byHash.values());
   }
 }

@@ -134,7 +134,7 @@ record MatchedTable(
       case NUMERIC, INTEGER_ID -> {
         String wayOut = "repair the cell, or use --missing-values";
         table.requireUnit(c, feature.unit(), false, "as in the training data", wayOut);
-        table.requireNumbers(c, wayOut);
+        table.requireNumbers(c, feature.rules().readsRanges(), wayOut);
         if (table.column(c).numPresent > 0 && !table.column(c).unit().equals(feature.unit())) {
           notes.warn(
               "%1$s: column %2$s has no unit; reading 5 as 5%3$s, the unit of the training data"
@@ -160,8 +160,9 @@ record MatchedTable(
                     .formatted(table.raw().name(), table.raw().shownName(c)));
           }
         }
-        return table.checkDates(c, table.dateOrder(c, feature.date().trainedOrder()), notes);
+        table.checkDates(c, table.dateOrder(c, feature.date().trainedOrder()), notes);
       }
+      case LEVELS -> {} // The column is checked as a number.
       case ARRAY, VECTOR -> {
         int size = table.requireVectors(c);
         require(
@@ -273,7 +274,8 @@ record MatchedTable(
                                     functions.not(
                                         cleaned
                                             .apply(f)
-                                            .isInCollection(schema.features().get(f).categories())))
+                                            .isInCollection(
+                                                schema.features().get(f).cleanedCategories())))
                                 .as("unseen" + f))
                     .toArray(Column[]::new))
             .first();

@@ -32,6 +32,10 @@ record NumberReader(Cells cells, DecimalMark decimal) implements Serializable {
   double parse(String cell) {
     String text = Cells.trim(cell);
     String digits = Units.of(text).isEmpty() ? text : Units.strip(text);
-    return cells.isMissing(digits) ? Double.NaN : decimal.parse(digits);
+    if (cells.isMissing(digits)) {
+      return Double.NaN;
+    }
+    double value = decimal.parse(digits);
+    return Double.isNaN(value) ? Ranges.midpoint(digits, decimal) : value;
   }
 }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.collections4.IteratorUtils;
+import org.apache.commons.lang3.ArrayUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.function.FlatMapFunction;
 import org.apache.spark.sql.Column;
@@ -41,6 +42,7 @@ final class PackedNumbers implements FlatMapFunction<Iterator<InternalRow>, Inte
   private final int[] kept;
   private final int[][] fieldsByRun;
   private final double[][] meansByRun;
+  private final double[][][] markersByRun;
   private final boolean keepsRow;
 
   private PackedNumbers(
@@ -54,6 +56,7 @@ final class PackedNumbers implements FlatMapFunction<Iterator<InternalRow>, Inte
     this.kept = others.stream().mapToInt(c -> input.fieldIndex(RawTable.column(c))).toArray();
     this.fieldsByRun = new int[runs.size()][];
     this.meansByRun = new double[runs.size()][];
+    this.markersByRun = new double[runs.size()][][];
     for (int k = 0; k < runs.size(); k++) {
       fieldsByRun[k] =
           Arrays.stream(runs.get(k))
@@ -63,6 +66,11 @@ final class PackedNumbers implements FlatMapFunction<Iterator<InternalRow>, Inte
           Arrays.stream(runs.get(k))
               .mapToDouble(f -> matched.schema().features().get(f).mean())
               .toArray();
+      markersByRun[k] =
+          Arrays.stream(runs.get(k))
+              .mapToObj(f -> matched.schema().features().get(f).rules().markers())
+              .map(markers -> markers.stream().mapToDouble(marker -> marker).toArray())
+              .toArray(double[][]::new);
     }
     this.keepsRow = keepsRow;
   }
@@ -92,6 +100,7 @@ final class PackedNumbers implements FlatMapFunction<Iterator<InternalRow>, Inte
             ? rows
             : rows.select(
                 Stream.concat(others.stream(), numeric)
+                    .distinct()
                     .map(c -> functions.col(RawTable.column(c)))
                     .toArray(Column[]::new));
     PackedNumbers packer = new PackedNumbers(read.schema(), matched, others, runs, keepsRow);
@@ -159,7 +168,8 @@ final class PackedNumbers implements FlatMapFunction<Iterator<InternalRow>, Inte
       double[] numbers = new double[fieldsByRun[k].length];
       for (int j = 0; j < numbers.length; j++) {
         double number = reader.read(value(row, fieldsByRun[k][j], fields[fieldsByRun[k][j]]));
-        numbers[j] = Double.isNaN(number) ? meansByRun[k][j] : number;
+        boolean isGap = Double.isNaN(number) || ArrayUtils.contains(markersByRun[k][j], number);
+        numbers[j] = isGap ? meansByRun[k][j] : number;
       }
       values[kept.length + k] = UnsafeArrayData.fromPrimitiveArray(numbers);
     }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
+import org.apache.commons.lang3.ObjectUtils;
 import org.apache.commons.lang3.StringUtils;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.functions;
@@ -99,27 +100,29 @@ record ProfiledTable(
         : column(c).digits().withPoint;
   }
 
+  /** Returns a cell of a profiled row, or NaN if it is no number. */
+  double number(LabeledSample.Entry row, int c) {
+    return shape(c) == Shape.TEXT && decimal == DecimalMark.COMMA
+        ? row.withComma[c]
+        : row.withPoint[c];
+  }
+
   NumberReader numberReader() {
     return new NumberReader(cells, decimal);
   }
 
   /** Returns the order of day and month: by the option, else the cells, else the training data. */
   @Nullable DateOrder dateOrder(int c, @Nullable DateOrder trained) {
-    DateOrder evident = column(c).dates.evidentOrder();
-    return requestedOrder != null ? requestedOrder : evident != null ? evident : trained;
+    DateProfile dates = column(c).dates;
+    return ObjectUtils.firstNonNull(
+        requestedOrder, dates.evidentOrder(), trained, dates.monthlyOrder());
   }
 
-  /** Warns of cells that are no dates. Returns false if an unknown order makes all unusable. */
-  boolean checkDates(int c, @Nullable DateOrder order, InputNotes notes) {
+  /** Rejects dates of an unknown order, and warns of cells that are no dates. */
+  void checkDates(int c, @Nullable DateOrder order, InputNotes notes) {
     DateProfile dates = column(c).dates;
-    if (order == null && dates.ambiguous.count > 0) {
-      notes.warn(
-          complaint(
-              c,
-              dates.ambiguous,
-              "an unambiguous date",
-              "the column is not used unless you set --date-order dmy or --date-order mdy"));
-      return false;
+    if (order == null) {
+      reject(c, dates.ambiguous, "an unambiguous date", "set --date-order dmy or --date-order mdy");
     }
     Occurrences bad = new Occurrences().merge(dates.unreadable).merge(dates.misfits(order));
     if (bad.count > 0) {
@@ -133,7 +136,6 @@ record ProfiledTable(
                       InputNotes.count(bad.count, "such cell"),
                       dates.misfits(order).count > 0 ? "; check --date-order" : "")));
     }
-    return true;
   }
 
   String description() {
@@ -169,12 +171,16 @@ record ProfiledTable(
 
   /** Checks that each cell is a number or missing. */
   void requireNumbers(int c, String wayOut) {
+    requireNumbers(c, false, wayOut);
+  }
+
+  void requireNumbers(int c, boolean allowsRanges, String wayOut) {
     requireType(c, shape(c) == Shape.TEXT || shape(c) == Shape.NUMBER, "numbers");
     column(c).byUnit.entrySet().stream()
         .filter(each -> 2 * each.getValue().count >= column(c).numPresent)
         .min(Map.Entry.comparingByValue(Occurrences.BY_POSITION))
         .ifPresent(usual -> requireUnit(c, usual.getKey(), true, "like the other cells", wayOut));
-    Occurrences bad = numbers(c).invalid;
+    Occurrences bad = allowsRanges ? numbers(c).unreadable : numbers(c).invalid;
     reject(
         c,
         bad,
@@ -229,13 +235,18 @@ record ProfiledTable(
     if (isPlain && cells.markers().equals(Cells.MISSING)) {
       return functions.nanvl(input.try_cast("double"), functions.lit(null));
     }
-    return functions.expr(CleaningSql.number(RawTable.column(c), decimal, cells, column(c).unit()));
+    return functions.expr(numberSql(c));
+  }
+
+  private String numberSql(int c) {
+    return CleaningSql.number(
+        RawTable.column(c), decimal, cells, column(c).unit(), numbers(c).numRanges() > 0);
   }
 
   /** Returns the values from which {@link Spellings} makes categories. */
   Column written(int c, boolean inUtc) {
     return isString(c)
-        ? new CategoryReader(cells, null).read(RawTable.column(c))
+        ? new CategoryReader(cells, null, CellRules.NONE).read(RawTable.column(c))
         : functions.expr(CleaningSql.written(RawTable.column(c), cells, inUtc));
   }
 
@@ -248,13 +259,14 @@ record ProfiledTable(
   Column cleaned(int c, FeatureColumn feature) {
     return switch (feature.kind()) {
       case NUMERIC, INTEGER_ID -> number(c);
+      case LEVELS -> functions.concat_ws("", number(c).plus(0.0).cast("string"));
       case ARRAY, VECTOR ->
           shape(c) == Shape.ARRAY
               ? functions.col(RawTable.column(c)).cast("array<double>")
               : functions.col(RawTable.column(c));
       case ONE_HOT, HASHED, TEXT_ID ->
           isString(c)
-              ? new CategoryReader(cells, Spellings.of(feature.categories()))
+              ? new CategoryReader(cells, Spellings.of(feature.categories()), feature.rules())
                   .read(RawTable.column(c))
               : functions.expr(CleaningSql.category(RawTable.column(c), cells, feature));
       case TEXT -> functions.expr(CleaningSql.words(RawTable.column(c)));
@@ -266,11 +278,13 @@ record ProfiledTable(
                       ? ""
                       : StringUtils.defaultIfEmpty(feature.separator(), "|")));
       case DATE ->
-          feature.hasUnixTimes()
-              ? number(c).divide(UnixTimes.perSecond(feature.unit()))
-              : functions.expr(
-                  CleaningSql.date(
-                      RawTable.column(c), dateOrder(c, feature.date().trainedOrder()), true));
+          DigitDates.isUnit(feature.unit())
+              ? functions.expr(DigitDates.sql(numberSql(c), feature.unit()))
+              : feature.hasUnixTimes()
+                  ? number(c).divide(UnixTimes.perSecond(feature.unit()))
+                  : functions.expr(
+                      CleaningSql.date(
+                          RawTable.column(c), dateOrder(c, feature.date().trainedOrder()), true));
     };
   }
 }

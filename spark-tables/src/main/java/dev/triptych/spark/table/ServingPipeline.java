@@ -70,12 +70,20 @@ public final class ServingPipeline {
       String column = CleaningSql.identifier(feature);
       String name = EncodingStages.input(f);
       switch (feature.kind()) {
-        case NUMERIC -> {
+        case NUMERIC, LEVELS -> {
+          boolean readsRanges = feature.rules().readsRanges();
           String number =
-              castsOnly && feature.unit().isEmpty()
+              castsOnly && feature.unit().isEmpty() && !readsRanges
                   ? CleaningSql.plainNumber(column)
-                  : CleaningSql.number(column, schema.decimal(), cells, feature.unit());
-          cleaned.put(name, "coalesce(%s, %sD)".formatted(number, feature.mean()));
+                  : CleaningSql.number(
+                      column, schema.decimal(), cells, feature.unit(), readsRanges);
+          cleaned.put(
+              name,
+              feature.kind() == FeatureColumn.Kind.LEVELS
+                  ? "concat_ws('', string(%s + 0D))".formatted(number)
+                  : "coalesce(%s, %sD)"
+                      .formatted(
+                          CleaningSql.without(number, feature.rules().markers()), feature.mean()));
         }
         case INTEGER_ID ->
             cleaned.put(
@@ -90,7 +98,7 @@ public final class ServingPipeline {
                 name,
                 feature.hasUnixTimes()
                     ? UnixTimes.sql(
-                        feature, CleaningSql.number(column, schema.decimal(), cells, ""))
+                        feature, CleaningSql.number(column, schema.decimal(), cells, "", false))
                     : CleaningSql.servedDate(feature));
         case TAGS -> cleaned.put(name, Tags.sql(column, feature.separator()));
         case VECTOR -> cleaned.put(name, column);
@@ -108,7 +116,7 @@ public final class ServingPipeline {
       cleaned.put(
           EXPOSURE,
           CleaningSql.number(
-              CleaningSql.identifier(schema.exposure()), schema.decimal(), cells, ""));
+              CleaningSql.identifier(schema.exposure()), schema.decimal(), cells, "", false));
     }
     stages.add(
         select(

@@ -63,8 +63,12 @@ enum Spellings {
 
   /** Returns a value in Unicode's composed form, and optionally in lower case. */
   static String folded(String value, boolean ignoresCase) {
-    String cased = ignoresCase ? value.toLowerCase(Locale.ROOT) : value;
-    return Normalizer.normalize(cased, Normalizer.Form.NFC);
+    return Normalizer.normalize(ignoresCase ? lowerCase(value) : value, Normalizer.Form.NFC);
+  }
+
+  /** Has only one sigma, because Java and Spark disagree on where a word ends. */
+  static String lowerCase(String value) {
+    return value.toLowerCase(Locale.ROOT).replace('ς', 'σ');
   }
 
   /**

@@ -8,9 +8,15 @@ import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadOptions;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.sql.Column;
@@ -39,27 +45,33 @@ public record TableEncoder(
   /** Learns the schema of a training table. Categories and imputed means ignore held-out rows. */
   public Encoded fit(RawTable given, @Nullable Holdout holdout) {
     NestedFields nested = NestedFields.replacing(given, columns.expectedNames());
-    RawTable raw = nested.table();
-    ColumnRoles roles = ColumnRoles.of(raw, columns, false, notes);
+    ColumnRoles roles = ColumnRoles.of(nested.table(), columns, false, notes);
+    Set<Integer> declared = declaredNumeric(nested.table(), roles);
+    IntPredicate isPlain = isPlain(nested.table());
     boolean hasClasses = kind == LabelKind.BINARY || kind == LabelKind.CLASS;
-    ProfiledTable table =
-        ProfiledTable.of(
-            raw,
-            new Cells(reading.missingValues()),
-            c ->
-                c == roles.label()
-                    ? LabelColumn.maxValues(hasClasses)
-                    : roles.dropped().containsKey(c)
-                            || (roles.categorical().contains(c)
-                                && c != roles.weight()
-                                && c != roles.exposure())
-                        ? 0
-                        : ColumnProfile.FEW_VALUES,
-            roles.label(),
-            reading,
-            false);
+    Function<RawTable, ProfiledTable> profile =
+        rows ->
+            ProfiledTable.of(
+                rows,
+                new Cells(reading.missingValues()),
+                c ->
+                    c == roles.label()
+                        ? LabelColumn.maxValues(hasClasses)
+                        : roles.dropped().containsKey(c)
+                                || (roles.categorical().contains(c)
+                                    && c != roles.weight()
+                                    && c != roles.exposure())
+                            ? 0
+                            : ColumnProfile.FEW_VALUES,
+                roles.label(),
+                reading,
+                false);
+    ProfiledTable whole = profile.apply(nested.table());
+    RawTable body = TotalsRow.removed(whole, isPlain, notes);
+    ProfiledTable table = body == null ? whole : profile.apply(body);
+    RawTable raw = table.raw();
     require(
-        columns.label() != null || !ColumnTypes.isNamedIndex(table, roles.label()),
+        columns.label() != null || !RowCounters.isNamedIndex(table, roles.label()),
         "%s: expected a label, but the first column is a row index; set --label-column",
         raw.name());
     LabelColumn label = new LabelColumn(table, roles.label());
@@ -70,22 +82,14 @@ public record TableEncoder(
     nested.paths().keySet().stream()
         .filter(c -> table.column(c).looksNumeric() && table.numbers(c).invalid.count > 0)
         .forEach(roles.categorical()::add);
-    Map<Integer, FeatureColumn> chosen = ColumnTypes.choose(table, roles, notes);
+    Map<Integer, FeatureColumn> chosen = ColumnTypes.choose(table, roles, declared, notes);
+    Map<Integer, FeatureColumn> levels =
+        NumericColumns.revise(table, chosen, roles, isPlain, classes);
 
     ExposureColumn exposure = new ExposureColumn(table, roles.exposure());
     exposure.check("repair the cell, or check --exposure-column");
-    List<Integer> numeric =
-        chosen.entrySet().stream()
-            .filter(each -> each.getValue().kind() == FeatureColumn.Kind.NUMERIC)
-            .map(Map.Entry::getKey)
-            .toList();
-    IntegerCodes.warn(table, numeric, classes, notes);
-    TableWarnings warnings = new TableWarnings(table, notes);
-    warnings.ofMarkers(
-        Stream.concat(hasClasses ? Stream.of() : Stream.of(roles.label()), numeric.stream()));
-    warnings.ofUnixTimes(numeric);
     if (holdout != null) {
-      warnings.ofRandomHoldout(chosen);
+      new TableWarnings(table, notes).ofRandomHoldout(chosen);
     }
     RawTable labeled =
         raw.withRecords(exposure.exposed(label.labeled(raw.rows(), encodedLabel), notes));
@@ -95,16 +99,21 @@ public record TableEncoder(
         FeatureFitting.of(table, training, chosen, roles, columns.numHashed(), notes);
     require(
         !fitting.features().isEmpty(),
-        "%s: expected feature columns, but all were dropped: %s; --categorical-columns or --text-columns keeps a column",
+        "%s: expected feature columns, but all were dropped: %s; --numeric-columns, --categorical-columns or --text-columns keeps a column",
         raw.name(),
         InputNotes.list(TableSummary.dropped(raw, roles)));
+    List<Map.Entry<Integer, FeatureColumn>> features =
+        Stream.concat(fitting.features().entrySet().stream(), levels.entrySet().stream())
+            .sorted(
+                Comparator.comparing(each -> each.getValue().kind() == FeatureColumn.Kind.HASHED))
+            .toList();
     InputSchema schema =
         new InputSchema(
             raw.names(),
             raw.hasHeader(),
             raw.names().get(roles.label()),
             classes,
-            fitting.features().entrySet().stream()
+            features.stream()
                 .map(
                     each ->
                         each.getValue().at(nested.paths().getOrDefault(each.getKey(), List.of())))
@@ -118,7 +127,7 @@ public record TableEncoder(
         new MatchedTable(
             table,
             schema,
-            List.copyOf(fitting.features().keySet()),
+            features.stream().map(Map.Entry::getKey).toList(),
             roles.label(),
             roles.exposure());
     TableSummary.describe(matched, roles, kind, notes);
@@ -126,6 +135,26 @@ public record TableEncoder(
         schema,
         matched.encode(training, encodedLabel, weight(table, roles, training), roles.weight()),
         parts == null ? null : matched.encodeTest(parts.test().records(), encodedLabel));
+  }
+
+  /** Tells by column whether the user wants its numbers as they stand. */
+  private IntPredicate isPlain(RawTable raw) {
+    Set<Integer> named = columns.numeric().stream().map(raw::indexOf).collect(Collectors.toSet());
+    return c -> named.contains(c) || columns.numeric().contains(ColumnOptions.ALL);
+  }
+
+  private Set<Integer> declaredNumeric(RawTable raw, ColumnRoles roles) {
+    Set<Integer> numeric =
+        columns.numeric().stream()
+            .filter(name -> !name.equals(ColumnOptions.ALL))
+            .map(name -> ColumnRoles.find(raw, name, "--numeric-columns"))
+            .collect(Collectors.toSet());
+    require(
+        Stream.of(roles.categorical(), roles.text(), roles.times())
+            .allMatch(others -> Collections.disjoint(numeric, others)),
+        "%s: expected columns for --numeric-columns that are not listed as categories, text or times",
+        raw.name());
+    return numeric;
   }
 
   /** Encodes a test table like the training data. Test rows are not weighted. */
@@ -148,15 +177,17 @@ public record TableEncoder(
     label.warnIfMissing(notes);
     notes.add("Test gaps", matched.imputed());
     notes.add("Test unseen", matched.unseen(matched::cleaned));
+    RawTable body = TotalsRow.removed(matched.table(), isPlain(raw), notes);
     Dataset<Row> exposed =
-        new ExposureColumn(matched.table(), matched.exposure()).exposed(raw.rows(), notes);
+        new ExposureColumn(matched.table(), matched.exposure())
+            .exposed((body == null ? raw : body).rows(), notes);
     return matched.encodeTest(label.labeled(exposed, encodedLabel), encodedLabel);
   }
 
   /** Pairs one feature vector with separate numeric columns, where there are no names to match. */
   private InputSchema byPosition(RawTable raw, InputSchema trained) {
     InputSchema own =
-        new TableEncoder(reading, ColumnOptions.ofLabel(columns.label()), kind, new InputNotes())
+        new TableEncoder(reading, ColumnOptions.ofNumbers(columns.label()), kind, new InputNotes())
             .fit(raw, null)
             .schema();
     require(

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.spark.ml.linalg.SQLDataTypes;
@@ -86,6 +87,9 @@ final class TableProfile implements Serializable {
   long numRows;
   private final Map<String, Long> recordsBySplit = new HashMap<>();
   private final Occurrences malformed = new Occurrences();
+
+  /** The first and the last row of the outermost splits. */
+  private final TreeMap<String, LabeledSample.Entry[]> ends = new TreeMap<>();
 
   private TableProfile(int[] maxValues, int label) {
     sample = new LabeledSample(label, maxValues.length);
@@ -162,13 +166,12 @@ final class TableProfile implements Serializable {
 
   private void addRow(RecordCursor at, InternalRow row, Shape[] shapes, Cells cells) {
     numRows++;
-    double[] numbers = new double[shapes.length];
-    Arrays.fill(numbers, Double.NaN);
+    LabeledSample.Entry read = new LabeledSample.Entry(shapes.length);
     for (int c = 0; c < shapes.length; c++) {
       switch (row.isNullAt(c) ? Shape.OTHER : shapes[c]) {
         case OTHER -> columns[c].missing.add(at, "");
-        case TEXT, DATE -> numbers[c] = columns[c].addText(at, row.getUTF8String(c), cells);
-        case NUMBER -> numbers[c] = columns[c].addNumber(at, row.getDouble(c), cells);
+        case TEXT, DATE -> columns[c].addText(at, row.getUTF8String(c), cells, read, c);
+        case NUMBER -> read.withPoint[c] = columns[c].addNumber(at, row.getDouble(c), cells);
         case ARRAY -> columns[c].addArray(at, row.getArray(c).numElements(), row.getArray(c));
         case VECTOR -> {
           // A vector is stored as (type, size, indices, values); a dense one has only values.
@@ -181,8 +184,10 @@ final class TableProfile implements Serializable {
     }
     int label = sample.label;
     if (label >= 0 && !row.isNullAt(label)) {
-      sample.add(at, numbers, () -> shapes[label] == Shape.TEXT ? row.getString(label) : "");
+      read.labelText = shapes[label] == Shape.TEXT ? row.getString(label) : "";
+      sample.add(read);
     }
+    ends.computeIfAbsent(at.split(), unused -> new LabeledSample.Entry[] {read, read})[1] = read;
   }
 
   private TableProfile merge(TableProfile other) {
@@ -190,11 +195,19 @@ final class TableProfile implements Serializable {
     recordsBySplit.putAll(other.recordsBySplit);
     malformed.merge(other.malformed);
     sample.merge(other.sample);
+    ends.putAll(other.ends);
+    if (ends.size() > 2) {
+      ends.subMap(ends.firstKey(), false, ends.lastKey(), false).clear();
+    }
 
     for (int c = 0; c < columns.length; c++) {
       columns[c].merge(other.columns[c]);
     }
     return this;
+  }
+
+  List<LabeledSample.Entry> firstAndLastRow() {
+    return List.of(ends.firstEntry().getValue()[0], ends.lastEntry().getValue()[1]);
   }
 
   /** Names the file and row of a first occurrence. Headers count as rows, blank lines do not. */

@@ -34,13 +34,33 @@ final class TableSummary {
     List<String> text = new ArrayList<>();
     List<String> dates = new ArrayList<>();
     List<String> numeric = new ArrayList<>();
+    List<String> far = new ArrayList<>();
+    List<String> ranges = new ArrayList<>();
     List<String> categorical = new ArrayList<>();
     for (int f = 0; f < schema.features().size(); f++) {
       FeatureColumn feature = schema.features().get(f);
       String name = raw.shownName(matched.sources().get(f));
       switch (feature.kind()) {
-        case NUMERIC ->
-            numeric.add(feature.unit().isEmpty() ? name : name + " (in " + feature.unit() + ")");
+        case NUMERIC -> {
+          numeric.add(feature.unit().isEmpty() ? name : name + " (in " + feature.unit() + ")");
+          feature
+              .rules()
+              .markers()
+              .forEach(
+                  marker ->
+                      far.add(
+                          name + " (" + Markers.plain(marker) + " is a category, not a number)"));
+          long numRanges = matched.table().numbers(matched.sources().get(f)).numRanges();
+          if (numRanges > 0) {
+            ranges.add(name + " (midpoints in " + InputNotes.count(numRanges, "cell") + ")");
+          }
+        }
+        case LEVELS -> {
+          if (feature.size() > feature.rules().markers().size()) {
+            categorical.add(
+                name + " (" + InputNotes.count(feature.size(), "value") + ", also a number)");
+          }
+        }
         case TEXT ->
             text.add(
                 name + " (words hashed into " + InputNotes.count(feature.size(), "feature") + ")");
@@ -65,6 +85,8 @@ final class TableSummary {
       }
     }
     notes.add("Numeric", numeric);
+    notes.add("Far values", far);
+    notes.add("Ranges", ranges);
     notes.add("Categorical", categorical);
     notes.add("Text", text);
     notes.add("Dates", dates);
@@ -78,7 +100,7 @@ final class TableSummary {
             .map(DateParts.Part::optionName)
             .collect(Collectors.joining(", "))
         + (order == null ? "" : order == DateOrder.DMY ? "; day first" : "; month first")
-        + (feature.hasUnixTimes() ? "; Unix times in " + feature.unit() : "")
+        + (feature.hasUnixTimes() ? "; " + UnixTimes.description(feature.unit()) : "")
         + (feature.inUtc() ? "; in UTC" : "")
         + (feature.refusesInstants() ? "; serve as text or timestamp_ntz" : "");
   }

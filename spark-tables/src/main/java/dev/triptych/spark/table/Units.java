@@ -1,26 +1,44 @@
 package dev.triptych.spark.table;
 
 import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.read.DecimalMark;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.commons.lang3.StringUtils;
 
-/** Recognizes a percent or currency sign before or after a number. */
+/** Recognizes a percent sign or currency before or after a number, and a word after it. */
 final class Units {
   private static final int MAX_LENGTH = 50;
-  private static final Pattern ANY = Pattern.compile(regex("[%\\p{Sc}]"));
+  private static final String SIGN = "[%\\p{Sc}]|USD|EUR|GBP|CHF";
+  private static final String WORD = "(?![eE]\\d)[\\p{L}°][\\p{L}°²³/. ]{0,15}(?:(?<=m)[23])?";
+  private static final Pattern PREFIXED = Pattern.compile("[-+−]?(" + SIGN + ")");
+  private static final Pattern ANY = Pattern.compile(regex(SIGN, SIGN + "|" + WORD));
+
+  /** Shorter units that end in s, such as ms, are no plurals. */
+  private static final int MIN_LENGTH_OF_SINGULAR = 3;
 
   private Units() {}
 
   /** Returns the unit of a trimmed cell that is a number with one, else an empty string. */
   static String of(String text) {
-    if (text.length() > MAX_LENGTH || text.chars().noneMatch(Units::isSign)) {
+    if (text.length() > MAX_LENGTH
+        || !(startsLikeNumber(text) || PREFIXED.matcher(text).lookingAt())) {
       return "";
     }
-    Matcher unit = ANY.matcher(text);
-    return unit.find() && Cells.isNumber(strip(text))
-        ? Objects.requireNonNullElse(unit.group(2), unit.group(3))
-        : "";
+    Matcher found = ANY.matcher(text);
+    if (!found.find()
+        || (!Cells.isNumber(strip(text))
+            && Double.isNaN(Ranges.midpoint(strip(text), DecimalMark.POINT))
+            && Double.isNaN(Ranges.midpoint(strip(text), DecimalMark.COMMA)))) {
+      return "";
+    }
+    String unit = Objects.requireNonNullElse(found.group(2), found.group(3));
+    return unit.length() > MIN_LENGTH_OF_SINGULAR ? StringUtils.removeEnd(unit, "s") : unit;
+  }
+
+  static boolean startsLikeNumber(String text) {
+    return !text.isEmpty() && "0123456789-+−.,".indexOf(text.charAt(0)) >= 0;
   }
 
   static String strip(String text) {
@@ -29,16 +47,16 @@ final class Units {
 
   /** Returns SQL that removes one given unit. */
   static String stripSql(String text, String unit) {
+    String quoted = Pattern.quote(unit) + (unit.length() < MIN_LENGTH_OF_SINGULAR ? "" : "s?");
     return "regexp_replace(%s, %s, %s)"
-        .formatted(
-            text, CleaningSql.literal(regex(Pattern.quote(unit))), CleaningSql.literal("$1"));
+        .formatted(text, CleaningSql.literal(regex(quoted, quoted)), CleaningSql.literal("$1"));
   }
 
-  private static boolean isSign(int character) {
-    return character == '%' || Character.getType(character) == Character.CURRENCY_SYMBOL;
+  static boolean isSign(String unit) {
+    return unit.matches(SIGN);
   }
 
-  private static String regex(String sign) {
-    return "^([-+−]?)(" + sign + ")\\h?(?=[-+−.,\\d])|(?<=[.,\\d])\\h?(" + sign + ")$";
+  private static String regex(String before, String after) {
+    return "^([-+−]?)(" + before + ")\\h?(?=[-+−.,\\d])|(?<=[.,\\d])\\h?(" + after + ")$";
   }
 }

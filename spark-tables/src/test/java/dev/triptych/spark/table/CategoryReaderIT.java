@@ -24,7 +24,7 @@ class CategoryReaderIT {
       List.of(
           "", " ", "\t", "\n", "\u00a0", "\ufeff", "\u2003", "0", "7", "10", ".", ".0", "-", "-999",
           "NA", "n/a", "NaN", "Null", "\\N", "?", "TRUE", "False", "NIL", "nıl", "İ", "ΟΣ", "$1",
-          "é", "😀");
+          "é", "e\u0301", "É", "😀");
 
   @ParameterizedTest
   @ValueSource(strings = {"", "nil,-999,İ,ος"})
@@ -33,9 +33,17 @@ class CategoryReaderIT {
     Dataset<Row> table = SparkSessions.local().createDataset(cells(), Encoders.STRING()).toDF("c");
     String written = CleaningSql.written("c", cells, false);
 
-    assertAgree(table, new CategoryReader(cells, null), written);
+    assertAgree(table, new CategoryReader(cells, null, CellRules.NONE), written);
     for (Spellings spellings : Spellings.values()) {
-      assertAgree(table, new CategoryReader(cells, spellings), spellings.sql(written));
+      assertAgree(
+          table, new CategoryReader(cells, spellings, CellRules.NONE), spellings.sql(written));
+    }
+    for (boolean ignoresCase : List.of(false, true)) {
+      CellRules rules = CellRules.ofCategories(PIECES, ignoresCase);
+      assertAgree(
+          table,
+          new CategoryReader(cells, Spellings.BY_VALUE, rules),
+          rules.categorySql(Spellings.BY_VALUE.sql(written)));
     }
   }
 

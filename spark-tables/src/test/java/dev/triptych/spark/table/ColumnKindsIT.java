@@ -14,7 +14,6 @@ import java.time.LocalDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
-import java.util.SplittableRandom;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
@@ -109,11 +108,7 @@ class ColumnKindsIT {
   void anAmbiguousOrderNamesItsOption() throws IOException {
     Path file = tables.write("label,x,day", 9, i -> "%1$s,%1$s,0%2$s/11/2024".formatted(i, i + 1));
 
-    assertThat(tables.fit(file).features()).hasSize(1);
-    assertThat(tables.notes().warnings())
-        .singleElement()
-        .asString()
-        .contains("row 2", "--date-order");
+    assertThatThrownBy(() -> tables.fit(file)).hasMessageContainingAll("row 2", "--date-order");
     assertThat(tables.with(DateOrder.DMY).fit(file).features().get(1).date().parts())
         .containsExactly(DateParts.Part.WEEKDAY, DateParts.Part.TREND);
   }
@@ -146,30 +141,6 @@ class ColumnKindsIT {
     assertThatThrownBy(
             () -> tables.predict(schema, tables.read(tables.write("label,price", 2, i -> "0,5%"))))
         .hasMessageContaining("expected a number in $ as in the training data, got \"5%\"");
-  }
-
-  @Test
-  void onlyIntegersThatFitBetterAsCategoriesCauseAWarning() throws IOException {
-    SplittableRandom random = new SplittableRandom(1);
-    double[] levels = random.doubles(20, 0, 30).toArray();
-    tables.fit(
-        tables.write(
-            "label,store,size,noise",
-            400,
-            i -> {
-              int size = random.nextInt(20);
-              return "%s,%s,%s,%s"
-                  .formatted(
-                      levels[i % 20] + size + random.nextGaussian(),
-                      i % 20,
-                      size,
-                      random.nextInt(50));
-            }));
-
-    assertThat(tables.notes().warnings())
-        .singleElement()
-        .asString()
-        .endsWith("--categorical-columns store");
   }
 
   @ParameterizedTest

@@ -1,0 +1,70 @@
+package dev.triptych.spark.table;
+
+import static dev.triptych.core.InvalidInputException.require;
+
+import java.util.regex.Pattern;
+
+/**
+ * Tells row numbers and IDs from a time index. Both count the rows, and both can follow the label:
+ * the first only because the file is sorted by it, the second with noise.
+ */
+final class RowCounters {
+  static final Pattern ID_NAME = Pattern.compile("(?i:(.*[-_ .])?id)|.*[a-z]I[dD]");
+  private static final Pattern INDEX_NAME = Pattern.compile("index|level_0|X");
+  private static final Pattern COUNTER_NAME =
+      Pattern.compile("(?i)(.*(id|index|idx|num|number|#)|(.*[-_ .])?(n[or]|row|obs|case))\\.?");
+  private static final Pattern TIME_NAME =
+      Pattern.compile("(?i)t|.*(time|date|year|quarter|month|week|day|hour|period|step|trend).*");
+
+  private RowCounters() {}
+
+  /** Recognizes an index that pandas' reset_index or R's read.csv turned into a named column. */
+  static boolean isNamedIndex(ProfiledTable table, int c) {
+    return hasName(table, c, INDEX_NAME) && table.raw().width() > 2 && countsFromStart(table, c);
+  }
+
+  /** Returns whether a column has another integer in each row, and may only identify it. */
+  static boolean isCandidate(ProfiledTable table, SampleFit fit, int c) {
+    boolean isUniqueId =
+        hasName(table, c, ID_NAME)
+            && !table.numbers(c).hasFractions
+            && table.numbers(c).count > ColumnProfile.FEW_VALUES
+            && fit.counts(fit.column(c)).values().stream().allMatch(count -> count == 1);
+    return !hasName(table, c, TIME_NAME)
+        && (isUniqueId
+            || countsFromStart(table, c)
+            || (hasName(table, c, COUNTER_NAME) && isConsecutive(table, c)));
+  }
+
+  /** Decides on a candidate, after the other columns have been added to {@code fit}. */
+  static boolean isUseless(ProfiledTable table, SampleFit fit, int c, boolean isOnlyFeature) {
+    double[] x = fit.column(c);
+    if (hasName(table, c, COUNTER_NAME)) {
+      return fit.sortsLabels(x) || !fit.hasTrend(x);
+    }
+    require(
+        isOnlyFeature || !fit.sortsLabels(x),
+        "%s: column %s counts the rows, which are sorted by the label; list it in --ignore-columns if it is a row number, else in --numeric-columns",
+        table.raw().name(),
+        table.raw().shownName(c));
+    return false;
+  }
+
+  private static boolean hasName(ProfiledTable table, int c, Pattern name) {
+    return name.matcher(table.raw().names().get(c)).matches();
+  }
+
+  private static boolean countsFromStart(ProfiledTable table, int c) {
+    return isConsecutive(table, c) && (table.numbers(c).min == 0 || table.numbers(c).min == 1);
+  }
+
+  private static boolean isConsecutive(ProfiledTable table, int c) {
+    ColumnProfile.Numbers numbers = table.numbers(c);
+    long n = table.profile().numRows;
+    return n > ColumnProfile.FEW_VALUES
+        && numbers.count == n
+        && !numbers.hasFractions
+        && numbers.max - numbers.min == n - 1.0
+        && Math.abs(numbers.sum / n - (numbers.min + numbers.max) / 2) < 1e-9 * n;
+  }
+}
