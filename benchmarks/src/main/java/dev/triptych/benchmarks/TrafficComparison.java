@@ -73,7 +73,7 @@ public final class TrafficComparison {
       }
       Optimizer ftrl = new Ftrl(1, 0.5, 0);
       print(objective, data, ftrl, "plain", Traffic.plain());
-      print(objective, data, ftrl, "kkt-filter", Traffic.plain().withKktFilter(true));
+      print(objective, data, ftrl, "kkt-filter", new Traffic(ValueFormat.FLOAT64, true, 1));
     }
   }
 
@@ -84,9 +84,9 @@ public final class TrafficComparison {
     formats.put("float32", plain.withValues(ValueFormat.FLOAT32));
     formats.put("int8", plain.withValues(ValueFormat.INT8));
     for (int batches : new int[] {2, 4, 16}) {
-      formats.put("push-every " + batches, plain.withPushEvery(batches));
+      formats.put("push-every " + batches, new Traffic(ValueFormat.FLOAT64, false, batches));
     }
-    formats.put("push-every 4, float32", plain.withPushEvery(4).withValues(ValueFormat.FLOAT32));
+    formats.put("push-every 4, float32", new Traffic(ValueFormat.FLOAT32, false, 4));
     return formats;
   }
 

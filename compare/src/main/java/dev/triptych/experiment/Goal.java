@@ -101,8 +101,6 @@ record Goal(double start, double optimum, boolean isApproximate) {
             isWide
                 ? Trainers.modelParallel(experiment, session, null)
                 : Trainers.of(experiment).sync(),
-            lbfgs,
-            localPasses,
             steps -> new SyncSettings(steps, lbfgs).withoutWeights());
     PlannedRun planned = session.plan(request, method, run);
     if (experiment.simulated() == null

@@ -50,8 +50,7 @@ public record SyncSpec(
   SyncSettings settings(RunSettings run, Variant variant) {
     return new SyncSettings(run, algorithm(variant), effectiveTolerance())
         .with(Objects.requireNonNullElse(variant.aggregation(), Aggregation.TREE))
-        .withBackupWorkers(backupWorkers)
-        .withLocalSteps(localSteps);
+        .withSteps(backupWorkers, localSteps);
   }
 
   SyncSettings.Algorithm algorithm(Variant variant) {

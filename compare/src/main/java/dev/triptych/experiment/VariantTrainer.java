@@ -17,7 +17,6 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.ml.training.ModelFootprint;
 import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.ml.training.Training;
@@ -247,21 +246,12 @@ final class VariantTrainer {
       case SYNC ->
           new TrainingMethod.Sync(
               variant.isModelParallel() ? modelParallel(keep) : trainers.sync(),
-              experiment.sync().algorithm(variant),
-              0,
               run -> syncSettings(variant, run, keep));
       case ASYNC ->
-          new TrainingMethod.Async(
-              trainers.async(),
-              experiment.async().consistency(),
-              variant.transport(),
-              durability.resumeFrom(),
-              run -> asyncSettings(variant, run, keep));
+          new TrainingMethod.Async(trainers.async(), run -> asyncSettings(variant, run, keep));
       case GOSSIP ->
           new TrainingMethod.Gossip(
               trainers.gossip(),
-              GossipAlgorithms.byName(variant.way()),
-              durability.resumeFrom(),
               run -> experiment.gossip().settings(run, variant.way(), durability));
       case MLLIB -> throw new IllegalArgumentException("MLlib chooses its own method");
     };

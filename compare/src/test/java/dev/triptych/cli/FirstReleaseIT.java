@@ -124,7 +124,7 @@ class FirstReleaseIT {
   void serverSnapshotKeepsWeightsClockAndOptimizerState() {
     SparkSessions.localContext();
     try (ParameterServer server =
-        ParameterServer.start(ServerSettings.of(new SparkConf(), "127.0.0.1", 0))) {
+        ParameterServer.start(new ServerSettings(new SparkConf(), "127.0.0.1", 0, 1L << 30, 2))) {
       assertThat(server.takeUp(folder.resolve("server"))).isEqualTo(1);
       RunLocation run =
           new RunLocation(0x3b19ab7877f23463L, 3, List.of(server.address()), null, null);

@@ -122,7 +122,7 @@ class ReleasedFilesIT {
   void serverSnapshotKeepsWeightsClockAndOptimizerState() {
     SparkSessions.localContext();
     try (ParameterServer server =
-        ParameterServer.start(ServerSettings.of(new SparkConf(), "127.0.0.1", 0))) {
+        ParameterServer.start(new ServerSettings(new SparkConf(), "127.0.0.1", 0, 1L << 30, 2))) {
       assertThat(server.takeUp(folder.resolve("server"))).isEqualTo(1);
       RunLocation run =
           new RunLocation(0xad098d226d839506L, 3, List.of(server.address()), null, null);

@@ -70,7 +70,7 @@ class SixthReleaseIT {
   void serverSnapshotKeepsTheUnfinishedClockOfBsp() {
     SparkSessions.localContext();
     try (ParameterServer server =
-        ParameterServer.start(ServerSettings.of(new SparkConf(), "127.0.0.1", 0))) {
+        ParameterServer.start(new ServerSettings(new SparkConf(), "127.0.0.1", 0, 1L << 30, 2))) {
       assertThat(server.takeUp(folder.resolve("server"))).isOne();
       RunLocation run =
           new RunLocation(0x459fba1c6ee76f22L, 3, List.of(server.address()), null, null);

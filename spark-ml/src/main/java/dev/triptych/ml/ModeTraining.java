@@ -212,8 +212,6 @@ record ModeTraining(
             : Aggregation.TREE;
     return new TrainingMethod.Sync(
         sharded != null ? sharded : new SyncTrainer(),
-        algorithm(),
-        params.getLocalPasses(),
         run ->
             new SyncSettings(run, algorithm())
                 .with(aggregation)
@@ -234,10 +232,7 @@ record ModeTraining(
         !params.isDefined(params.aggregation()) || params.getAggregation().equals("all-reduce"),
         "syncParallelism model: scores are always summed by all-reduce; clear aggregation");
     return new TrainingMethod.Sync(
-        session.modelParallelTrainer(null),
-        algorithm(),
-        0,
-        run -> new SyncSettings(run, algorithm()));
+        session.modelParallelTrainer(null), run -> new SyncSettings(run, algorithm()));
   }
 
   private TrainingMethod async() {
@@ -256,9 +251,6 @@ record ModeTraining(
 
     return new TrainingMethod.Async(
         new AsyncTrainer(),
-        consistency,
-        Transport.SOCKET,
-        resumeFrom(),
         run ->
             AsyncSettings.of(run, placement, consistency)
                 .withDurability(Durability.of(checkpoints(), resumeFrom())));
@@ -286,8 +278,6 @@ record ModeTraining(
     String mixing = namesMixing ? params.getMixing() : null;
     return new TrainingMethod.Gossip(
         new GossipTrainer(),
-        algorithm,
-        resumeFrom(),
         run ->
             new GossipSettings(
                 run,

@@ -4,12 +4,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.spark.ml.param.Params;
 import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.types.StructType;
 import org.jspecify.annotations.Nullable;
 
-/** One of Triptych's estimators. Internal; public for the subpackages and the command line. */
+/** One of Triptych's estimators. Only {@link #explain} is public API. */
 public interface Trainable<M> extends Params {
   /** Internal. Prepares to fit a dataset, without reading it. */
   Fitting<M> open(Dataset<?> dataset);
+
+  /** Checks the columns, as every pipeline stage does. */
+  StructType transformSchema(StructType schema);
+
+  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
+  default String explain(Dataset<?> dataset) {
+    transformSchema(dataset.schema());
+    return open(dataset).explain();
+  }
 
   /**
    * Internal. Returns a new estimator of one of our classes or its MLlib namesake, or null for any

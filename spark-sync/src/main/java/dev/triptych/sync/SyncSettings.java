@@ -126,54 +126,6 @@ public record SyncSettings(
         planned);
   }
 
-  /** Returns the same settings with another algorithm. */
-  public SyncSettings with(Algorithm other) {
-    return new SyncSettings(
-        run,
-        other,
-        aggregation,
-        weightsWanted,
-        backupWorkers,
-        localSteps,
-        localPasses,
-        stop,
-        checkpoints,
-        resumeFrom,
-        planned);
-  }
-
-  /** Returns the same settings with another rule for {@code lbfgs}. */
-  public SyncSettings with(StopRule rule) {
-    return new SyncSettings(
-        run,
-        algorithm,
-        aggregation,
-        weightsWanted,
-        backupWorkers,
-        localSteps,
-        localPasses,
-        rule,
-        checkpoints,
-        resumeFrom,
-        planned);
-  }
-
-  /** The same, with so many mini-batches dropped in each step. */
-  public SyncSettings withBackupWorkers(int number) {
-    return new SyncSettings(
-        run,
-        algorithm,
-        aggregation,
-        weightsWanted,
-        number,
-        localSteps,
-        localPasses,
-        stop,
-        checkpoints,
-        resumeFrom,
-        planned);
-  }
-
   /** The same, final weights left where they are. */
   public SyncSettings withoutWeights() {
     return new SyncSettings(
@@ -184,38 +136,6 @@ public record SyncSettings(
         backupWorkers,
         localSteps,
         localPasses,
-        stop,
-        checkpoints,
-        resumeFrom,
-        planned);
-  }
-
-  /** The same with another number of local steps. */
-  public SyncSettings withLocalSteps(int steps) {
-    return new SyncSettings(
-        run,
-        algorithm,
-        aggregation,
-        weightsWanted,
-        backupWorkers,
-        steps,
-        localPasses,
-        stop,
-        checkpoints,
-        resumeFrom,
-        planned);
-  }
-
-  /** The same, {@code lbfgs} starting where some passes of workers by themselves lead. */
-  public SyncSettings withLocalPasses(int passes) {
-    return new SyncSettings(
-        run,
-        algorithm,
-        aggregation,
-        weightsWanted,
-        backupWorkers,
-        localSteps,
-        passes,
         stop,
         checkpoints,
         resumeFrom,
@@ -238,20 +158,37 @@ public record SyncSettings(
         planned);
   }
 
-  /** Returns these settings with the planned start of {@code lbfgs}. */
-  public SyncSettings withPlanned(@Nullable LbfgsPlan start) {
+  /** Returns the same with what a plan decides about the algorithm. */
+  public SyncSettings withPlan(
+      Algorithm other, int passes, StopRule rule, @Nullable LbfgsPlan start) {
+    return new SyncSettings(
+        run,
+        other,
+        aggregation,
+        weightsWanted,
+        backupWorkers,
+        localSteps,
+        passes,
+        rule,
+        checkpoints,
+        resumeFrom,
+        start);
+  }
+
+  /** Returns the same with the backup workers of {@code sgd} and the steps of {@code local-sgd}. */
+  public SyncSettings withSteps(int numBackupWorkers, int numLocalSteps) {
     return new SyncSettings(
         run,
         algorithm,
         aggregation,
         weightsWanted,
-        backupWorkers,
-        localSteps,
+        numBackupWorkers,
+        numLocalSteps,
         localPasses,
         stop,
         checkpoints,
         resumeFrom,
-        start);
+        planned);
   }
 
   /** Returns the folder that holds this mode's checkpoints within a checkpoint directory. */

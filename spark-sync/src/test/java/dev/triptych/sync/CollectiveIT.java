@@ -121,7 +121,7 @@ class CollectiveIT {
             slow,
             Duration.ofSeconds(30));
     SyncSettings settings =
-        new SyncSettings(run, SyncSettings.Algorithm.SGD).with(aggregation).withBackupWorkers(1);
+        new SyncSettings(run, SyncSettings.Algorithm.SGD).with(aggregation).withSteps(1, 1);
     TrainingRun trained = train(objective(new LogisticLoss()), same, settings);
 
     RunSettings all = run.with(Budget.of(10, 4)).with(Stragglers.none());
@@ -142,7 +142,7 @@ class CollectiveIT {
     SyncSettings settings =
         settings(optimizer, 40, 0.1, null, Duration.ofSeconds(100))
             .with(Aggregation.ALL_REDUCE)
-            .withBackupWorkers(1);
+            .withSteps(1, 1);
     assertThatThrownBy(() -> train(objective(new FailingLoss()), settings))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("no derivative at 5");

@@ -72,11 +72,6 @@ public final class BatchSampler {
     return permutation;
   }
 
-  /** Returns the same mini-batches as a stream over the worker's block. */
-  public BatchStream stream(ExampleBlock block) {
-    return new BatchStream(BlockSource.of(block), batchSize, seed, worker);
-  }
-
   /** Fills the array with a permutation of its indices. */
   static void shuffle(int[] permutation, long seed, int worker, long epoch) {
     SplittableRandom random =

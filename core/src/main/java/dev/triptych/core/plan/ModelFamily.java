@@ -119,7 +119,7 @@ public interface ModelFamily {
   /** Creates a replica of the objective, whose own mini-batches these are. */
   default LocalTrainer replica(
       Objective objective, LocalSteps local, BatchStream batches, Cores cores) {
-    return new ModelReplica(objective, local, batches, cores);
+    return new ModelReplica(objective, local, cores);
   }
 
   /** Returns false if a {@link #replica} needs no squared gradients. */

@@ -32,7 +32,6 @@ public final class ModelReplica implements LocalTrainer {
   private final Objective objective;
   private final Model model;
   private final LocalSteps local;
-  private final BatchStream ownBatches;
   private final Cores cores;
   private final @Nullable ImplicitGradient implicit;
   private final PartGradient[] parts;
@@ -40,16 +39,10 @@ public final class ModelReplica implements LocalTrainer {
   private final double[] gradient;
   private final long[] touched;
 
-  /**
-   * Creates a replica.
-   *
-   * @param batches of the size of a local step
-   */
-  public ModelReplica(Objective objective, LocalSteps local, BatchStream batches, Cores cores) {
+  public ModelReplica(Objective objective, LocalSteps local, Cores cores) {
     this.objective = objective;
     this.model = objective.model();
     this.local = local;
-    this.ownBatches = batches;
     this.cores = cores;
     this.implicit = ImplicitGradient.of(model, local.cores());
     this.gradient = new double[model.numParameters()];
@@ -105,19 +98,6 @@ public final class ModelReplica implements LocalTrainer {
     return SparseWeights.parameters(model, features.stream().toArray());
   }
 
-  /**
-   * Takes the local steps of a round.
-   *
-   * @param start the weights; not changed
-   * @param sums the optimizer's squared gradients, updated in place
-   * @param numRounds that these sums have seen
-   * @param change receives the start minus the trained weights
-   */
-  public void train(long round, double[] start, double[] sums, long numRounds, double[] change) {
-    train(ownBatches, round, start, sums, numRounds, change);
-  }
-
-  /** The same on any mini-batches of that size. */
   @Override
   public void train(
       BatchStream batches,

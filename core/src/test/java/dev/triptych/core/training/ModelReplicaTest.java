@@ -85,8 +85,8 @@ class ModelReplicaTest {
   private static double[] change(Objective objective, LocalSteps local, Cores cores) {
     double[] start = start(objective);
     double[] change = new double[start.length];
-    new ModelReplica(objective, local, batches(objective), cores)
-        .train(1, start, new double[start.length], 0, change);
+    new ModelReplica(objective, local, cores)
+        .train(batches(objective), 1, start, new double[start.length], 0, change);
     return change;
   }
 
@@ -152,6 +152,6 @@ class ModelReplicaTest {
 
   private static int[] announced(Objective objective, LocalSteps local) {
     BatchStream batches = batches(objective);
-    return new ModelReplica(objective, local, batches, REVERSED).parametersOf(batches, 1);
+    return new ModelReplica(objective, local, REVERSED).parametersOf(batches, 1);
   }
 }

@@ -6,7 +6,8 @@ import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.shard.ShardMachine;
 import dev.triptych.async.worker.LocalData;
-import dev.triptych.core.data.BatchSampler;
+import dev.triptych.core.data.BatchStream;
+import dev.triptych.core.data.BlockSource;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.virtual.VirtualTime;
@@ -152,8 +153,6 @@ public final class TrainingSimulation {
 
   private void startAttempt(int worker) {
     ExampleBlock block = scenario.blocks().get(worker);
-    BatchSampler sampler =
-        new BatchSampler(block.numRows(), scenario.batchSize(), scenario.seed(), worker);
     WorkerProcess attempt =
         new WorkerProcess(
             time,
@@ -164,7 +163,9 @@ public final class TrainingSimulation {
             numAttempts++,
             new LocalData(scenario.objective(), 1)
                 .dense(1, new double[partition.numParameters()])
-                .over(sampler.stream(block)),
+                .over(
+                    new BatchStream(
+                        BlockSource.of(block), scenario.batchSize(), scenario.seed(), worker)),
             () -> timing.nextLong(100_000, 3_000_000),
             this::ended);
     attempts.get(worker).add(attempt);

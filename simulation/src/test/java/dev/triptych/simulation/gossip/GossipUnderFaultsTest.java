@@ -17,6 +17,7 @@ import dev.triptych.simulation.Faults;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -132,7 +133,10 @@ class GossipUnderFaultsTest {
       assertThat(simulation.epochs().stopReason()).as(what).isNull();
       Epoch last = simulation.epochs().epoch();
       assertThat(last).as(what).isNotNull();
-      assertThat(last.mixing(scenario.mixing()).isDoublyStochastic()).as(what).isTrue();
+      MixingSequence mixing = last.mixing(scenario.mixing());
+      assertThat(IntStream.range(0, mixing.period()))
+          .as(what)
+          .allMatch(round -> mixing.at(round).isDoublyStochastic());
       assertConsensus(simulation, last, scenario.numRounds(), what);
       numEpochs += last.number();
       numBack +=

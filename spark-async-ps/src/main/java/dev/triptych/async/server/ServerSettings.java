@@ -23,9 +23,4 @@ public record ServerSettings(
           "memory and threads must be positive, got " + maxShardBytes + " and " + threads);
     }
   }
-
-  /** Three quarters of the heap for shards, two event loops. */
-  public static ServerSettings of(SparkConf conf, String host, int port) {
-    return new ServerSettings(conf, host, port, Runtime.getRuntime().maxMemory() / 4 * 3, 2);
-  }
 }

@@ -23,11 +23,6 @@ public record Durability(
     require(replicas == 1 || replicas == 2, "1 or 2 replicas, got %d", replicas);
   }
 
-  /** Creates a durability with exactly this number of replicas. */
-  public Durability(int replicas, @Nullable Checkpoints checkpoints, @Nullable String resumeFrom) {
-    this(replicas, checkpoints, resumeFrom, false);
-  }
-
   /** Returns a durability with the default replicas: one, and automatic backups on executors. */
   public static Durability of(@Nullable Checkpoints checkpoints, @Nullable String resumeFrom) {
     return new Durability(1, checkpoints, resumeFrom, true);
@@ -35,12 +30,7 @@ public record Durability(
 
   /** Nothing but worker tasks and connections. */
   public static Durability none() {
-    return new Durability(1, null, null);
-  }
-
-  /** The same with exactly this number of replicas. */
-  public Durability withReplicas(int other) {
-    return new Durability(other, checkpoints, resumeFrom);
+    return new Durability(1, null, null, false);
   }
 
   /** Returns the same replicas for a run that is neither saved nor resumed. */

@@ -41,11 +41,6 @@ public record ShardPlacement(
     require(shards >= 1, "shards must be at least 1, got %d", shards);
   }
 
-  /** On server processes of their own, one shard on each. */
-  public static ShardPlacement standalone(List<Address> addresses) {
-    return new ShardPlacement(addresses.size(), Deployment.STANDALONE, addresses, List.of());
-  }
-
   /** Returns the default, which is one shard in the driver until a plan replaces it. */
   public static ShardPlacement planned() {
     return planned(1, Deployment.DRIVER);

@@ -46,16 +46,6 @@ public record Traffic(
     return new Traffic(other, kktFilter, pushEvery, sparseMessages);
   }
 
-  /** The same with or without the filter. */
-  public Traffic withKktFilter(boolean on) {
-    return new Traffic(values, on, pushEvery, sparseMessages);
-  }
-
-  /** The same with another number of mini-batches behind each push. */
-  public Traffic withPushEvery(int other) {
-    return new Traffic(values, kktFilter, other, sparseMessages);
-  }
-
   /** Returns the same traffic with sparse or dense messages. */
   public Traffic withSparseMessages(boolean areSparse) {
     return new Traffic(values, kktFilter, pushEvery, areSparse);

@@ -121,7 +121,7 @@ class WorkerClientIT {
   }
 
   private static ShardPlacement standalone(Address... servers) {
-    return ShardPlacement.standalone(List.of(servers));
+    return new ShardPlacement(servers.length, Deployment.STANDALONE, List.of(servers), List.of());
   }
 
   private static AsyncSettings settings(ShardPlacement placement) {
@@ -167,8 +167,8 @@ class WorkerClientIT {
 
   private static ParameterServer server() {
     return ParameterServer.start(
-        ServerSettings.of(
-            new SparkConf(false).setMaster("spark://elsewhere:7077"), "127.0.0.1", 0));
+        new ServerSettings(
+            new SparkConf(false).setMaster("spark://elsewhere:7077"), "127.0.0.1", 0, 1L << 30, 2));
   }
 
   private static JavaSparkContext spark() {

@@ -42,8 +42,8 @@ class ServerFunctionIT {
   @BeforeAll
   static void trainOneStep() throws Exception {
     SparkConf conf = new SparkConf(false);
-    first = ParameterServer.start(ServerSettings.of(conf, "127.0.0.1", 0));
-    second = ParameterServer.start(ServerSettings.of(conf, "127.0.0.1", 0));
+    first = ParameterServer.start(new ServerSettings(conf, "127.0.0.1", 0, 1L << 30, 2));
+    second = ParameterServer.start(new ServerSettings(conf, "127.0.0.1", 0, 1L << 30, 2));
     endpoint =
         Endpoint.open("test", 1, (request, reply) -> reply.failure("no"), conf, "127.0.0.1", 0);
     RunLocation run =

@@ -60,6 +60,6 @@ class ServerSnapshotIT {
   }
 
   private static ServerSettings onPort(int port) {
-    return ServerSettings.of(new SparkConf(false), "127.0.0.1", port);
+    return new ServerSettings(new SparkConf(false), "127.0.0.1", port, 1L << 30, 2);
   }
 }

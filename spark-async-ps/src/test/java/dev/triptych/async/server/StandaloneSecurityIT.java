@@ -183,17 +183,19 @@ class StandaloneSecurityIT {
 
   @Test
   void aServerThatOthersCanReachNeedsASecret() {
-    assertThatThrownBy(() -> ParameterServer.start(ServerSettings.of(plain(), "0.0.0.0", 0)))
+    assertThatThrownBy(
+            () -> ParameterServer.start(new ServerSettings(plain(), "0.0.0.0", 0, 1L << 30, 2)))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageContaining("spark.authenticate");
     assertThatThrownBy(
             () ->
                 ParameterServer.start(
-                    ServerSettings.of(plain().set("spark.authenticate", "true"), "0.0.0.0", 0)))
+                    new ServerSettings(
+                        plain().set("spark.authenticate", "true"), "0.0.0.0", 0, 1L << 30, 2)))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageContaining("no secret");
     try (ParameterServer open =
-        ParameterServer.start(ServerSettings.of(secured("a secret"), "0.0.0.0", 0))) {
+        ParameterServer.start(new ServerSettings(secured("a secret"), "0.0.0.0", 0, 1L << 30, 2))) {
       assertThat(open.address().port()).isPositive();
     }
   }
@@ -297,7 +299,7 @@ class StandaloneSecurityIT {
   }
 
   private static ParameterServer start(SparkConf conf) {
-    return ParameterServer.start(ServerSettings.of(conf, "127.0.0.1", 0));
+    return ParameterServer.start(new ServerSettings(conf, "127.0.0.1", 0, 1L << 30, 2));
   }
 
   private static Endpoint endpoint(SparkConf conf) {

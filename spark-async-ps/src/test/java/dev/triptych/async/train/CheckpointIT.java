@@ -87,7 +87,7 @@ class CheckpointIT {
     assertThat(checkpoints(folder)).as("the newest two are kept").hasSizeBetween(2, 3);
     TrainingRun uninterrupted = train(LOGISTIC, blocks(), run(false), Durability.none());
     TrainingRun resumed =
-        train(LOGISTIC, blocks(), run(false), new Durability(1, null, folder.toString()));
+        train(LOGISTIC, blocks(), run(false), new Durability(1, null, folder.toString(), false));
     assertThat(resumed.updates()).isEqualTo(uninterrupted.updates());
     assertThat(resumed.weights())
         .as("seed %d", Problems.SEED)
@@ -97,7 +97,7 @@ class CheckpointIT {
   }
 
   private static void assertForeignCheckpointsAreRefused(Path folder) {
-    Durability resuming = new Durability(1, null, folder.toString());
+    Durability resuming = new Durability(1, null, folder.toString(), false);
     List<ExampleBlock> others = blocks();
     double[] labels = new double[100];
     Arrays.fill(labels, 1);
@@ -109,7 +109,7 @@ class CheckpointIT {
     Objective stronger =
         new Objective(new LinearModel(new LogisticLoss(), Problems.FEATURES, true), 1e-1);
     assertRefused(stronger, blocks(), run(false), resuming, "lambda 0.01, this one has 0.1");
-    Durability nowhere = new Durability(1, null, folder.resolve("none").toString());
+    Durability nowhere = new Durability(1, null, folder.resolve("none").toString(), false);
     assertRefused(LOGISTIC, blocks(), run(false), nowhere, "no checkpoint in");
   }
 

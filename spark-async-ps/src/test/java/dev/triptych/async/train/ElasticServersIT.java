@@ -42,7 +42,7 @@ class ElasticServersIT {
 
   @Test
   void everyServerLeavesButTheOneThatJoinedAndNoPushIsLost() throws Exception {
-    assertNothingIsLost(2, 4, Durability.none().withReplicas(2));
+    assertNothingIsLost(2, 4, new Durability(2, null, null, false));
   }
 
   @Test

@@ -7,6 +7,7 @@ import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.plugin.DirectoryEntries;
 import dev.triptych.async.plugin.TriptychPlugin;
 import dev.triptych.async.protocol.ShardStatus;
+import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.async.worker.Traffic;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
@@ -80,7 +81,7 @@ class ExecutorServersIT {
     List<ExampleBlock> blocks = Problems.logistic(WORKERS, 200);
     RunSettings run = Problems.settings(WORKERS, 8, 10, 0.3, new Adam(0.9, 0.999));
     AsyncTrainer.Outcome outcome =
-        train(failing, blocks, run, Consistency.bsp(), Traffic.plain().withPushEvery(4));
+        train(failing, blocks, run, Consistency.bsp(), new Traffic(ValueFormat.FLOAT64, false, 4));
     assertThat(folder.resolve("failed")).as("the failure happened").exists();
     assertUndisturbed(blocks, run, outcome, 4, 40);
   }

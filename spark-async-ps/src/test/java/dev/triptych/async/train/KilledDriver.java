@@ -25,7 +25,7 @@ final class KilledDriver {
         Problems.data(SparkSessions.localContext(), CheckpointIT.blocks()),
         CheckpointIT.settings(
             CheckpointIT.run(true),
-            new Durability(1, new Checkpoints(directory.toString(), null, 1), null)),
+            new Durability(1, new Checkpoints(directory.toString(), null, 1), null, false)),
         (epochs, of) -> {
           String[] saved = directory.list((folder, name) -> name.startsWith("checkpoint-"));
           if (saved != null && saved.length >= 2) {

@@ -54,7 +54,7 @@ class LostServerIT {
               blocks,
               run,
               List.of(first.address(), second.address()),
-              Durability.none().withReplicas(2),
+              new Durability(2, null, null, false),
               Consistency.bsp(),
               first::close);
       assertThat(first.process().isAlive()).as("the server was killed").isFalse();
@@ -83,7 +83,7 @@ class LostServerIT {
               blocks,
               run,
               List.of(first.address(), second.address()),
-              Durability.none().withReplicas(2),
+              new Durability(2, null, null, false),
               Consistency.bsp(),
               () -> ChildServer.pause(Duration.ofSeconds(4), first, second));
       for (ShardStatus shard : outcome.shards()) {
@@ -121,8 +121,11 @@ class LostServerIT {
         ChildServer second = ChildServer.start(0)) {
       List<Address> servers = List.of(first.address(), second.address());
       AsyncSettings calm =
-          AsyncSettings.of(undisturbed, ShardPlacement.standalone(servers), Consistency.asp())
-              .withDurability(Durability.none().withReplicas(2));
+          AsyncSettings.of(
+                  undisturbed,
+                  new ShardPlacement(servers.size(), Deployment.STANDALONE, servers, List.of()),
+                  Consistency.asp())
+              .withDurability(new Durability(2, null, null, false));
       AsyncTrainer.Outcome reference =
           AsyncTrainer.run(objective, data, calm, ProgressListener.SILENT);
       assertThat(reference.run().settings()).doesNotContainKey("servers-lost");
@@ -134,8 +137,11 @@ class LostServerIT {
           AsyncTrainer.run(
               objective,
               data,
-              AsyncSettings.of(run, ShardPlacement.standalone(servers), Consistency.asp())
-                  .withDurability(Durability.none().withReplicas(2)),
+              AsyncSettings.of(
+                      run,
+                      new ShardPlacement(servers.size(), Deployment.STANDALONE, servers, List.of()),
+                      Consistency.asp())
+                  .withDurability(new Durability(2, null, null, false)),
               ProgressListener.SILENT);
       assertThat(first.process().isAlive()).as("the server was killed").isFalse();
       assertShortPause(outcome, first.address());
@@ -197,7 +203,10 @@ class LostServerIT {
         AsyncTrainer.run(
             LOGISTIC,
             Problems.data(spark(), blocks),
-            AsyncSettings.of(run, ShardPlacement.standalone(servers), consistency)
+            AsyncSettings.of(
+                    run,
+                    new ShardPlacement(servers.size(), Deployment.STANDALONE, servers, List.of()),
+                    consistency)
                 .withDurability(durability),
             listener);
     assertThat(done).as("the middle was seen").isTrue();

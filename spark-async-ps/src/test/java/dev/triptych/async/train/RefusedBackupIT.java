@@ -34,7 +34,7 @@ class RefusedBackupIT {
                       List.of(roomy.address(), full.address()),
                       List.of()),
                   Consistency.bsp())
-              .withDurability(Durability.none().withReplicas(2));
+              .withDurability(new Durability(2, null, null, false));
       assertThatThrownBy(
               () ->
                   AsyncTrainer.run(

@@ -13,7 +13,8 @@ final class ServerMain {
   public static void main(String[] arguments) throws InterruptedException {
     int port = arguments.length == 0 ? 0 : Integer.parseInt(arguments[0]);
     ParameterServer server =
-        ParameterServer.start(ServerSettings.of(new SparkConf(false), "127.0.0.1", port));
+        ParameterServer.start(
+            new ServerSettings(new SparkConf(false), "127.0.0.1", port, 1L << 30, 2));
     Runtime.getRuntime().addShutdownHook(new Thread(() -> leave(server), "leave"));
     System.out.println("listening on " + server.address());
     new CountDownLatch(1).await();

@@ -55,11 +55,11 @@ class TrafficIT {
   void theKktFilterSavesBytesWithFtrlAndIsRefusedWithoutAnL1Threshold() {
     Optimizer ftrl = new Ftrl(1, 1, 0);
     TrainingRun plain = train(Traffic.plain(), ftrl);
-    TrainingRun filtered = train(Traffic.plain().withKktFilter(true), ftrl);
+    TrainingRun filtered = train(new Traffic(ValueFormat.FLOAT64, true, 1), ftrl);
     assertThat(filtered.bytesSent()).isLessThan(plain.bytesSent() * 85 / 100);
     assertThat(filtered.finalObjective()).isLessThan(plain.finalObjective() + 0.02);
     for (Optimizer other : List.of(new AdaGrad(), new Ftrl(1, 0, 0))) {
-      assertThatThrownBy(() -> train(Traffic.plain().withKktFilter(true), other))
+      assertThatThrownBy(() -> train(new Traffic(ValueFormat.FLOAT64, true, 1), other))
           .isInstanceOf(InvalidInputException.class)
           .hasMessageContaining("--kkt-filter");
     }
@@ -74,7 +74,7 @@ class TrafficIT {
     List<ExampleBlock> rows = Problems.logistic(3, 400);
     RunSettings small = Problems.settings(3, 4, 10, 0.5, new AdaGrad());
     RunSettings large = Problems.settings(3, 4, 40, 0.5, new AdaGrad());
-    Traffic coalesced = Traffic.plain().withPushEvery(4);
+    Traffic coalesced = new Traffic(ValueFormat.FLOAT64, false, 4);
     TrainingRun smallDense = train(dense, rows, small, Consistency.bsp(), coalesced);
     assertThat(smallDense.weights())
         .containsExactly(train(dense, rows, large, Consistency.bsp(), Traffic.plain()).weights());
@@ -100,7 +100,7 @@ class TrafficIT {
     List<ExampleBlock> rows = Problems.logistic(2, 33);
     RunSettings run = Problems.settings(2, 10, 10, 0.5, new AdaGrad());
     TrainingRun trained =
-        train(dense, rows, run, Consistency.bsp(), Traffic.plain().withPushEvery(2));
+        train(dense, rows, run, Consistency.bsp(), new Traffic(ValueFormat.FLOAT64, false, 2));
     assertThat(trained.weights())
         .containsExactly(Problems.serial(dense, rows, run, 2, trained.updates()), within(1e-12));
   }
@@ -112,7 +112,12 @@ class TrafficIT {
     for (Traffic traffic : List.of(Traffic.plain(), Traffic.plain().withValues(ValueFormat.INT8))) {
       TrainingRun each = train(OBJECTIVE, BLOCKS, run, Consistency.bsp(), traffic);
       TrainingRun coalesced =
-          train(OBJECTIVE, BLOCKS, run, Consistency.bsp(), traffic.withPushEvery(4));
+          train(
+              OBJECTIVE,
+              BLOCKS,
+              run,
+              Consistency.bsp(),
+              new Traffic(traffic.values(), traffic.kktFilter(), 4));
       assertThat(coalesced.updates()).isEqualTo(each.updates() / 4);
       assertThat(coalesced.bytesSent()).isLessThan(each.bytesSent() * 9 / 10);
       // as many examples, a quarter of the updates; rare features are in one mini-batch of four
@@ -122,7 +127,7 @@ class TrafficIT {
 
   @Test
   void whatCannotBeCoalescedIsRefused() {
-    Traffic coalesced = Traffic.plain().withPushEvery(51);
+    Traffic coalesced = new Traffic(ValueFormat.FLOAT64, false, 51);
     RunSettings run = Problems.settings(3, 1, 8, 0.5, new AdaGrad());
     assertThatThrownBy(() -> train(OBJECTIVE, BLOCKS, run, Consistency.asp(), coalesced))
         .isInstanceOf(InvalidInputException.class)

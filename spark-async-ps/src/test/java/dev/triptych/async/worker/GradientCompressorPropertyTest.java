@@ -22,7 +22,7 @@ class GradientCompressorPropertyTest {
       @ForAll boolean dense,
       @ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
-    Traffic traffic = Traffic.plain().withValues(format).withKktFilter(filtered);
+    Traffic traffic = new Traffic(format, filtered, 1);
     GradientCompressor compressor = new GradientCompressor(traffic, LENGTH, 0.2);
     double[] computed = new double[LENGTH];
     double[] sent = new double[LENGTH];
@@ -61,7 +61,7 @@ class GradientCompressorPropertyTest {
   void whatIsNotFiniteIsSentAtOnce() {
     for (double bad : new double[] {Double.NaN, Double.NEGATIVE_INFINITY}) {
       GradientCompressor compressor =
-          new GradientCompressor(Traffic.plain().withKktFilter(true), 5, 9);
+          new GradientCompressor(new Traffic(ValueFormat.FLOAT64, true, 1), 5, 9);
       compressor.take(null, new double[] {1, 2, bad, 3, 4}, new double[5]);
       assertThat(compressor.keys()).containsExactly(2);
     }

@@ -2,6 +2,7 @@ package dev.triptych.async.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.optimizer.OptimizerState;
 import java.util.SplittableRandom;
@@ -48,7 +49,7 @@ class KktFilterTest {
     for (int w = 0; w < 2; w++) {
       workers[w] =
           new GradientCompressor(
-              Traffic.plain().withKktFilter(filter), LENGTH, optimizer.l1() / (2 * 2));
+              new Traffic(ValueFormat.FLOAT64, filter, 1), LENGTH, optimizer.l1() / (2 * 2));
     }
     long numSent = 0;
     for (int step = 0; step < 3000; step++) {

@@ -3,6 +3,8 @@ package dev.triptych.async.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.data.BatchSampler;
+import dev.triptych.core.data.BatchStream;
+import dev.triptych.core.data.BlockSource;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.SparseBatch;
@@ -78,7 +80,7 @@ class SharedWeightsTest {
     LocalData data = new LocalData(objective, 1);
     LongFunction<MiniBatch> batches =
         (frequency == null ? data.dense(1, weights.live()) : data.sparse(null, frequency))
-            .over(new BatchSampler(ROWS, batch, SEED, 0).stream(block));
+            .over(new BatchStream(BlockSource.of(block), batch, SEED, 0));
     for (long step = 0; step < STEPS; step++) {
       MiniBatch next = batches.apply(step);
       if (next.keys() != null) {

@@ -17,15 +17,6 @@ public record DenseMessage(Values vector) implements Message {
     return new DenseMessage(new Values.Doubles(values));
   }
 
-  /** A message of the nearest floats. */
-  public static DenseMessage rounded(double[] values) {
-    float[] floats = new float[values.length];
-    for (int p = 0; p < floats.length; p++) {
-      floats[p] = (float) values[p];
-    }
-    return new DenseMessage(new Values.Floats(floats));
-  }
-
   @Override
   public int length() {
     return vector.length();

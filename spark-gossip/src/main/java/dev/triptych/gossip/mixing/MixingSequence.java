@@ -158,11 +158,6 @@ public final class MixingSequence implements Serializable {
     return rule;
   }
 
-  /** Whether every round's matrix is doubly stochastic. */
-  public boolean isDoublyStochastic() {
-    return all(MixingMatrix::isDoublyStochastic);
-  }
-
   /** Whether every round's matrix is symmetric. */
   public boolean isSymmetric() {
     return all(MixingMatrix::isSymmetric);

@@ -55,7 +55,7 @@ class MessagePropertyTest {
   void bytesPerValueAreThoseOfTheForm() {
     double[] vector = new double[1000];
     assertThat(DenseMessage.of(vector).payloadBytes()).isEqualTo(8000);
-    assertThat(DenseMessage.rounded(vector).payloadBytes()).isEqualTo(4000);
+    assertThat(FloatMessages.rounded(vector).payloadBytes()).isEqualTo(4000);
     assertThat(SignMessage.of(vector).payloadBytes()).isEqualTo(8 + 16 * 8);
     assertThat(QuantizedMessage.of(vector).payloadBytes()).isEqualTo(8 + 1000);
   }
@@ -69,7 +69,7 @@ class MessagePropertyTest {
     }
     return List.of(
         DenseMessage.of(vector),
-        DenseMessage.rounded(vector),
+        FloatMessages.rounded(vector),
         new SparseMessage(vector.length, indices, values),
         SignMessage.of(vector),
         QuantizedMessage.of(vector));

@@ -17,7 +17,7 @@ class MixingTest {
       double[] expected = new double[length];
       for (int k = 0; k < messages.length; k++) {
         double[] values = random.doubles(length).toArray();
-        messages[k] = k == 1 ? DenseMessage.rounded(values) : DenseMessage.of(values);
+        messages[k] = k == 1 ? FloatMessages.rounded(values) : DenseMessage.of(values);
         double[] sent = messages[k].values();
         for (int p = 0; p < length; p++) {
           expected[p] += weights[k] * sent[p];

@@ -17,7 +17,7 @@ class SinglePrecisionTest {
   private static void round(NodeState node) {
     double[] change = {0.3, 0.01};
     Message[] messages = {
-      ALGORITHM.message(node, change, 1), DenseMessage.rounded(new double[] {1, 2})
+      ALGORITHM.message(node, change, 1), FloatMessages.rounded(new double[] {1, 2})
     };
     ALGORITHM.mixAndFinish(node, new double[] {0.75, 0.25}, messages, change, 1);
   }

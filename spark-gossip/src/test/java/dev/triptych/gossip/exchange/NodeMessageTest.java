@@ -3,7 +3,7 @@ package dev.triptych.gossip.exchange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.triptych.gossip.algorithm.DenseMessage;
+import dev.triptych.gossip.algorithm.FloatMessages;
 import dev.triptych.gossip.algorithm.QuantizedMessage;
 import dev.triptych.gossip.algorithm.SignMessage;
 import dev.triptych.gossip.algorithm.SparseMessage;
@@ -23,7 +23,7 @@ class NodeMessageTest {
   static final List<NodeMessage> SAMPLES =
       List.of(
           new OfRound(Long.MAX_VALUE, Vectors.message(VALUES)),
-          new OfRound(0, DenseMessage.rounded(VALUES)),
+          new OfRound(0, FloatMessages.rounded(VALUES)),
           new OfRound(1, new SparseMessage(9, new int[] {2, 8}, new double[] {1, 2})),
           new OfRound(2, SignMessage.of(new double[] {1, -2})),
           new OfRound(3, QuantizedMessage.of(new double[] {1, -2})),

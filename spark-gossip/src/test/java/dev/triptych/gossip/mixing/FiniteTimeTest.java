@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.within;
 import dev.triptych.core.InvalidInputException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -123,7 +124,9 @@ class FiniteTimeTest {
       double bound = 2 * Math.log(n) / Math.log(k + 1) + 2;
       assertThat((double) rounds).as(name).isLessThanOrEqualTo(bound + 1e-9);
       assertThat(mixing.maxDegree()).as(name).isLessThanOrEqualTo(k);
-      assertThat(mixing.isDoublyStochastic()).as(name).isTrue();
+      assertThat(IntStream.range(0, mixing.period()))
+          .as(name)
+          .allMatch(round -> mixing.at(round).isDoublyStochastic());
       assertThat(mixing.isSymmetric()).as(name).isTrue();
       assertThat(TopologyReport.of(mixing.union(name), mixing).reason()).as(name).isNull();
     }

@@ -28,7 +28,8 @@ class SurvivingMixingPropertyTest {
     MixingSequence left = SurvivingMixing.of(all, members);
 
     assertThat(left.period()).isEqualTo(all.period());
-    assertThat(left.isDoublyStochastic()).isTrue();
+    assertThat(IntStream.range(0, left.period()))
+        .allMatch(round -> left.at(round).isDoublyStochastic());
     assertThat(left.isSymmetric() || !all.isSymmetric()).isTrue();
     for (int t = 0; t < left.period(); t++) {
       for (int i = 0; i < nodes; i++) {

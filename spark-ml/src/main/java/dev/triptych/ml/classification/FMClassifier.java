@@ -65,12 +65,6 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
     return open(dataset).fit();
   }
 
-  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
-  public String explain(Dataset<?> dataset) {
-    transformSchema(dataset.schema());
-    return open(dataset).explain();
-  }
-
   @Override
   public Fitting<FMClassificationModel> open(Dataset<?> dataset) {
     DatasetRows rows = DatasetRows.of(this, dataset, 2);

@@ -66,12 +66,6 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
     return open(dataset).fit();
   }
 
-  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
-  public String explain(Dataset<?> dataset) {
-    transformSchema(dataset.schema());
-    return open(dataset).explain();
-  }
-
   @Override
   public Fitting<LinearSVCModel> open(Dataset<?> dataset) {
     DatasetRows rows = DatasetRows.ofLinear(this, dataset, 2);

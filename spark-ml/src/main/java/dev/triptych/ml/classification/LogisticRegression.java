@@ -77,12 +77,6 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
     return open(dataset).fit();
   }
 
-  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
-  public String explain(Dataset<?> dataset) {
-    transformSchema(dataset.schema());
-    return open(dataset).explain();
-  }
-
   @Override
   public Fitting<LogisticRegressionModel> open(Dataset<?> dataset) {
     DatasetRows rows = DatasetRows.ofLinear(this, dataset, null);

@@ -63,12 +63,6 @@ public class MultilayerPerceptronClassifier
     return open(dataset).fit();
   }
 
-  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
-  public String explain(Dataset<?> dataset) {
-    transformSchema(dataset.schema());
-    return open(dataset).explain();
-  }
-
   @Override
   public Fitting<MultilayerPerceptronClassificationModel> open(Dataset<?> dataset) {
     DatasetRows rows = DatasetRows.of(this, dataset, getLayers()[getLayers().length - 1]);

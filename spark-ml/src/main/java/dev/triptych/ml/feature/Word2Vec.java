@@ -51,11 +51,6 @@ public class Word2Vec extends Estimator<Word2VecModel>
     return open(dataset).fit();
   }
 
-  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
-  public String explain(Dataset<?> dataset) {
-    return open(dataset).explain();
-  }
-
   @Override
   public Fitting<Word2VecModel> open(Dataset<?> dataset) {
     WordFits fits = new WordFits(this, dataset);

@@ -58,11 +58,6 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
     return SharedRows.fit(this, dataset, paramMaps);
   }
 
-  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
-  public String explain(Dataset<?> dataset) {
-    return open(dataset).explain();
-  }
-
   @Override
   public Fitting<ALSModel> open(Dataset<?> dataset) {
     RatingFits rows = new RatingFits(this, dataset);

@@ -64,12 +64,6 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
     return open(dataset).fit();
   }
 
-  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
-  public String explain(Dataset<?> dataset) {
-    transformSchema(dataset.schema());
-    return open(dataset).explain();
-  }
-
   @Override
   public Fitting<FMRegressionModel> open(Dataset<?> dataset) {
     DatasetRows rows = DatasetRows.of(this, dataset, null);

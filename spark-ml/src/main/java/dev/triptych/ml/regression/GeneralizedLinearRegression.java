@@ -90,12 +90,6 @@ public class GeneralizedLinearRegression
     return open(dataset).fit();
   }
 
-  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
-  public String explain(Dataset<?> dataset) {
-    transformSchema(dataset.schema());
-    return open(dataset).explain();
-  }
-
   @Override
   public Fitting<GeneralizedLinearRegressionModel> open(Dataset<?> dataset) {
     DatasetRows rows = rows(dataset);

@@ -78,12 +78,6 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     return open(dataset).fit();
   }
 
-  /** Returns the plan that {@code fit} would execute. Reads the data, but does not train. */
-  public String explain(Dataset<?> dataset) {
-    transformSchema(dataset.schema());
-    return open(dataset).explain();
-  }
-
   @Override
   public Fitting<LinearRegressionModel> open(Dataset<?> dataset) {
     DatasetRows rows = DatasetRows.ofLinear(this, dataset, null);

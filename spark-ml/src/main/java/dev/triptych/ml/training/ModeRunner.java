@@ -69,14 +69,17 @@ record ModeRunner(
           from,
           from == null ? null : SyncSettings.checkpointFolder(from));
     } else if (method instanceof TrainingMethod.Async async) {
-      Durability durability = async.settings().apply(probe).durability();
-      return new ModeRunner(
-          method, durability.checkpoints(), durability.resumeFrom(), async.resumeDirectory());
+      AsyncSettings settings = async.settings().apply(probe);
+      String from = settings.durability().resumeFrom();
+      return new ModeRunner(method, settings.durability().checkpoints(), from, from);
     }
-    TrainingMethod.Gossip gossip = (TrainingMethod.Gossip) method;
-    GossipSettings settings = gossip.settings().apply(probe);
+    GossipSettings settings = ((TrainingMethod.Gossip) method).settings().apply(probe);
+    String from = settings.resumeFrom();
     return new ModeRunner(
-        method, settings.checkpoints(), settings.resumeFrom(), gossip.resumeDirectory());
+        method,
+        settings.checkpoints(),
+        from,
+        from == null ? null : GossipSettings.checkpointFolder(from, settings.algorithm()));
   }
 
   /**
@@ -173,13 +176,16 @@ record ModeRunner(
               .with(
                   OptionName.parse(
                       Aggregation.class, Objects.requireNonNull(plan.aggregation()).value()))
-              .with(plan.main().lbfgs())
-              .withLocalPasses(plan.request().maxLocalPasses())
-              .withPlanned(plan.lbfgs())
               .withDurability(saving, resumeFrom);
-      if (sync.isLbfgs() && !plan.request().method().isLbfgs()) {
-        settings = settings.with(SyncSettings.Algorithm.SGD);
-      }
+      boolean replacesLbfgs =
+          settings.algorithm() == SyncSettings.Algorithm.LBFGS
+              && !plan.request().method().isLbfgs();
+      settings =
+          settings.withPlan(
+              replacesLbfgs ? SyncSettings.Algorithm.SGD : settings.algorithm(),
+              plan.request().maxLocalPasses(),
+              plan.main().lbfgs(),
+              plan.lbfgs());
       return sync.trainer().train(objective, data, settings, progress);
     } else if (method instanceof TrainingMethod.Async async) {
       AsyncSettings settings = async.settings().apply(run);

@@ -55,9 +55,6 @@ public final class ReplicaTraining {
     if (given instanceof TrainingMethod.Async async) {
       return new TrainingMethod.Async(
           async.trainer(),
-          async.consistency(),
-          async.transport(),
-          async.resumeFrom(),
           async
               .settings()
               .andThen(each -> each.withTraffic(each.traffic().withValues(ValueFormat.INT8))));
@@ -67,8 +64,6 @@ public final class ReplicaTraining {
               (RoundAlgorithm) GossipAlgorithms.byName(ReplicaPlan.GOSSIP_ALGORITHM));
       return new TrainingMethod.Gossip(
           gossip.trainer(),
-          algorithm,
-          gossip.resumeFrom(),
           gossip
               .settings()
               .andThen(
