@@ -8,7 +8,7 @@ import dev.triptych.experiment.GossipSpec;
 import dev.triptych.gossip.algorithm.Compressor;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
-import dev.triptych.gossip.algorithm.GossipParameters;
+import dev.triptych.gossip.algorithm.GossipAlgorithms.GossipParameters;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.gossip.algorithm.SinglePrecision;
 import dev.triptych.gossip.algorithm.TrainingConditions;

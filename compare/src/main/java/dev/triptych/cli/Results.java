@@ -2,8 +2,8 @@ package dev.triptych.cli;
 
 import static dev.triptych.cli.output.Text.text;
 
+import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.async.train.Durability;
-import dev.triptych.async.train.WeightsSink;
 import dev.triptych.cli.measure.Calibrator;
 import dev.triptych.cli.measure.Measurement;
 import dev.triptych.cli.measure.NetworkProbe;

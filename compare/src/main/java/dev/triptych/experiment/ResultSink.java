@@ -1,6 +1,6 @@
 package dev.triptych.experiment;
 
-import dev.triptych.async.train.WeightsSink;
+import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.report.RunsFile;

@@ -1,9 +1,9 @@
 package dev.triptych.experiment;
 
 import dev.triptych.async.train.AsyncSettings;
+import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
-import dev.triptych.async.train.WeightsSink;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;

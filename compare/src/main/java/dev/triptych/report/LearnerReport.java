@@ -3,8 +3,8 @@ package dev.triptych.report;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.training.Decision;
-import dev.triptych.ml.history.LearnedBatch;
 import dev.triptych.ml.history.Version;
+import dev.triptych.ml.history.Version.LearnedBatch;
 import dev.triptych.spark.UrlPasswords;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.core.training.WorkerActivity;
+import dev.triptych.core.training.TrainingRun.WorkerActivity;
 import dev.triptych.report.RunsFile.Graph;
 import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.Phase;
-import dev.triptych.core.training.ShardLoad;
+import dev.triptych.core.training.TrainingRun.ShardLoad;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -304,7 +304,7 @@ public record RunsFile(
       @Nullable Double validationLoss,
       @Nullable Double validationMetric) {}
 
-  /** What one worker did; see {@link dev.triptych.core.training.WorkerActivity}. */
+  /** What one worker did; see {@link dev.triptych.core.training.TrainingRun.WorkerActivity}. */
   public record Worker(
       int worker,
       long batches,

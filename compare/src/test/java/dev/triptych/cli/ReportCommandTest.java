@@ -3,7 +3,7 @@ package dev.triptych.cli;
 import static dev.triptych.cli.LearnerFolders.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.ml.history.LearnedBatch;
+import dev.triptych.ml.history.Version.LearnedBatch;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.cli.CommandLineRun;
 import dev.triptych.cli.LearnerFolders;
-import dev.triptych.ml.history.LearnedBatch;
 import dev.triptych.ml.history.LearnerFolder;
+import dev.triptych.ml.history.Version.LearnedBatch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.triptych.cli.CommandLineRun;
-import dev.triptych.core.training.ShardLoad;
+import dev.triptych.core.training.TrainingRun.ShardLoad;
 import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
 import dev.triptych.report.RunsFile.Span;

@@ -11,7 +11,7 @@ import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.core.training.WorkerActivity;
+import dev.triptych.core.training.TrainingRun.WorkerActivity;
 import dev.triptych.report.RunsFile.Data;
 import dev.triptych.report.RunsFile.Environment;
 import dev.triptych.report.RunsFile.Problem;

@@ -16,7 +16,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
-import dev.triptych.core.training.WorkerActivity;
+import dev.triptych.core.training.TrainingRun.WorkerActivity;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

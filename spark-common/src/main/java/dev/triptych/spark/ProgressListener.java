@@ -3,6 +3,7 @@ package dev.triptych.spark;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.evaluate.Validator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Hears how far a run is. Implementations return quickly and never throw. */
@@ -38,5 +39,27 @@ public interface ProgressListener {
    */
   default @Nullable Validator validator() {
     return null;
+  }
+
+  /**
+   * How an asynchronous run stands while it goes on.
+   *
+   * @param updates applied
+   * @param meanStaleness of gradients applied so far
+   * @param maxStaleness of gradients applied so far
+   * @param shards what each has carried so far
+   */
+  record LiveStatus(long updates, double meanStaleness, long maxStaleness, List<Load> shards) {
+    public LiveStatus {
+      shards = List.copyOf(shards);
+    }
+
+    /**
+     * What a shard has carried.
+     *
+     * @param shard 0-based
+     * @param waiting pulls that wait there now
+     */
+    public record Load(int shard, long bytesReceived, long bytesSent, int waiting) {}
   }
 }

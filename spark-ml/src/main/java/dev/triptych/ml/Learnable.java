@@ -2,8 +2,8 @@ package dev.triptych.ml;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.incremental.BatchProblem.Penalty;
 import dev.triptych.core.incremental.LabelMoments;
-import dev.triptych.core.incremental.Penalty;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.SquaredLoss;

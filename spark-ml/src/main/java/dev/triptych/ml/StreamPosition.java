@@ -1,7 +1,7 @@
 package dev.triptych.ml;
 
-import dev.triptych.ml.history.LearnedBatch;
 import dev.triptych.ml.history.LearnerFolder;
+import dev.triptych.ml.history.Version.LearnedBatch;
 import java.util.Arrays;
 import java.util.OptionalLong;
 import org.apache.spark.SparkContext;

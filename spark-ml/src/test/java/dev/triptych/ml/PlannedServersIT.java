@@ -2,7 +2,7 @@ package dev.triptych.ml;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.core.training.ShardLoad;
+import dev.triptych.core.training.TrainingRun.ShardLoad;
 import dev.triptych.ml.classification.FMClassifier;
 import dev.triptych.testing.Breakpoint;
 import dev.triptych.testing.ExecutorCrash;

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.DoubleBinaryOperator;
 import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaPairRDD;
@@ -237,6 +238,41 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
       }
       stages.forEach(SharedSteps::complete);
       return Objects.requireNonNull(setup).newSolver();
+    }
+  }
+
+  /** Independent steps that an executor's tasks divide among their own threads. */
+  static final class SharedSteps {
+    private final List<Step> steps;
+    private final AtomicInteger unclaimed;
+
+    SharedSteps(List<Runnable> steps) {
+      this.steps = steps.stream().map(Step::new).toList();
+      unclaimed = new AtomicInteger(steps.size());
+    }
+
+    /** Returns when all steps are done. Repeats those that failed in another task. */
+    void complete() {
+      for (int k = unclaimed.decrementAndGet(); k >= 0; k = unclaimed.decrementAndGet()) {
+        steps.get(k).runOnce();
+      }
+      steps.forEach(Step::runOnce);
+    }
+
+    private static final class Step {
+      private final Runnable work;
+      private boolean isDone;
+
+      Step(Runnable work) {
+        this.work = work;
+      }
+
+      synchronized void runOnce() {
+        if (!isDone) {
+          work.run();
+          isDone = true;
+        }
+      }
     }
   }
 }

@@ -1,6 +1,6 @@
 package dev.triptych.sync;
 
-import dev.triptych.spark.allreduce.AllReduceException;
+import dev.triptych.spark.allreduce.RingAllReduce.AllReduceException;
 import dev.triptych.spark.rdd.Decommissioning;
 import dev.triptych.spark.transport.CallTimeoutException;
 import dev.triptych.spark.transport.RemoteFailureException;

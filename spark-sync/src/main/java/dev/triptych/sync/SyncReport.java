@@ -4,7 +4,7 @@ import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.core.training.WorkerActivity;
+import dev.triptych.core.training.TrainingRun.WorkerActivity;
 import dev.triptych.spark.Versions;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;

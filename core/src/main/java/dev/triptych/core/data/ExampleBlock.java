@@ -459,4 +459,10 @@ public final class ExampleBlock implements Serializable {
       throw new IllegalArgumentException(message);
     }
   }
+
+  /** Receives the stored values of a block. */
+  @FunctionalInterface
+  public interface EntryVisitor {
+    void visit(int row, int column, double value);
+  }
 }

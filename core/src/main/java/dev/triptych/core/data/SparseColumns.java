@@ -1,5 +1,6 @@
 package dev.triptych.core.data;
 
+import dev.triptych.core.data.ExampleBlock.EntryVisitor;
 import java.io.Serializable;
 import java.lang.ref.WeakReference;
 import java.util.Arrays;

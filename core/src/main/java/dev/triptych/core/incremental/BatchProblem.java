@@ -23,6 +23,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Prior;
 import dev.triptych.core.model.Regularizer;
+import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.plan.Drift;
 import dev.triptych.core.plan.IncrementalPlan;
 import dev.triptych.core.plan.ReplayPlan;
@@ -30,6 +31,7 @@ import dev.triptych.core.training.Decision;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -476,4 +478,16 @@ public final class BatchProblem {
     }
     return changed;
   }
+
+  /**
+   * What an estimator's params say about the penalty.
+   *
+   * @param regularizer on the mean loss of all batches, given their labels
+   * @param isStandardized whether it refers to the weights of standardized features
+   * @param weightDecay of a factorization, given the labels; null leaves it to the planner
+   */
+  public record Penalty(
+      Function<LabelMoments, Regularizer> regularizer,
+      boolean isStandardized,
+      @Nullable Function<LabelMoments, WeightDecay> weightDecay) {}
 }

@@ -3,7 +3,7 @@ package dev.triptych.core.model;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
-import dev.triptych.core.data.SparseBatch;
+import dev.triptych.core.data.SparseBatcher.SparseBatch;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.function.Supplier;

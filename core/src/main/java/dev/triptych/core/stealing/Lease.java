@@ -1,5 +1,6 @@
 package dev.triptych.core.stealing;
 
+import dev.triptych.core.stealing.WorkScheduler.Chunk;
 import org.jspecify.annotations.Nullable;
 
 /**

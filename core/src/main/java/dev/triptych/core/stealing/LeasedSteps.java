@@ -3,6 +3,7 @@ package dev.triptych.core.stealing;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.BlockSource;
 import dev.triptych.core.data.IndexPermutation;
+import dev.triptych.core.stealing.WorkScheduler.Chunk;
 import dev.triptych.core.training.RunSettings;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

@@ -1,6 +1,7 @@
 package dev.triptych.core.stealing;
 
 import dev.triptych.core.data.IndexPermutation;
+import dev.triptych.core.stealing.WorkScheduler.Chunk;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

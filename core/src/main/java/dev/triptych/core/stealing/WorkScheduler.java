@@ -281,4 +281,9 @@ public final class WorkScheduler {
         numStolen,
         movedBytes);
   }
+
+  /**
+   * The consecutive blocks {@code firstBlock..endBlock} of one worker's rows; the unit that moves.
+   */
+  public record Chunk(int owner, int firstBlock, int endBlock) {}
 }

@@ -1,8 +1,8 @@
 package dev.triptych.core.training;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.data.SparseBatch;
 import dev.triptych.core.data.SparseBatcher;
+import dev.triptych.core.data.SparseBatcher.SparseBatch;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;

@@ -5,6 +5,7 @@ import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.kernel.PairKernel;
 import dev.triptych.core.model.SkipGram;
 import dev.triptych.core.model.WordSampling;
+import dev.triptych.core.training.PairBuckets.WordGroups;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;

@@ -1,6 +1,7 @@
 package dev.triptych.core.training;
 
 import dev.triptych.core.timeline.Timeline;
+import java.io.Serializable;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -206,5 +207,47 @@ public record TrainingRun(
   /** Returns true if the workers were replicas that took local steps. */
   public boolean hasReplicas() {
     return settings().containsKey(LocalSteps.CORES);
+  }
+
+  /**
+   * What one shard of a parameter server had to do in a run.
+   *
+   * @param shard 0-based
+   * @param server where it was, as host:port; null if it moved
+   * @param parameters of its slice
+   * @param updates applied
+   * @param bytesReceived of requests
+   * @param bytesSent of replies
+   */
+  public record ShardLoad(
+      int shard,
+      @Nullable String server,
+      long parameters,
+      long updates,
+      long bytesReceived,
+      long bytesSent) {}
+
+  /**
+   * What one worker did in a run.
+   *
+   * @param worker 0-based
+   * @param batches mini-batches whose gradient was used
+   * @param computeSeconds in the gradient, straggler delays included
+   * @param waitSeconds waiting for messages: server replies, neighbours, or the end of a
+   *     synchronous step
+   * @param staleness of its own applied gradients, where that was counted
+   */
+  public record WorkerActivity(
+      int worker,
+      long batches,
+      double computeSeconds,
+      double waitSeconds,
+      @Nullable StalenessHistogram staleness)
+      implements Serializable {
+
+    /** A worker whose gradients' staleness was not counted. */
+    public WorkerActivity(int worker, long batches, double computeSeconds, double waitSeconds) {
+      this(worker, batches, computeSeconds, waitSeconds, null);
+    }
   }
 }

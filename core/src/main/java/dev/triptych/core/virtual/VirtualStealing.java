@@ -2,10 +2,10 @@ package dev.triptych.core.virtual;
 
 import dev.triptych.core.data.BlockSource;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.stealing.Chunk;
 import dev.triptych.core.stealing.Lease;
 import dev.triptych.core.stealing.LeasedSteps;
 import dev.triptych.core.stealing.WorkScheduler;
+import dev.triptych.core.stealing.WorkScheduler.Chunk;
 import dev.triptych.core.training.RunSettings;
 import java.util.HashMap;
 import java.util.List;

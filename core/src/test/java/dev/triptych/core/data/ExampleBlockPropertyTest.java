@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.RandomBlocks;
+import dev.triptych.core.data.SparseBatcher.SparseBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

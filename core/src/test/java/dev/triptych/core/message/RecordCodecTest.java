@@ -3,6 +3,7 @@ package dev.triptych.core.message;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.triptych.core.message.RecordCodec.MessagePart;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;

@@ -7,6 +7,7 @@ import dev.triptych.core.data.BlockSource;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.stealing.WorkScheduler.Chunk;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;

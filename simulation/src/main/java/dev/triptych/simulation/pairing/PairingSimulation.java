@@ -4,7 +4,7 @@ import dev.triptych.core.virtual.VirtualTime;
 import dev.triptych.gossip.pairing.PairMessage;
 import dev.triptych.gossip.pairing.PairOrder;
 import dev.triptych.gossip.pairing.PairingNode;
-import dev.triptych.gossip.pairing.Patience;
+import dev.triptych.gossip.pairing.PairingNode.Patience;
 import dev.triptych.simulation.Faults;
 import dev.triptych.simulation.Network;
 import dev.triptych.simulation.Process;

@@ -6,7 +6,7 @@ import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.ShardRequest;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.shard.ShardMachine;
-import dev.triptych.async.shard.ShardReply;
+import dev.triptych.async.shard.ShardMachine.ShardReply;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import dev.triptych.core.virtual.VirtualTime;

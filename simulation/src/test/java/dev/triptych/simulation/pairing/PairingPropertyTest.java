@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.gossip.pairing.PairOrder;
-import dev.triptych.gossip.pairing.Patience;
+import dev.triptych.gossip.pairing.PairingNode.Patience;
 import dev.triptych.gossip.topology.Topologies;
 import dev.triptych.gossip.topology.Topology;
 import dev.triptych.simulation.Faults;

@@ -15,7 +15,7 @@ import dev.triptych.async.replica.Coordinator;
 import dev.triptych.async.replica.Replica;
 import dev.triptych.async.replica.Timeouts;
 import dev.triptych.async.shard.ShardMachine;
-import dev.triptych.async.shard.ShardReply;
+import dev.triptych.async.shard.ShardMachine.ShardReply;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Adam;
 import dev.triptych.core.optimizer.StepSize;

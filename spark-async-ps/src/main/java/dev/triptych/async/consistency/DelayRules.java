@@ -67,4 +67,146 @@ public final class DelayRules {
   private static double numberOr(double otherwise, String parameter) {
     return parameter.isEmpty() ? otherwise : Double.parseDouble(parameter);
   }
+
+  /** Old gradients count like new ones. */
+  private record NoDelayRule() implements DelayRule {
+    @Override
+    public String toString() {
+      return "none";
+    }
+  }
+
+  /**
+   * α/(1+τ): DynSGD (Jiang, Cui, Zhang, Yu: Heterogeneity-aware Distributed Parameter Servers,
+   * SIGMOD 2017, section 4).
+   */
+  private record InverseRule() implements DelayRule {
+    @Override
+    public double stepSize(double stepSize, double initialStepSize, long delay, int numWorkers) {
+      return stepSize / (1.0 + delay);
+    }
+
+    @Override
+    public String toString() {
+      return "inverse";
+    }
+  }
+
+  /**
+   * α·min(1, n/τ): full steps up to a delay of n, which n equally fast workers never exceed, and
+   * smaller ones beyond (Mishchenko, Bach, Even, Woodworth: Asynchronous SGD Beats Minibatch SGD
+   * Under Arbitrary Delays, NeurIPS 2022, arXiv 2206.07638, the delay-adaptive step sizes).
+   */
+  private record MishchenkoRule() implements DelayRule {
+    @Override
+    public double stepSize(double stepSize, double initialStepSize, long delay, int numWorkers) {
+      return delay <= numWorkers ? stepSize : stepSize * numWorkers / delay;
+    }
+
+    @Override
+    public String toString() {
+      return "mishchenko";
+    }
+  }
+
+  /**
+   * α up to a delay of the concurrency n, min(α, 1/(4Lτ)) beyond (Koloskova, Stich, Jaggi: Sharper
+   * Convergence Guarantees for Asynchronous SGD for Distributed and Federated Learning, NeurIPS
+   * 2022, arXiv 2206.08307, delay-adaptive step sizes).
+   *
+   * @param smoothness L; 0 if unknown, then α(0) is taken for 1/L
+   */
+  private record KoloskovaRule(double smoothness) implements DelayRule {
+    public KoloskovaRule {
+      if (!(smoothness >= 0) || Double.isInfinite(smoothness)) {
+        throw new IllegalArgumentException("L must be positive, got " + smoothness);
+      }
+    }
+
+    @Override
+    public double stepSize(double stepSize, double initialStepSize, long delay, int numWorkers) {
+      if (delay <= numWorkers) {
+        return stepSize;
+      }
+      double inverseSmoothness = smoothness > 0 ? 1 / smoothness : initialStepSize;
+      return Math.min(stepSize, inverseSmoothness / (4.0 * delay));
+    }
+
+    @Override
+    public String toString() {
+      return smoothness > 0 ? "koloskova:" + smoothness : "koloskova";
+    }
+  }
+
+  /**
+   * Gradients of delay τ ≥ R are discarded, and their worker starts anew from the newest weights
+   * (Maranjyan, Tyurin, Richtárik: Ringmaster ASGD, ICML 2025, arXiv 2501.16168, the algorithm
+   * without stopping calculations). R = 1 is serial SGD by whoever comes first.
+   *
+   * @param threshold R ≥ 1
+   */
+  private record RingmasterRule(long threshold) implements DelayRule {
+    public RingmasterRule {
+      if (threshold < 1) {
+        throw new IllegalArgumentException("the threshold R must be at least 1, got " + threshold);
+      }
+    }
+
+    @Override
+    public boolean discards(long delay) {
+      return delay >= threshold;
+    }
+
+    @Override
+    public String toString() {
+      return "ringmaster:" + threshold;
+    }
+  }
+
+  /**
+   * g + λ g⊙g⊙(w − w_read): a first-order correction of the gradient to the weights it is applied
+   * to, with g⊙g for the diagonal of the Hessian (Zheng et al.: Asynchronous Stochastic Gradient
+   * Descent with Delay Compensation, ICML 2017, DC-ASGD with constant λ). That is right in the mean
+   * where the loss is a negative log-likelihood. The shard keeps for each worker what it last sent,
+   * at the positions it sent.
+   *
+   * @param compensation λ > 0
+   */
+  private record CompensationRule(double compensation) implements DelayRule {
+    public CompensationRule {
+      if (!(compensation > 0) || Double.isInfinite(compensation)) {
+        throw new IllegalArgumentException("λ must be positive, got " + compensation);
+      }
+    }
+
+    @Override
+    public String toString() {
+      return "dc-asgd:" + compensation;
+    }
+  }
+
+  /**
+   * Gradients of delay τ > B are dropped: the step size 0 that Koloskova, Stich, Jaggi (NeurIPS
+   * 2022, arXiv 2206.08307) allow for gradients beyond the concurrency. The same as {@link
+   * DelayRules.RingmasterRule} with R = B+1.
+   *
+   * @param bound B ≥ 0
+   */
+  private record DropRule(long bound) implements DelayRule {
+    public DropRule {
+      if (bound < 0) {
+        throw new IllegalArgumentException("the bound must not be negative, got " + bound);
+      }
+    }
+
+    @Override
+    public boolean discards(long delay) {
+      return delay > bound;
+    }
+
+    @Override
+    public String toString() {
+      return "drop:" + bound;
+    }
+  }
 }

@@ -32,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkEnv;
+import org.apache.spark.metrics.source.Source;
 import org.apache.spark.util.ThreadUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -447,6 +448,29 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
     }
     if (source != null) {
       source.close();
+    }
+  }
+
+  /**
+   * A server's metrics among those of the Spark process it runs in, under the name {@code
+   * triptych}, from {@link #open} until it is closed: whatever sinks Spark is configured with then
+   * see them.
+   */
+  private record SparkSource(MetricRegistry metricRegistry, SparkEnv env)
+      implements Source, AutoCloseable {
+    SparkSource open() {
+      env.metricsSystem().registerSource(this);
+      return this;
+    }
+
+    @Override
+    public String sourceName() {
+      return "triptych";
+    }
+
+    @Override
+    public void close() {
+      env.metricsSystem().removeSource(this);
     }
   }
 }

@@ -8,7 +8,7 @@ import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.shard.PagedVector;
 import dev.triptych.async.shard.ShardMachine;
-import dev.triptych.async.shard.ShardReply;
+import dev.triptych.async.shard.ShardMachine.ShardReply;
 import dev.triptych.spark.transport.Reply;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;

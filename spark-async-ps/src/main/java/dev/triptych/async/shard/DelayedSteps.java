@@ -6,7 +6,9 @@ import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Request.Pull;
 import dev.triptych.async.protocol.Request.Push;
 import dev.triptych.async.protocol.RunPhase;
+import dev.triptych.async.protocol.Selection;
 import dev.triptych.async.protocol.ShardSettings;
+import dev.triptych.async.shard.Steps.Step;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import java.io.IOException;
@@ -80,5 +82,41 @@ final class DelayedSteps extends Steps {
   @Override
   void writeTo(StateWriter out) throws IOException {
     SENT.writeAll(sent.values(), out);
+  }
+
+  /**
+   * What a worker was sent: w_read of the delay compensation.
+   *
+   * @param version of the shard when read
+   * @param values in the order of the selection; never changed
+   */
+  @SuppressWarnings("ArrayRecordComponent")
+  private record SentWeights(int worker, long version, Selection selection, double[] values) {
+    /**
+     * g + λ g⊙g⊙(w − w_read), at the gradient's positions that were sent; the others stay.
+     *
+     * @param weights w of the slice now
+     */
+    Gradient compensate(Gradient gradient, PagedVector weights, double lambda) {
+      double[] compensated = gradient.values().clone();
+      int @Nullable [] pushed = gradient.positions();
+      int @Nullable [] sent = selection.positions();
+      int slot = 0;
+      for (int k = 0; k < compensated.length; k++) {
+        int position = pushed == null ? k : pushed[k];
+        if (sent == null) {
+          slot = position;
+        } else {
+          while (slot < sent.length && sent[slot] < position) {
+            slot++;
+          }
+        }
+        if (sent == null || (slot < sent.length && sent[slot] == position)) {
+          double g = compensated[k];
+          compensated[k] = g + lambda * g * g * (weights.get(position) - values[slot]);
+        }
+      }
+      return pushed == null ? Gradient.dense(compensated) : Gradient.sparse(pushed, compensated);
+    }
   }
 }

@@ -1,6 +1,6 @@
 package dev.triptych.async.shard;
 
-import dev.triptych.async.protocol.SnapshotSummary;
+import dev.triptych.async.protocol.Answer.SnapshotSummary;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import java.io.IOException;

@@ -3,6 +3,7 @@ package dev.triptych.async.shard;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Request.Push;
 import dev.triptych.async.protocol.ShardSettings;
+import dev.triptych.async.shard.Steps.Step;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import java.io.IOException;

@@ -4,6 +4,8 @@ import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Request.FromWorker;
 import dev.triptych.async.protocol.Request.Pull;
 import dev.triptych.async.protocol.Request.Push;
+import dev.triptych.async.shard.ShardMachine.ShardReply;
+import dev.triptych.async.shard.Steps.Step;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

@@ -3,13 +3,13 @@ package dev.triptych.async.shard;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.Rejected;
+import dev.triptych.async.protocol.Answer.ShardCut;
 import dev.triptych.async.protocol.Message;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.Request.FromWorker;
 import dev.triptych.async.protocol.Request.Pull;
 import dev.triptych.async.protocol.RunPhase;
 import dev.triptych.async.protocol.Selection;
-import dev.triptych.async.protocol.ShardCut;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.state.StateReader;
@@ -431,4 +431,12 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
         + steps.allocatedBytes()
         + workers.keyBytes();
   }
+
+  /**
+   * An answer that an event at a shard led to.
+   *
+   * @param to who gets it; at most one for each request
+   * @param <T> names the party that a reply goes to
+   */
+  public record ShardReply<T>(T to, Answer answer) {}
 }

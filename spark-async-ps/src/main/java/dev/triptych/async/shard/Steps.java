@@ -2,6 +2,7 @@ package dev.triptych.async.shard;
 
 import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.Answer;
+import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Request.Pull;
 import dev.triptych.async.protocol.Request.Push;
 import dev.triptych.async.protocol.ShardSettings;
@@ -77,4 +78,13 @@ class Steps {
   void read(StateReader in) throws IOException {}
 
   void writeTo(StateWriter out) throws IOException {}
+
+  /**
+   * One step w ← w − α g.
+   *
+   * @param gradient g
+   * @param size α
+   * @param numExamples whose gradients are in g
+   */
+  record Step(Gradient gradient, double size, long numExamples) {}
 }

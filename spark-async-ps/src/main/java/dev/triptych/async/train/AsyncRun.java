@@ -14,9 +14,9 @@ import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.core.training.WorkerActivity;
-import dev.triptych.spark.LiveStatus;
+import dev.triptych.core.training.TrainingRun.WorkerActivity;
 import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.ProgressListener.LiveStatus;
 import dev.triptych.spark.Versions;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.Validator;
@@ -383,5 +383,16 @@ final class AsyncRun {
       counters.putAll(stolen.counters());
     }
     return counters;
+  }
+
+  /** The other workers used up a run's epochs while some were lost. */
+  static final class MissedRowsException extends IllegalStateException {
+    private static final long serialVersionUID = 1L;
+
+    MissedRowsException(List<Integer> workers) {
+      super(
+          "workers %s were absent for most of the run, so the model would neglect their rows"
+              .formatted(workers));
+    }
   }
 }

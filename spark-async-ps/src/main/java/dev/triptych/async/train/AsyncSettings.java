@@ -14,6 +14,7 @@ import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.training.RunSettings;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -187,5 +188,17 @@ public record AsyncSettings(
   public AsyncSettings withWeightsTo(WeightsSink taker) {
     return new AsyncSettings(
         run, placement, consistency, traffic, delayRule, durability, transport, taker);
+  }
+
+  /** Who takes the final weights of a run before the servers forget them. */
+  @FunctionalInterface
+  public interface WeightsSink {
+    /** Called once by the driver, at the end of a run that did not fail. */
+    void save(ServedWeights weights) throws IOException;
+
+    /** Wants none. */
+    static WeightsSink none() {
+      return weights -> {};
+    }
   }
 }

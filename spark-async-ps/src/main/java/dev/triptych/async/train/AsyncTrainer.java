@@ -3,6 +3,7 @@ package dev.triptych.async.train;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.protocol.ShardStatus;
+import dev.triptych.async.train.AsyncRun.MissedRowsException;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;

@@ -1,8 +1,8 @@
 package dev.triptych.async.train;
 
 import dev.triptych.async.client.DriverClient;
+import dev.triptych.async.protocol.Answer.ShardCut;
 import dev.triptych.async.protocol.RunPhase;
-import dev.triptych.async.protocol.ShardCut;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;

@@ -2,8 +2,8 @@ package dev.triptych.async.train;
 
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.stealing.WorkScheduler;
-import dev.triptych.core.training.ShardLoad;
 import dev.triptych.core.training.TracePoint;
+import dev.triptych.core.training.TrainingRun.ShardLoad;
 import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.worker.GangLaunch;
 import java.util.List;
@@ -71,7 +71,7 @@ interface Parameters extends AutoCloseable {
   List<TracePoint> evaluateAfter(long updates) throws InterruptedException;
 
   /**
-   * The final weights, or null if the run's {@link WeightsSink} has taken them.
+   * The final weights, or null if the run's {@link AsyncSettings.WeightsSink} has taken them.
    *
    * @param updates of a point of the last {@link #evaluateAfter}
    */

@@ -2,7 +2,7 @@ package dev.triptych.async.train;
 
 import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.RunLocation;
-import dev.triptych.async.protocol.SnapshotSummary;
+import dev.triptych.async.protocol.Answer.SnapshotSummary;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.RowParts;

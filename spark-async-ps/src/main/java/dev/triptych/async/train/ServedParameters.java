@@ -4,9 +4,10 @@ import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.client.RunCoordinator;
 import dev.triptych.async.client.RunLocation;
+import dev.triptych.async.protocol.Answer.SnapshotSummary;
 import dev.triptych.async.protocol.RangePartition;
 import dev.triptych.async.protocol.ShardStatus;
-import dev.triptych.async.protocol.SnapshotSummary;
+import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.core.Setting;
 import dev.triptych.core.SettingMessage;
 import dev.triptych.core.model.InitialWeights;
@@ -16,9 +17,9 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.ShardLoad;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.TracePoint;
+import dev.triptych.core.training.TrainingRun.ShardLoad;
 import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
@@ -460,6 +461,22 @@ final class ServedParameters implements Parameters {
     remove(replicaSums);
     if (checkpointer != null) {
       checkpointer.close();
+    }
+  }
+
+  /** A shard is lost; the message says which settings recover from that. */
+  private static final class LostShardException extends IllegalStateException
+      implements SettingMessage.Carrier {
+    private final SettingMessage text;
+
+    LostShardException(SettingMessage text) {
+      super(text.toString());
+      this.text = text;
+    }
+
+    @Override
+    public RuntimeException spelled(Map<Setting, String> names) {
+      return new IllegalStateException(text.spelled(names));
     }
   }
 }

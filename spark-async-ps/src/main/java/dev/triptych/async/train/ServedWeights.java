@@ -2,14 +2,14 @@ package dev.triptych.async.train;
 
 import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.RunLocation;
-import dev.triptych.spark.evaluate.WeightSource;
+import dev.triptych.spark.evaluate.ValidationRows.WeightSource;
 import dev.triptych.spark.transport.Endpoint;
 import java.time.Duration;
 import java.util.Arrays;
 
 /**
  * The final weights of a run that are still on its servers. May travel to a task and be read there,
- * as long as the {@link WeightsSink} that got them has not returned.
+ * as long as the {@link AsyncSettings.WeightsSink} that got them has not returned.
  *
  * @param version of a snapshot that every shard has kept
  * @param maxWait bound of every call to a server

@@ -1,7 +1,7 @@
 package dev.triptych.async.train;
 
 import dev.triptych.async.protocol.ShardStatus;
-import dev.triptych.core.training.ShardLoad;
+import dev.triptych.core.training.TrainingRun.ShardLoad;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;

@@ -2,6 +2,8 @@ package dev.triptych.async.protocol;
 
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.protocol.Answer.ShardCut;
+import dev.triptych.async.protocol.Answer.SnapshotSummary;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.core.optimizer.StepSize;

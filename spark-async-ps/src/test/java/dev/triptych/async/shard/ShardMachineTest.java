@@ -12,6 +12,7 @@ import dev.triptych.async.protocol.RunPhase;
 import dev.triptych.async.protocol.Selection;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.protocol.ValueFormat;
+import dev.triptych.async.shard.ShardMachine.ShardReply;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.core.optimizer.StepSize;

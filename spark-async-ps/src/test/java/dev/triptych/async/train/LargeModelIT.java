@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.plugin.TriptychPlugin;
+import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.LogisticLoss;

@@ -13,7 +13,7 @@ import dev.triptych.async.shard.ShardMachine;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.core.optimizer.StepSize;
-import dev.triptych.core.training.ShardLoad;
+import dev.triptych.core.training.TrainingRun.ShardLoad;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;

@@ -2,6 +2,7 @@ package dev.triptych.spark.allreduce;
 
 import static dev.triptych.core.Arguments.check;
 
+import dev.triptych.spark.allreduce.Ring.Piece;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.Reply;
@@ -438,6 +439,13 @@ public final class RingAllReduce implements AutoCloseable {
             new IllegalStateException(
                 "the connection from node " + before + " was lost inside a chunk", cause));
       }
+    }
+  }
+
+  /** An all-reduce could not be finished; the message names run, node and whom it waited for. */
+  public static final class AllReduceException extends RuntimeException {
+    AllReduceException(String message, @Nullable Throwable cause) {
+      super(message, cause);
     }
   }
 }

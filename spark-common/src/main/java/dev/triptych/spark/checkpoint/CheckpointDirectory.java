@@ -4,6 +4,7 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
 import dev.triptych.core.state.DamagedStateException;
 import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.checkpoint.SharedParts.StagedPart;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -76,4 +76,21 @@ public final class SharedParts implements Serializable {
     }
     return files;
   }
+
+  /** A checkpoint part written by a task and not yet committed. Not a record, because of Kryo. */
+  public static final class StagedPart implements Serializable {
+    private static final long serialVersionUID = 1L;
+
+    final int index;
+    final String fileName;
+    final long bytes;
+    final long checksum;
+
+    StagedPart(int index, String fileName, Manifest.Part contents) {
+      this.index = index;
+      this.fileName = fileName;
+      this.bytes = contents.bytes();
+      this.checksum = contents.checksum();
+    }
+  }
 }

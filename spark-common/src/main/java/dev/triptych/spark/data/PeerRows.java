@@ -1,7 +1,7 @@
 package dev.triptych.spark.data;
 
 import dev.triptych.core.data.CompactBlock;
-import dev.triptych.core.stealing.Chunk;
+import dev.triptych.core.stealing.WorkScheduler.Chunk;
 import dev.triptych.spark.rdd.BlockCopies;
 import java.io.Serializable;
 import java.util.LinkedHashMap;

@@ -191,4 +191,11 @@ public final class ValidationRows implements AutoCloseable {
   private interface Term extends Serializable {
     void addTo(ValidationSums sums, ExampleBlock block) throws InterruptedException;
   }
+
+  /** Weights that may be too many for one array, such as those on parameter servers. */
+  @FunctionalInterface
+  public interface WeightSource extends Serializable {
+    /** Returns the weights of ascending parameter numbers; also called in tasks. */
+    double[] read(int[] parameters) throws InterruptedException;
+  }
 }

@@ -12,6 +12,7 @@ import dev.triptych.core.training.EarlyStopping.Check;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.Progress;
 import dev.triptych.spark.checkpoint.ValidationCheckpoints;
+import dev.triptych.spark.evaluate.ValidationRows.WeightSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

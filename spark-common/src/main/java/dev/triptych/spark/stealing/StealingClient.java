@@ -1,9 +1,9 @@
 package dev.triptych.spark.stealing;
 
 import dev.triptych.core.data.CompactBlock;
-import dev.triptych.core.stealing.Chunk;
 import dev.triptych.core.stealing.Lease;
 import dev.triptych.core.stealing.LeasedSteps;
+import dev.triptych.core.stealing.WorkScheduler.Chunk;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.PeerRows;
 import dev.triptych.spark.transport.ConnectionLostException;

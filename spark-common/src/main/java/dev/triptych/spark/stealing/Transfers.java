@@ -1,6 +1,6 @@
 package dev.triptych.spark.stealing;
 
-import dev.triptych.core.stealing.Chunk;
+import dev.triptych.core.stealing.WorkScheduler.Chunk;
 import dev.triptych.spark.rdd.BlockCopies;
 import dev.triptych.spark.transport.LinkMeter;
 import java.util.Map;

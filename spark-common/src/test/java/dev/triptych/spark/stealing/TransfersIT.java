@@ -3,7 +3,7 @@ package dev.triptych.spark.stealing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.triptych.core.stealing.Chunk;
+import dev.triptych.core.stealing.WorkScheduler.Chunk;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.Placement;
 import dev.triptych.spark.worker.TaskSlots;

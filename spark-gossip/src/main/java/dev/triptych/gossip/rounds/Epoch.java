@@ -86,4 +86,13 @@ public record Epoch(int number, long firstRound, List<Integer> members, List<Han
     members.forEach(member -> present[member] = true);
     return SurvivingMixing.of(ofAll, present);
   }
+
+  /** No node's state has survived, so training can only start again. */
+  public static final class StatesLostException extends IllegalStateException {
+    private static final long serialVersionUID = 1L;
+
+    public StatesLostException() {
+      super("all nodes are lost, and their weights with them");
+    }
+  }
 }

@@ -4,7 +4,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TracePoint;
-import dev.triptych.gossip.rounds.StatesLostException;
+import dev.triptych.gossip.rounds.Epoch.StatesLostException;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.gossip.algorithm.TrainingConditions;
-import dev.triptych.gossip.rounds.StatesLostException;
+import dev.triptych.gossip.rounds.Epoch.StatesLostException;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.data.TrainingData;

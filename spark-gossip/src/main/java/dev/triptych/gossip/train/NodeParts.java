@@ -3,7 +3,7 @@ package dev.triptych.gossip.train;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.SharedParts;
-import dev.triptych.spark.checkpoint.StagedPart;
+import dev.triptych.spark.checkpoint.SharedParts.StagedPart;
 import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.spark.rdd.Broadcasts;
 import dev.triptych.spark.worker.TaskBody;

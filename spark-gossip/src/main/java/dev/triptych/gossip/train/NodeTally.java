@@ -5,7 +5,7 @@ import dev.triptych.core.state.StateWriter;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.training.StalenessHistogram;
-import dev.triptych.core.training.WorkerActivity;
+import dev.triptych.core.training.TrainingRun.WorkerActivity;
 import java.io.IOException;
 import java.io.Serializable;
 import java.util.TreeSet;

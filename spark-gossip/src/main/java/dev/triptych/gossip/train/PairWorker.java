@@ -7,7 +7,7 @@ import dev.triptych.gossip.exchange.NodeTransport;
 import dev.triptych.gossip.exchange.PairMailbox;
 import dev.triptych.gossip.pairing.PairOrder;
 import dev.triptych.gossip.pairing.PairingNode;
-import dev.triptych.gossip.pairing.Patience;
+import dev.triptych.gossip.pairing.PairingNode.Patience;
 import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.Neighbourhood;
 import dev.triptych.gossip.train.NodeWorker.EpochWork;

@@ -8,9 +8,9 @@ import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.gossip.exchange.EpochControl;
 import dev.triptych.gossip.exchange.Ticker;
 import dev.triptych.gossip.pairing.StepBudget;
+import dev.triptych.gossip.rounds.Epoch.StatesLostException;
 import dev.triptych.gossip.rounds.EpochSettings;
 import dev.triptych.gossip.rounds.MembershipEpochs;
-import dev.triptych.gossip.rounds.StatesLostException;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Shared;
@@ -33,7 +33,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
+import org.apache.spark.TaskFailedReason;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -306,5 +309,31 @@ final class TaskNodes implements Nodes {
   @Override
   public Set<String> executorsLeft() {
     return executorsLeft;
+  }
+
+  /** Tells a run's epoch control which of Spark's tasks are gone, and why. */
+  private static final class TaskLosses extends SparkListener implements AutoCloseable {
+    private final SparkContext spark;
+    private final EpochControl control;
+
+    TaskLosses(SparkContext spark, EpochControl control) {
+      this.spark = spark;
+      this.control = control;
+      GangLaunch.listen(spark, this);
+    }
+
+    @Override
+    public void onTaskEnd(SparkListenerTaskEnd end) {
+      // Tasks of other jobs are unknown to this run.
+      if (end.reason() instanceof TaskFailedReason reason) {
+        String why = reason.toErrorString().lines().findFirst().orElse("its task failed");
+        control.lost(end.taskInfo().taskId(), why);
+      }
+    }
+
+    @Override
+    public void close() {
+      spark.removeSparkListener(this);
+    }
   }
 }

@@ -6,7 +6,7 @@ import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.pairing.PairMessage;
 import dev.triptych.gossip.pairing.PairOrder;
 import dev.triptych.gossip.pairing.PairingNode;
-import dev.triptych.gossip.pairing.Patience;
+import dev.triptych.gossip.pairing.PairingNode.Patience;
 import dev.triptych.gossip.pairing.StepBudget;
 import java.util.ArrayList;
 import java.util.HashSet;

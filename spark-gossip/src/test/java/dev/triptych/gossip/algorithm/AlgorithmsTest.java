@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.within;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.optimizer.Sgd;
+import dev.triptych.gossip.algorithm.GossipAlgorithms.GossipParameters;
 import dev.triptych.gossip.mixing.MixingMatrix;
 import dev.triptych.gossip.mixing.MixingRules;
 import dev.triptych.gossip.mixing.MixingSequence;

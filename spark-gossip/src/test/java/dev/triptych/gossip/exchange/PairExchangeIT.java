@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.triptych.gossip.pairing.PairOrder;
 import dev.triptych.gossip.pairing.PairingNode;
-import dev.triptych.gossip.pairing.Patience;
+import dev.triptych.gossip.pairing.PairingNode.Patience;
 import dev.triptych.gossip.topology.Topologies;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Endpoint;

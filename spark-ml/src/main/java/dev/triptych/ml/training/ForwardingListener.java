@@ -2,8 +2,8 @@ package dev.triptych.ml.training;
 
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.TracePoint;
-import dev.triptych.spark.LiveStatus;
 import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.ProgressListener.LiveStatus;
 import dev.triptych.spark.evaluate.Validator;
 import org.jspecify.annotations.Nullable;
 

@@ -2,16 +2,20 @@ package dev.triptych.ml.tuning;
 
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Trainable;
+import dev.triptych.spark.read.InternalRows;
 import java.util.List;
 import java.util.OptionalDouble;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.stream.Stream;
+import org.apache.spark.NarrowDependency;
 import org.apache.spark.ml.Model;
 import org.apache.spark.ml.Transformer;
 import org.apache.spark.ml.evaluation.Evaluator;
 import org.apache.spark.ml.feature.IndexToString;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.rdd.RDD;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.jspecify.annotations.Nullable;
@@ -151,5 +155,30 @@ final class CandidateGroup {
     }
     rows = null;
     input = null;
+  }
+
+  /** The factors that {@code ALS} leaves cached until the driver garbage-collects its model. */
+  private static final class CachedFactors {
+    /** MLlib's names of these RDDs, and Triptych's. */
+    private static final Set<String> NAMES = Set.of("userFactors", "itemFactors", "user factors");
+
+    private CachedFactors() {}
+
+    /** The model stays usable, but has to recompute its factors. */
+    static void release(ALSModel model) {
+      if (!model.userFactors().sparkSession().sparkContext().isStopped()) {
+        release(InternalRows.of(model.userFactors()).rdd());
+        release(InternalRows.of(model.itemFactors()).rdd());
+      }
+    }
+
+    private static void release(RDD<?> rdd) {
+      if (rdd.name() != null && NAMES.contains(rdd.name())) {
+        rdd.unpersist(false);
+      } else if (rdd.dependencies().size() == 1
+          && rdd.dependencies().head() instanceof NarrowDependency<?> parent) {
+        release(parent.rdd());
+      }
+    }
   }
 }

@@ -9,6 +9,7 @@ import dev.triptych.core.incremental.FeatureRows;
 import dev.triptych.core.incremental.KeptRows;
 import dev.triptych.core.incremental.LabelMoments;
 import dev.triptych.core.incremental.Totals;
+import dev.triptych.ml.history.Version.LearnedBatch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
