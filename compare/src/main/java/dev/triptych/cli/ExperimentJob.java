@@ -97,6 +97,7 @@ record ExperimentJob(Subcommand command, TrainingOptions options, Experiment exp
     RunsFile file;
     try {
       file = runner.run(experiment, loaded, results);
+      results.saveRefitted(runner, file);
     } catch (Throwable e) {
       results.saveUnfinished();
       throw e;

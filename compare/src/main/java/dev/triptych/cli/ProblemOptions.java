@@ -248,6 +248,7 @@ final class ProblemOptions {
         reader.values(),
         table.columns(labelColumn).withLabelsAsIndices(classes != null),
         table.holdoutShare,
+        table.isHoldoutRandom,
         table.feedback == null ? null : (Boolean) table.feedback.equals("implicit"),
         classWeights,
         scale,

@@ -17,6 +17,7 @@ import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Experiment;
+import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.ProblemSpec;
 import dev.triptych.experiment.ResultSink;
@@ -35,6 +36,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.apache.commons.lang3.function.FailableRunnable;
 import org.apache.spark.SparkContext;
@@ -83,12 +85,45 @@ final class Results implements ResultSink {
   @Override
   public void keep(String label, int position, Model model, double @Nullable [] weights) {
     kept.put(label, position);
+    if (refit() == null) {
+      save(label, problem, model, weights);
+    }
+  }
+
+  private @Nullable Supplier<LoadedProblem> refit() {
+    return problem.log() == null ? null : problem.log().refit();
+  }
+
+  /** Fits a recommender that has been tested on held-out pairs on all pairs, and saves that. */
+  void saveRefitted(ExperimentRunner runner, RunsFile tested) {
+    Supplier<LoadedProblem> refit = refit();
+    if (refit == null || tested.runs().stream().anyMatch(RunsFile.Run::diverged)) {
+      return;
+    }
+    LoadedProblem whole = refit.get();
+    try {
+      RunsFile unused =
+          runner.run(
+              experiment.withoutCheckpoints(),
+              whole,
+              new ResultSink() {
+                @Override
+                public void keep(String label, int at, Model model, double @Nullable [] weights) {
+                  save(label, whole, model, weights);
+                }
+              });
+    } finally {
+      whole.close();
+    }
+  }
+
+  private void save(String label, LoadedProblem fitted, Model model, double @Nullable [] weights) {
     if (!experiment.savesModels() || weights == null) {
       return;
     }
     // A comparison on generated data has no rows to predict.
     boolean withPipeline = !experiment.compares() || !experiment.problem().isGenerated();
-    save(label, () -> ModelFiles.save(problem, model, weights, out.target(), label, withPipeline));
+    save(label, () -> ModelFiles.save(fitted, model, weights, out.target(), label, withPipeline));
   }
 
   @Override

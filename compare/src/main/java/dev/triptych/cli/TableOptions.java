@@ -94,15 +94,20 @@ final class TableOptions {
       names = "--feedback",
       paramLabel = "KIND",
       description =
-          "mf: explicit for ratings, implicit for plays, clicks or purchases (default: implicit if the ratings are absent or constant).")
+          "mf: explicit for ratings, implicit for plays, clicks or purchases (default: by the name and the values of the column).")
   @Nullable String feedback;
 
   @Option(
       names = "--holdout",
       paramLabel = "SHARE",
       description =
-          "Hold out a random share of the rows, such as 0.2, as the test set (default: none; 0.2 for mf, which also takes 0).")
+          "Hold out a share of the rows, such as 0.2, as the test set: the latest if they are sorted by time, else random ones (default: none; 0.2 for mf, which also takes 0).")
   @Nullable Double holdoutShare;
+
+  @Option(
+      names = "--random-holdout",
+      description = "Hold out random rows even if they are sorted by time.")
+  boolean isHoldoutRandom;
 
   /** Rejects options that do not apply to the problem. */
   void check(LabelKind labels, boolean isRatings) {
@@ -119,6 +124,7 @@ final class TableOptions {
     require(!isRatings || text.isEmpty(), "--text-columns: not supported for --problem mf");
     require(!isRatings || times.isEmpty(), "--unix-time-columns: not supported for --problem mf");
     require(!isRatings || numeric.isEmpty(), "--numeric-columns: not supported for --problem mf");
+    require(!isHoldoutRandom || holdoutShare != null, "--random-holdout: needs --holdout");
     ColumnOptions unusedColumns = columns(null);
     if (feedback != null) {
       require(isRatings, "--feedback: applies only to --problem mf");
@@ -162,6 +168,7 @@ final class TableOptions {
     details.put("user column", Objects.toString(user, ""));
     details.put("item column", Objects.toString(item, ""));
     details.put("holdout", holdoutShare == null ? "" : holdoutShare + ", seed " + seed);
+    details.put("random holdout", isHoldoutRandom ? "true" : "");
     details.values().removeIf(String::isEmpty);
     return details;
   }

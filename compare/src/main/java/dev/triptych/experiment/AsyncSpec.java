@@ -40,6 +40,11 @@ public record AsyncSpec(
             .withTransport(transport);
   }
 
+  AsyncSpec withoutCheckpoints() {
+    Durability unsaved = durability.withoutCheckpoints();
+    return new AsyncSpec(transports, placement, consistency, delayRule, traffic, unsaved, pinsRows);
+  }
+
   AsyncSpec with(Transport only) {
     return new AsyncSpec(
         List.of(only), placement, consistency, delayRule, traffic, durability, pinsRows);

@@ -9,6 +9,7 @@ import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.RatingProblem;
 import dev.triptych.sync.SyncSettings;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -200,7 +201,12 @@ record EstimatorCall(
       return "ALS(..., implicitPrefs=True, alpha=%s, regParam=%s, rank=%d"
           .formatted(Recipes.plain(loss.alpha()), Recipes.plain(loss.decay().ofFactors()), rank);
     }
-    return (problem.ratings() == null ? "ALS(rank=" : "ALS(..., rank=") + rank;
+    RatingProblem grouped = problem.training().ratings();
+    return (problem.ratings() == null ? "ALS(rank=" : "ALS(..., rank=")
+        + rank
+        + (grouped != null && experiment.arguments().options().containsKey("--lambda")
+            ? ", regParam=" + Recipes.plain(grouped.regParam())
+            : "");
   }
 
   private static String literal(Object value) {

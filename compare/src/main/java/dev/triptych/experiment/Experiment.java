@@ -219,13 +219,23 @@ public record Experiment(
         null);
   }
 
+  /** Returns the same experiment, neither saved in checkpoints nor resumed. */
+  public Experiment withoutCheckpoints() {
+    return with(run, async.withoutCheckpoints(), repetitions, simulated);
+  }
+
   private Experiment with(RunSpec newRun, Repetitions newRepetitions, @Nullable Costs costs) {
+    return with(newRun, async, newRepetitions, costs);
+  }
+
+  private Experiment with(
+      RunSpec newRun, AsyncSpec newAsync, Repetitions newRepetitions, @Nullable Costs costs) {
     return new Experiment(
         modes,
         problem,
         newRun,
         sync,
-        async,
+        newAsync,
         gossip,
         compares,
         newRepetitions,

@@ -14,6 +14,7 @@ import dev.triptych.spark.read.InputNotes;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
@@ -30,6 +31,7 @@ public final class LoadedRatings implements AutoCloseable {
   private final RatingSource.Tables tables;
   private final boolean isImplicit;
   private @Nullable Map<Metric, Double> baseline;
+  private @Nullable Supplier<LoadedProblem> refit;
 
   private LoadedRatings(
       SparkSession spark, RatingSource source, RatingSource.Tables tables, boolean isImplicit) {
@@ -66,9 +68,8 @@ public final class LoadedRatings implements AutoCloseable {
                   RatingTable.read(
                       sums.filter("n > 0").selectExpr("user", "item", FeedbackPlan.DAMPED)));
       if (numEmpty > 0) {
-        notes.warn(
-            "leaving out %s of a user and an item whose values add up to 0 or less"
-                .formatted(InputNotes.count(numEmpty, "pair")));
+        notes.add(
+            "Left out", InputNotes.count(numEmpty, "pair") + " whose values add up to 0 or less");
       }
       RatingTable training = damped.apply(read.training());
       require(
@@ -98,7 +99,26 @@ public final class LoadedRatings implements AutoCloseable {
   /** Returns the pairs of {@code --data}, held-out ones included. */
   public Dataset<Row> pairs() {
     Dataset<Row> rows = training().rows(spark);
-    return test() == null || source.test() != null ? rows : rows.union(test().rows(spark));
+    return test() == null || !holdsOutPairs() ? rows : rows.union(test().rows(spark));
+  }
+
+  boolean holdsOutPairs() {
+    return test() != null && source.test() == null;
+  }
+
+  /** Returns all pairs as training pairs, with a cache of their own; a Spark job. */
+  LoadedRatings withHeldOutPairs() {
+    return new LoadedRatings(
+        spark, source, new RatingSource.Tables(RatingTable.read(pairs()), null), isImplicit);
+  }
+
+  void refitWith(Supplier<LoadedProblem> loader) {
+    refit = loader;
+  }
+
+  /** Returns the loader of the problem on all pairs, or null if the tested model is saved. */
+  public @Nullable Supplier<LoadedProblem> refit() {
+    return refit;
   }
 
   /** Returns the {@code id} of each user or item with its {@code name} in the input. */

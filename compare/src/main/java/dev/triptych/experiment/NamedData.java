@@ -166,7 +166,8 @@ record NamedData(
    *
    * @throws InvalidInputException if they cannot be had, or the data has no ratings
    */
-  RatingSource openRatings(InputLoader loader, @Nullable String test) {
+  RatingSource openRatings(
+      InputLoader loader, @Nullable String test, @Nullable Boolean isImplicit) {
     require(
         hasRatings(true),
         "--problem mf: --data %s has no ratings; expected ml_latest_small, synthetic:ratings or a"
@@ -183,7 +184,8 @@ record NamedData(
         catalogued == null
             ? DataSource.of(data)
             : source(progress.fetch(catalogued, "all"), loader),
-        test == null ? null : testSource(test, loader));
+        test == null ? null : testSource(test, loader),
+        isImplicit);
   }
 
   /** F* of a problem on this data, where it is known. */

@@ -85,7 +85,7 @@ record ProblemLoader(
             problem.columns(),
             problem.holdoutShare() == null || problem.holdoutShare() == 0
                 ? null
-                : new Holdout(problem.holdoutShare(), run.seed()),
+                : new Holdout(problem.holdoutShare(), run.seed(), problem.isHoldoutRandom()),
             new InputNotes(),
             new LoadPlan(
                 request,
@@ -194,6 +194,14 @@ record ProblemLoader(
       data = input.summarized().profiled(loader.plan().statistics(data.data().numFeatures()));
     }
     Model model = spec.build(data.data().numFeatures(), input.schema().classes().size());
+    int numClasses = input.schema().classes().size();
+    require(
+        !spec.name().equals(ModelSpec.NETWORK)
+            || problem.numClasses() != null
+            || spec.layers().get(spec.layers().size() - 1) == numClasses,
+        "--layers %s: expected %d as the last size, one for each class of the data",
+        spec.sizes(),
+        numClasses);
     requireKnownClasses(input, model);
     Choice<Double> adapted = adaptedLambda(data);
     double lambda = adapted == null ? spec.lambda() : adapted.value();
@@ -378,7 +386,9 @@ record ProblemLoader(
             schema.numHashed(),
             schema.decimal(),
             schema.missingValues(),
-            schema.indexBase());
+            schema.indexBase(),
+            schema.exposure(),
+            schema.notation());
     return new LoadedInput(
         input.summarized(), extended, input.scaling(), input.ratings(), input.validation());
   }

@@ -29,6 +29,7 @@ public record ProblemSpec(
     ReadOptions reading,
     ColumnOptions columns,
     @Nullable Double holdoutShare,
+    boolean isHoldoutRandom,
     @Nullable Boolean isImplicit,
     @Nullable String classWeights,
     @Nullable String scale,

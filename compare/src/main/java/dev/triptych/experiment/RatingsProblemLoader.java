@@ -18,12 +18,9 @@ import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Ratings;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Function;
 import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.SparkContext;
 import org.apache.spark.ml.recommendation.ALS;
@@ -36,7 +33,6 @@ record RatingsProblemLoader(ProblemLoader load) {
   /** Options that mean something only to the solver that steps on single ratings. */
   private static final List<String> OF_SINGLE_RATINGS =
       List.of(
-          "--lambda",
           "--elastic-net",
           "--init-scale",
           "--partition",
@@ -50,49 +46,73 @@ record RatingsProblemLoader(ProblemLoader load) {
   LoadedProblem problem() {
     Experiment experiment = load.experiment();
     ProblemSpec problem = experiment.problem();
-    RatingSource source = load.named().openRatings(load.loader(), problem.test());
+    RatingSource source =
+        load.named().openRatings(load.loader(), problem.test(), problem.isImplicit());
     double share =
         problem.isGenerated() ? 0 : Objects.requireNonNullElse(problem.holdoutShare(), HELD_OUT);
     RatingSource.Tables tables = source.asTables(experiment.run().seed(), share);
     RatingTable read = tables.training();
-    FeedbackPlan feedback =
-        FeedbackPlan.of(problem.isImplicit(), read.min(), read.mean(), read.max());
+    FeedbackPlan feedback;
+    try {
+      feedback =
+          FeedbackPlan.of(
+              problem.isImplicit(), source.schema().label(), read.min(), read.mean(), read.max());
+    } catch (InvalidInputException e) {
+      tables.close();
+      throw e;
+    }
     LoadedRatings ratings =
         LoadedRatings.of(load.loader().spark(), source, tables, feedback, load.loader().notes());
     try {
       Choice<RatingsPlan.Solver> solver =
-          ratings.isImplicit() ? implicitSolver(ratings) : explicitSolver(ratings, feedback);
-      Function<RatingsProblemLoader, LoadedProblem> layOut =
-          loader ->
-              solver.value() == RatingsPlan.Solver.BY_RATING
-                  ? loader.byRating(source, ratings, share, solver)
-                  : loader.grouped(source, ratings, feedback);
-      LoadedProblem loaded = layOut.apply(this);
+          ratings.isImplicit() ? implicitSolver(ratings) : explicitSolver(ratings);
+      LoadedProblem loaded = layOut(source, ratings, share, solver, feedback, null);
+      if (!experiment.compares() && experiment.savesModels() && ratings.holdsOutPairs()) {
+        RatingProblem tested = loaded.training().ratings();
+        ratings.refitWith(
+            () -> {
+              LoadedRatings all = ratings.withHeldOutPairs();
+              LoadedProblem whole =
+                  new RatingsProblemLoader(load.of(experiment.withoutCheckpoints()))
+                      .layOut(source, all, 0, solver, feedback, tested);
+              return closing(whole, all);
+            });
+        load.loader().notes().add("Saved model", "fitted again on all pairs after the test");
+      }
       return load.withFitter(
-          loaded.with(
-              () -> {
-                loaded.close();
-                ratings.close();
-              },
-              null),
-          (training, unused) -> layOut.apply(new RatingsProblemLoader(training)));
+          closing(loaded, ratings),
+          (training, unused) ->
+              new RatingsProblemLoader(training)
+                  .layOut(source, ratings, share, solver, feedback, null));
     } catch (InvalidInputException e) {
       ratings.close();
       throw e;
     }
   }
 
-  private Choice<RatingsPlan.Solver> explicitSolver(LoadedRatings ratings, FeedbackPlan feedback) {
-    if (feedback.looksLikeCounts() && load.experiment().problem().isImplicit() == null) {
-      load.loader()
-          .notes()
-          .warn(
-              String.format(
-                  Locale.ROOT,
-                  "the ratings look like counts (mean %.3g, largest %.0f); to recommend from plays, clicks or purchases, use --feedback implicit",
-                  ratings.training().mean(),
-                  ratings.training().max()));
-    }
+  private static LoadedProblem closing(LoadedProblem problem, LoadedRatings ratings) {
+    return problem.with(
+        () -> {
+          problem.close();
+          ratings.close();
+        },
+        null);
+  }
+
+  /** Lays out the ratings for their solver. A problem that was tested passes on its penalty. */
+  private LoadedProblem layOut(
+      RatingSource source,
+      LoadedRatings ratings,
+      double share,
+      Choice<RatingsPlan.Solver> solver,
+      FeedbackPlan feedback,
+      @Nullable RatingProblem tested) {
+    return solver.value() == RatingsPlan.Solver.BY_RATING
+        ? byRating(source, ratings, share, solver)
+        : grouped(source, ratings, feedback, tested);
+  }
+
+  private Choice<RatingsPlan.Solver> explicitSolver(LoadedRatings ratings) {
     Choice<RatingsPlan.Solver> solver = solver();
     String obstacle = obstacleToAlternating(ratings);
     return obstacle == null || solver.value() == RatingsPlan.Solver.BY_RATING
@@ -111,7 +131,7 @@ record RatingsProblemLoader(ProblemLoader load) {
             ? "--target " + experiment.run().qualityTarget()
             : !experiment.compares() && experiment.problem().hasValidation()
                 ? "--validation"
-                : settingOfSingleRatings(Set.of("--lambda"));
+                : settingOfSingleRatings();
     require(
         setting == null,
         "%s: not supported with implicit feedback; omit it, or fit ratings with --feedback explicit",
@@ -134,11 +154,19 @@ record RatingsProblemLoader(ProblemLoader load) {
         : null;
   }
 
-  private LoadedProblem grouped(RatingSource source, LoadedRatings loaded, FeedbackPlan feedback) {
+  private LoadedProblem grouped(
+      RatingSource source,
+      LoadedRatings loaded,
+      FeedbackPlan feedback,
+      @Nullable RatingProblem tested) {
     Experiment experiment = load.experiment();
     ModelSpec model = experiment.problem().model();
     RatingTable table = loaded.training();
     ALS als = new ALS().setRank(model.factors()).setSeed(experiment.run().seed());
+    boolean hasLambda = experiment.arguments().options().containsKey("--lambda");
+    if (hasLambda) {
+      als.setRegParam(model.lambda());
+    }
     Generalization generalization = Requests.generalization(experiment);
     Map<String, String> facts = new LinkedHashMap<>(sizes(table.numUsers(), table.numItems()));
     if (loaded.isImplicit()) {
@@ -168,8 +196,8 @@ record RatingsProblemLoader(ProblemLoader load) {
             .resuming(load.resumedManifest());
     if (loaded.isImplicit()) {
       Choice<Double> lambda =
-          experiment.arguments().options().containsKey("--lambda")
-              ? new Choice<>(model.lambda(), Choice.SET)
+          hasLambda || tested != null
+              ? new Choice<>((tested == null ? ratings : tested).regParam(), Choice.SET)
               : DefaultLambda.ofEvents(ratings.penaltyPath(), load.resumedManifest());
       als.setRegParam(lambda.value());
       ratings.after(ListUtils.union(feedback.decisions(), List.of(DefaultLambda.line(lambda))));
@@ -184,15 +212,12 @@ record RatingsProblemLoader(ProblemLoader load) {
         ratings::close);
   }
 
-  private @Nullable String settingOfSingleRatings(Set<String> except) {
+  private @Nullable String settingOfSingleRatings() {
     Experiment experiment = load.experiment();
     return experiment.modes().contains(Mode.MLLIB)
         ? "mode mllib"
         : OF_SINGLE_RATINGS.stream()
-            .filter(
-                option ->
-                    experiment.arguments().options().containsKey(option)
-                        && !except.contains(option))
+            .filter(experiment.arguments().options()::containsKey)
             .findFirst()
             .orElse(null);
   }
@@ -203,7 +228,7 @@ record RatingsProblemLoader(ProblemLoader load) {
 
   private Choice<RatingsPlan.Solver> solver() {
     Experiment experiment = load.experiment();
-    String setting = settingOfSingleRatings(Set.of());
+    String setting = settingOfSingleRatings();
     Requests requests = new Requests(experiment);
     List<Variant> variants = Variant.all(experiment);
     return RatingsPlan.ofCommand(

@@ -96,8 +96,8 @@ class CodesAndUnitsIT {
                             + exposureUnit * random.nextDouble(1, 2)));
     assertThat(
             run("train --problem poisson --intercept --exposure-column distance --data @f.csv --out @model")
-                .err())
-        .contains("row 9", "leaving out 2 rows");
+                .out())
+        .containsPattern("Left out: +2 rows");
 
     assertThat(
             served(read("f.csv"))

@@ -104,7 +104,7 @@ class InteractionLogIT {
         succeed("train --problem mf --data @log.csv --out @model --mode " + mode);
     succeed("recommend --model @model --out @top.csv");
 
-    assertThat(train.err()).contains("leaving out 2 rows");
+    assertThat(train.out()).containsPattern("Left out: +2 rows");
     assertThat(train.out()).containsPattern("precision@10 0.1[5-8]\\d* \\(most popular 0.0[0-3]");
     List<String[]> lists = read("top.csv");
     assertThat(lists)
@@ -124,13 +124,11 @@ class InteractionLogIT {
 
   @Test
   @Tag("extended")
-  void countsCauseAWarningAndComparisonsRankByNdcg() throws IOException {
+  void countsAreImplicitFeedbackAndComparisonsRankByNdcg() throws IOException {
     writeLog("user,artist,plays", row -> "," + (1 + 100_000 / (1 + row * row % 9973)));
     String data = " --problem mf --data @log.csv --label-column plays";
 
-    assertThat(succeed("train --explain" + data).err())
-        .contains("look like counts", "--feedback implicit");
-    assertThat(succeed("train --explain --feedback implicit" + data).out()).contains("log2(1 + n)");
+    assertThat(succeed("train --explain" + data).out()).contains("log2(1 + n)");
     assertThat(run("train --feedback implicit --init-scale 0.1 --out @no" + data).err())
         .contains("--init-scale: not supported with implicit feedback");
     String verdict =

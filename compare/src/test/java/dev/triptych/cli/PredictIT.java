@@ -280,7 +280,7 @@ class PredictIT {
 
   @Test
   @Tag("slow")
-  void warnsOfAGuessedLabelAndOfAMissingIntercept() throws IOException {
+  void warnsOfAMissingIntercept() throws IOException {
     String data =
         write(
             "prices.csv",
@@ -296,10 +296,12 @@ class PredictIT {
                     "--no-weights",
                     "--data",
                     data,
+                    "--label-column",
+                    "price",
                     "--out",
                     path("model"))
                 .err())
-        .contains("the first column (price)", "--intercept would lower");
+        .contains("--intercept would lower");
   }
 
   private String write(String name, String header, IntFunction<String> row) throws IOException {

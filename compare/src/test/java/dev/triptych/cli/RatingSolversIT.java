@@ -57,8 +57,16 @@ class RatingSolversIT {
   }
 
   @Test
+  void lambdaIsTheRegParamOfAlternatingLeastSquares() throws IOException {
+    JsonNode sync = run("compare --modes sync --epochs 3 --no-weights --lambda 1000").get(0);
+
+    assertThat(sync.at("/recipe/estimator").asText()).startsWith("ALS(rank=4, regParam=1000");
+    assertThat(sync.at("/finalTestMetrics/r2").asDouble()).isLessThan(0.01);
+  }
+
+  @Test
   void noEstimatorIsRecommendedForASolverThatItLacks() throws IOException {
-    JsonNode sync = run("compare --modes sync --epochs 3 --no-weights --lambda 1e-3").get(0);
+    JsonNode sync = run("compare --modes sync --epochs 3 --no-weights --init-scale 0.1").get(0);
 
     assertThat(sync.at("/plan/0/value").asText()).isEqualTo("gradients of single ratings");
     assertThat(sync.get("recipe").has("estimator")).isFalse();

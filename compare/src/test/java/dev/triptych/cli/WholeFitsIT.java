@@ -61,7 +61,7 @@ class WholeFitsIT {
         CLICKS + " --class-weights balanced --scale standard --topology ring",
         "--problem fm --data synthetic:interactions,rows=2000,features=40,test=200",
         "--problem mf --data synthetic:ratings,rows=4000,test=400,users=60,items=100 --modes sync,gossip",
-        "--problem mf --data synthetic:ratings,rows=4000,test=400,users=60,items=100 --modes sync,async --lambda 1e-3"
+        "--problem mf --data synthetic:ratings,rows=4000,test=400,users=60,items=100 --modes sync,async --init-scale 0.1"
       })
   @Sampled(1)
   @Tag("slow")

@@ -162,6 +162,10 @@ public final class RatingProblem implements AutoCloseable {
         TaskSlots.resources(spark, spark.defaultParallelism()));
   }
 
+  public double regParam() {
+    return als.getRegParam();
+  }
+
   /** Returns the objective that the params of {@code ALS} define. */
   public RatingLoss mllibLoss() {
     return unit.scaled(mllibLoss(als));

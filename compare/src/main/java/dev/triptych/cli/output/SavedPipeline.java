@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.read.Notation;
 import dev.triptych.spark.table.CellRules;
 import dev.triptych.spark.table.DateParts;
 import dev.triptych.spark.table.InputSchema;
@@ -36,7 +37,8 @@ public record SavedPipeline(Location folder, InputSchema schema) {
               DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
 
   // The values of the fields that a file of an earlier version lacks.
-  private static final JsonNode SCHEMA_DEFAULTS = JSON.valueToTree(Map.of("exposure", ""));
+  private static final JsonNode SCHEMA_DEFAULTS =
+      JSON.valueToTree(Map.of("exposure", "", "notation", Notation.USUAL));
   private static final JsonNode FEATURE_DEFAULTS =
       JSON.valueToTree(
           Map.of(

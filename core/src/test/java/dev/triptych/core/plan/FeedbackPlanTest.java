@@ -1,6 +1,7 @@
 package dev.triptych.core.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -8,20 +9,28 @@ import org.junit.jupiter.params.provider.CsvSource;
 class FeedbackPlanTest {
   @ParameterizedTest
   @CsvSource({
-    "stars,            0.5, 3.5, 5, false, false",
-    "mostly zero of 10, 0, 2.8, 10, false, false",
-    "percent,          0, 60, 100, false, false",
-    "few repeats,      1, 1.2, 5, false, true",
-    "orders and returns, -900, 9, 900, false, true",
-    "ones,             1, 1, 1, true, false"
+    "_c2,    0.5, 3.5, 5,    false",
+    "_c2,    0,   60,  100,  false",
+    "_c2,    1,   18,  900,  true",
+    "rating, 0,   2.8, 10,   false",
+    "stars,  1,   1.2, 5,    false",
+    "rating, 0.3, 2,   40.7, false",
+    "rating, 1,   1,   1,    true",
+    "plays,  1,   3,   5,    true",
+    "Quantity, -900, 9, 900, true"
   })
-  void tellsCountsFromRatings(
-      String kind, double min, double mean, double max, boolean isImplicit, boolean areCounts) {
-    FeedbackPlan plan = FeedbackPlan.of(null, min, mean, max);
-
-    assertThat(plan.isImplicit().value()).as(kind).isEqualTo(isImplicit);
-    assertThat(plan.looksLikeCounts()).as(kind).isEqualTo(areCounts);
-    assertThat(FeedbackPlan.of(!isImplicit, min, mean, max).isImplicit().value())
+  void theNameOrTheValuesTellCountsFromRatings(
+      String column, double min, double mean, double max, boolean isImplicit) {
+    assertThat(FeedbackPlan.of(null, column, min, mean, max).isImplicit().value())
+        .isEqualTo(isImplicit);
+    assertThat(FeedbackPlan.of(!isImplicit, column, min, mean, max).isImplicit().value())
         .isEqualTo(!isImplicit);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"_c2, 1, 1.2, 5", "_c2, -900, 9, 900", "_c2, 0.1, 48, 9000.5", "rating, 1, 18, 900"})
+  void otherwiseTheOptionIsNeeded(String column, double min, double mean, double max) {
+    assertThatThrownBy(() -> FeedbackPlan.of(null, column, min, mean, max))
+        .hasMessageContaining("--feedback");
   }
 }

@@ -104,7 +104,8 @@ public record InputLoader(
             return withTestSets(fit(libsvm), testing, validating);
           }
           RawTable table =
-              plan.limit().apply(training.table(columns.expectedNames(), notes), notes.ofSample());
+              plan.limit()
+                  .apply(training.table(columns.expectedNames(), null, notes), notes.ofSample());
           Function<RawTable, LoadedInput> load = raw -> withTestSets(fit(raw), testing, validating);
           return holdout == null ? load.apply(table) : Holdout.withSnapshot(table, load);
         });
@@ -158,7 +159,7 @@ public record InputLoader(
 
   /** Loads a table of users, items and ratings, and holds out a share of them. */
   public LoadedInput loadRatings(DataSource source, double testShare) {
-    return openRatings(source, null).asRows(options, testShare);
+    return openRatings(source, null, false).asRows(options, testShare);
   }
 
   /** Opens generated rows of a user and an item, and the test rows after them. */
@@ -176,7 +177,8 @@ public record InputLoader(
   }
 
   /** Opens a table of users, items and optional ratings, and any test table. */
-  public RatingSource openRatings(DataSource source, @Nullable DataSource test) {
+  public RatingSource openRatings(
+      DataSource source, @Nullable DataSource test, @Nullable Boolean isImplicit) {
     return ReadFailure.unwrapped(
         () -> {
           OpenSource opened = OpenSource.of(spark, source, reading);
@@ -195,12 +197,15 @@ public record InputLoader(
           }
           RatingsEncoder encoder = new RatingsEncoder(reading, columns, notes);
           RawTable raw =
-              plan.limit().apply(opened.table(encoder.expectedNames(), notes), notes.ofSample());
+              plan.limit()
+                  .apply(opened.table(encoder.expectedNames(), null, notes), notes.ofSample());
           RawTable testRaw =
               testing == null
                   ? null
-                  : testLimit().apply(testing.table(raw.names(), notes), this::sampledTestSet);
-          RatingsEncoder.Encoded encoded = encoder.fit(raw, testRaw);
+                  : testLimit()
+                      .apply(
+                          testing.table(raw.names(), raw.notation(), notes), this::sampledTestSet);
+          RatingsEncoder.Encoded encoded = encoder.fit(raw, testRaw, isImplicit);
           Dataset<Row> testRows = encoded.test();
           return new RatingSource(
               TableRows.input(raw.name(), encoded.training(), options.labels()),
@@ -228,7 +233,7 @@ public record InputLoader(
     OpenSource table =
         files == null ? opened : OpenSource.of(spark, source, files.optionsForList(name));
     return new RatingsEncoder(reading, ColumnOptions.ofLabel(null), notes)
-        .users(table.table(List.of(name, "_c0"), notes), name);
+        .users(table.table(List.of(name, "_c0"), null, notes), name);
   }
 
   /** Opens rows to predict. LIBSVM files become the columns {@code label} and {@code features}. */
@@ -238,10 +243,10 @@ public record InputLoader(
       ReadOptions reading,
       InputSchema schema,
       InputNotes notes) {
-    OpenSource opened = OpenSource.of(spark, source, reading);
+    OpenSource opened = OpenSource.of(spark, source, reading, schema.notation());
     DataFiles libsvm = opened.libsvm();
     return libsvm == null
-        ? opened.table(schema.columns(), notes)
+        ? opened.table(schema.columns(), schema.notation(), notes)
         : LibsvmInput.table(
             spark,
             libsvm,
@@ -276,7 +281,10 @@ public record InputLoader(
         test == null ? null : TableRows.input(raw.name(), test, rule));
   }
 
-  /** Assumes the usual labels and indices from 1, and surveys the files only if that fails. */
+  /**
+   * Assumes indices from 1, and the usual labels or the classes of the first rows. Surveys the
+   * files only if that fails.
+   */
   private Fitted fit(DataFiles libsvm) {
     requireNoColumnOptions("LIBSVM data");
     String name = libsvm.name();
@@ -284,8 +292,14 @@ public record InputLoader(
     LabelRule rule = options.labels();
     int indexBase = Objects.requireNonNullElse(reading.indexBase(), 1);
     InvalidInputException failure = null;
+    boolean findsClasses =
+        rule.kind() == LabelKind.CLASS && rule.map().isEmpty() && !columns.labelsAreIndices();
     if (columns.positiveClass() == null) {
       try {
+        if (findsClasses) {
+          ClassLabels first = classes(name, libsvm.firstLabels());
+          return fit(name, lines, first.exactRule(LabelKind.CLASS), first, indexBase);
+        }
         return fit(name, lines, rule, null, indexBase);
       } catch (InvalidInputException e) {
         failure = e;
@@ -298,15 +312,18 @@ public record InputLoader(
             || (rule.map().isEmpty()
                 && (rule.kind() == LabelKind.CLASS
                     || (rule.kind() == LabelKind.BINARY && survey.labels().size() == 2)));
-    ClassLabels classes =
-        mapsLabels
-            ? ClassLabels.of(name, survey.labels(), rule.kind(), columns.positiveClass())
-            : null;
+    ClassLabels classes = mapsLabels ? classes(name, survey.labels()) : null;
     LabelRule found = classes == null ? rule : classes.rule(rule.kind());
-    if (failure != null && found.equals(rule) && indexBase == 1) {
+    if (failure != null && !findsClasses && found.equals(rule) && indexBase == 1) {
       throw failure;
     }
     return fit(name, lines, found, classes, indexBase);
+  }
+
+  private ClassLabels classes(String name, List<String> labels) {
+    LabelKind kind = options.labels().kind();
+    return ClassLabels.of(
+        name, labels, kind, columns.positiveClass(), labels.size(), columns.labelsAreIndices());
   }
 
   private Fitted fit(
@@ -328,7 +345,7 @@ public record InputLoader(
     return new Fitted(
         loaded,
         InputSchema.ofVectors(loaded.data().numFeatures(), names, indexBase),
-        rule,
+        classes == null ? rule : classes.rule(rule.kind()),
         parts == null ? null : parts.test());
   }
 
@@ -365,7 +382,9 @@ public record InputLoader(
     InputSchema schema = training.schema();
     DataFiles libsvm = test.libsvm();
     if (libsvm == null) {
-      RawTable raw = testLimit().apply(test.table(schema.columns(), notes), this::sampledTestSet);
+      RawTable raw =
+          testLimit()
+              .apply(test.table(schema.columns(), schema.notation(), notes), this::sampledTestSet);
       return TableRows.input(
           raw.name(),
           encoder().encodeTest(raw, schema),

@@ -100,6 +100,7 @@ public final class LibsvmInput {
         table.name(),
         null,
         "LIBSVM, indices from " + indexBase,
+        table.notation(),
         table.names(),
         true,
         table.records());

@@ -281,10 +281,14 @@ class DataLoaderIT {
 
   @Test
   @Tag("slow")
-  void theLabelOfACsvIsTheColumnCalledLabelElseTheFirst() throws IOException {
+  void theLabelOfACsvIsTheColumnCalledLabelOrTheNamedOne() throws IOException {
     assertThat(rows(load(write("a.csv", List.of("a,Label,b", "7,1,2")), binary(1))))
         .containsExactly("1.0:[7.0, 2.0]");
-    assertThat(rows(load(write("b.csv", List.of("\"a, \"\"c\"\"\",a,", "1,7,2")), binary(1))))
+    assertThat(
+            rows(
+                load(
+                    write("b.csv", List.of("\"a, \"\"c\"\"\",a,", "1,7,2")),
+                    binary(1).withLabelColumn("a, \"c\""))))
         .containsExactly("1.0:[7.0, 2.0]");
     assertThat(rows(load(write("c.csv", List.of("7,1")), binary(1).withLabelColumn("2"))))
         .containsExactly("1.0:[7.0]");

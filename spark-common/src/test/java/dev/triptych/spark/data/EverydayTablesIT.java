@@ -61,25 +61,28 @@ class EverydayTablesIT {
   }
 
   @Test
-  void aSortedHoldoutCausesAWarning() throws IOException {
+  void sortedUnixTimesHoldOutTheLatestRows() throws IOException {
     InputLoader loader =
         InputFolder.loader(
             LabelKind.REAL, ReadOptions.DETECT, ColumnOptions.ofLabel(null), new Holdout(0.2, 1));
 
-    loader.load(write("label,at", i -> i % 13 + "," + (1_700_000_000 + 3600 * i)), null);
+    LoadedInput input =
+        loader.load(write("label,at", i -> i + "," + (1_700_000_000 + 3600 * i)), null);
 
-    assertThat(loader.notes().warnings()).singleElement().asString().contains("random holdout");
+    assertThat(InputFolder.rows(input.data().test()))
+        .hasSize(20)
+        .allMatch(row -> row.matches("[89]\\d .*"));
   }
 
   @Test
   void optionsSettleALogThatStartsWithDates() throws IOException {
     DataSource till =
         write("", i -> "2024-03-1" + i % 9 + ",1" + i % 7 + ":00:00," + i / 5 + ",1." + i % 20);
-    assertThatThrownBy(() -> ofLog(null, null).openRatings(till, null))
+    assertThatThrownBy(() -> ofLog(null, null).openRatings(till, null, null))
         .hasMessageEndingWith("dates or times; set --user-column and --item-column");
-    assertThatThrownBy(() -> ofLog("3", null).openRatings(till, null))
+    assertThatThrownBy(() -> ofLog("3", null).openRatings(till, null, null))
         .hasMessageEndingWith("set --item-column");
-    InputSchema schema = ofLog("3", "4").openRatings(till, null).schema();
+    InputSchema schema = ofLog("3", "4").openRatings(till, null, null).schema();
     assertThat(schema.label()).isEmpty();
     assertThat(schema.features().get(1).categories()).hasSize(20).contains("1.1", "1.10");
   }
@@ -89,7 +92,7 @@ class EverydayTablesIT {
     InputLoader loader = ofLog(null, null);
     DataSource views =
         write("", i -> (i == 99 ? "00" : "") + i % 10 + "," + i % 7 + "," + (1_700_000_000 + i));
-    assertThat(loader.openRatings(views, null).schema().label()).isEmpty();
+    assertThat(loader.openRatings(views, null, null).schema().label()).isEmpty();
     assertThat(loader.notes().warnings()).singleElement().asString().contains("\"009\" and \"9\"");
   }
 
@@ -115,9 +118,10 @@ class EverydayTablesIT {
   }
 
   @Test
-  void aGuessAmongSeveralUnnamedColumnsCausesAWarning() throws IOException {
-    InputLoader loader = ofLog(null, null);
-    loader.openRatings(write("", i -> "p" + i % 9 + "," + i / 5 + ",2024-03-11,cash"), null);
-    assertThat(loader.notes().warnings().get(0)).startsWith("guessing that column 1 is the user");
+  void severalUnnamedColumnsWithoutRatingsNeedTheOptions() throws IOException {
+    DataSource file = write("", i -> "p" + i % 9 + "," + i / 5 + ",2024-03-11,cash");
+
+    assertThatThrownBy(() -> ofLog(null, null).openRatings(file, null, null))
+        .hasMessageEndingWith("set --user-column and --item-column");
   }
 }

@@ -13,6 +13,7 @@ import dev.triptych.spark.table.FeatureColumn;
 import dev.triptych.spark.table.InputSchema;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -115,29 +116,29 @@ class ListsAndFieldsIT {
 
   @ParameterizedTest
   @CsvSource({
-    "InvoiceNo;StockCode;rating;CustomerID, CustomerID, StockCode, ''",
-    "order_date;who;rating;what, who, what, --item-column",
-    "user;a;b;rating, user, a, --item-column",
-    "Unnamed: 0;InvoiceNo;rating;user, user, InvoiceNo, --item-column",
-    "user;artist;track;rating, user, artist, --item-column",
-    "timestamp;artist;plays;user, user, artist, if plays holds ratings or counts",
-    "user;item;quantity;price, user, item, for counts also --feedback implicit"
+    "InvoiceNo;StockCode;rating;CustomerID, CustomerID StockCode rating",
+    "order_date;who;rating;what, who what rating",
+    "user;artist;track;rating, user artist rating",
+    "timestamp;artist;plays;user, user artist plays",
+    "user;item;quantity;price, user item quantity",
+    "user;a;b;rating, --item-column",
+    "user;item;size;price, --feedback"
   })
-  void findsUserAndItemOrSaysThatItGuessed(String header, String user, String item, String warning)
-      throws IOException {
+  void findsUserItemAndValuesOrNamesTheOption(String header, String expected) throws IOException {
     InputLoader loader =
         loader(LabelKind.REAL, ReadOptions.DETECT, ColumnOptions.ofLabel(null), null);
 
-    InputSchema schema =
-        loader
-            .openRatings(
-                DataSource.of(files().write("f.csv", header + "\n1;2;3;4\n5;6;7;8").toString()),
-                null)
-            .schema();
+    DataSource log =
+        DataSource.of(files().write("f.csv", header + "\n1;2;3;4\n5;6;7;8").toString());
 
-    assertThat(schema.features()).extracting(FeatureColumn::name).containsExactly(user, item);
-    assertThat(loader.notes().warnings())
-        .hasSize(warning.isEmpty() ? 0 : 1)
-        .allMatch(text -> text.contains(warning));
+    if (expected.startsWith("--")) {
+      assertThatThrownBy(() -> loader.openRatings(log, null, null)).hasMessageContaining(expected);
+    } else {
+      InputSchema schema = loader.openRatings(log, null, null).schema();
+      assertThat(
+              List.of(
+                  schema.features().get(0).name(), schema.features().get(1).name(), schema.label()))
+          .containsExactly(expected.split(" "));
+    }
   }
 }

@@ -71,10 +71,7 @@ class TableEncodingIT {
             "color (3 values including missing)",
             "x (1 cell, mean 3)",
             "Test unseen: color (1 cell)");
-    assertThat(loader.notes().warnings())
-        .singleElement()
-        .asString()
-        .contains("row 5", "leaving out 1 row");
+    assertThat(loader.notes().lines()).anyMatch(line -> line.matches("Left out: +1 row of .*"));
   }
 
   @Test

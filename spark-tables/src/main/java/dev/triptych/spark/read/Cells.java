@@ -19,17 +19,24 @@ public final class Cells implements Serializable {
   public static final String PADDING = " \t\r\n\u00a0\ufeff\0";
 
   private final Set<String> markers = new LinkedHashSet<>(MISSING);
+  private final Set<String> declared = new LinkedHashSet<>();
   private final List<Double> numericMarkers = new ArrayList<>();
 
   /** Recognizes the given markers in addition to the default ones. */
   public Cells(List<String> missingValues) {
     for (String value : missingValues) {
-      markers.add(trim(value).toLowerCase(Locale.ROOT));
+      declared.add(trim(value).toLowerCase(Locale.ROOT));
       double number = DecimalMark.POINT.parse(trim(value));
       if (Double.isFinite(number)) {
         numericMarkers.add(number);
       }
     }
+    markers.addAll(declared);
+  }
+
+  /** Returns whether the user has named this marker. */
+  public boolean isDeclared(String text) {
+    return declared.contains(text.toLowerCase(Locale.ROOT));
   }
 
   public List<String> markers() {

@@ -6,12 +6,18 @@ import com.univocity.parsers.csv.CsvParserSettings;
 import dev.triptych.core.InvalidInputException;
 import java.io.StringReader;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +32,9 @@ record CsvDialect(String separator, char quote, char escape) {
   private static final int SAMPLED_ROWS = 200;
   private static final Pattern EXCEL_HINT = Pattern.compile("sep=(.)\n");
 
+  /** A field that is itself several: padded for alignment, or three numbers. */
+  private static final Pattern ALIGNED = Pattern.compile("  |^[-\\d.]++ [-\\d.]++ [-\\d.]++$");
+
   private static final Pattern BLANKS_OR_QUOTED = Pattern.compile("(\"[^\"]*+\")|[ \t]++");
 
   /** Chooses the separator that splits the most rows into the same number of fields. */
@@ -35,30 +44,67 @@ record CsvDialect(String separator, char quote, char escape) {
       return withQuoting(requested == null ? hint.group(1) : requested, sample);
     }
     CsvDialect best = withQuoting(",", sample);
-    double bestScore = 0;
+    List<List<String>> bestRows = List.of();
     for (String separator : SEPARATORS) {
-      if (!sample.contains(separator) || (separator.equals(" ") && bestScore >= 0.5)) {
+      if (!sample.contains(separator)
+          || (separator.equals(" ") && score(bestRows) >= 0.5 && !best.isAligned(bestRows))) {
         continue;
       }
       CsvDialect dialect = withQuoting(separator, sample);
       List<List<String>> rows = dialect.parse(name, sample, SAMPLED_ROWS);
-      int width = usualWidth(rows);
-      double consistent =
-          rows.stream().filter(row -> row.size() == width).count() / (double) rows.size();
-      // The share of numbers breaks a tie such as 0,5;1,5 against a|b,1,2.
-      double numeric =
-          rows.stream()
-              .flatMap(row -> row.stream().limit(100))
-              .mapToInt(cell -> Cells.isNumber(cell) ? 1 : 0)
-              .average()
-              .orElse(0);
-      double score = consistent + 0.001 * numeric;
-      if (width > 1 && score > bestScore) {
+      if (usualWidth(rows) > 1 && score(rows) > score(bestRows)) {
         best = dialect;
-        bestScore = score;
+        bestRows = rows;
       }
     }
     return best;
+  }
+
+  /** Returns the share of the rows that have the usual width. */
+  private static double score(List<List<String>> rows) {
+    int width = usualWidth(rows);
+    // The share of numbers breaks a tie such as 0,5;1,5 against a|b,1,2.
+    return share(rows.stream(), row -> row.size() == width)
+        + 0.001 * share(rows.stream().flatMap(row -> row.stream().limit(100)), Cells::isNumber);
+  }
+
+  private static <T> double share(Stream<T> all, Predicate<T> condition) {
+    return all.mapToInt(each -> condition.test(each) ? 1 : 0).average().orElse(0);
+  }
+
+  /** Returns whether tabs are only some of the blanks between the columns. */
+  private boolean isAligned(List<List<String>> rows) {
+    return separator.equals("\t")
+        && share(rows.stream(), row -> row.stream().anyMatch(ALIGNED.asPredicate())) > 0.5;
+  }
+
+  /** Returns the separator of the training data, unless this one fits its columns better. */
+  CsvDialect orTrained(String name, String sample, Notation trained, Collection<String> columns) {
+    CsvDialect earlier = withQuoting(trained.separator(), sample);
+    List<List<String>> own = parse(name, sample, SAMPLED_ROWS);
+    List<List<String>> rows = earlier.parse(name, sample, SAMPLED_ROWS);
+    long lead = numNames(rows, columns) - numNames(own, columns);
+    // The label may be absent. Spaces also separate the words of a single column.
+    IntPredicate fits = width -> width == columns.size() || width == columns.size() - 1;
+    boolean isBetter =
+        fits.test(usualWidth(rows))
+            && (isWhitespace()
+                || (usualWidth(rows) > 1
+                    && (!fits.test(usualWidth(own)) || score(rows) >= score(own))));
+    return lead > 0 || (lead == 0 && isBetter) ? earlier : this;
+  }
+
+  /** Counts the known names in the first row of the usual width. */
+  private static long numNames(List<List<String>> rows, Collection<String> names) {
+    Set<String> known = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    known.addAll(names);
+    int width = usualWidth(rows);
+    return rows.stream()
+        .filter(row -> row.size() == width)
+        .limit(1)
+        .flatMap(List::stream)
+        .filter(known::contains)
+        .count();
   }
 
   private static CsvDialect withQuoting(String separator, String sample) {

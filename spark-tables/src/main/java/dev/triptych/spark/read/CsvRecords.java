@@ -5,16 +5,21 @@ import static dev.triptych.core.InvalidInputException.require;
 import java.io.Serializable;
 import java.net.URI;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.apache.commons.lang3.StringUtils;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.api.java.function.FlatMapFunction;
 import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.catalog.ExternalCatalogUtils;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param header column names, which concatenated files repeat; empty if there is no header
  * @param trustsQuotes whether the user said that fields contain line breaks
+ * @param categories the sampled values of the columns that have few, by index
+ * @param partitions columns to append, whose values are in the paths of the files
  * @param layouts by {@link #key} of the file
  */
 record CsvRecords(
@@ -32,6 +39,8 @@ record CsvRecords(
     List<String> header,
     String separator,
     boolean trustsQuotes,
+    Map<Integer, Set<String>> categories,
+    List<String> partitions,
     Map<String, Layout> layouts,
     SplitEncoding encoding)
     implements FlatMapFunction<Iterator<InternalRow>, InternalRow> {
@@ -53,6 +62,28 @@ record CsvRecords(
     }
   }
 
+  /** Finds the columns in which values occur ten times on average. */
+  static Map<Integer, Set<String>> categories(List<List<String>> rows, int width) {
+    Map<Integer, Set<String>> values = new HashMap<>();
+    for (List<String> row : rows) {
+      for (int c = 0; c < width && row.size() == width; c++) {
+        values.computeIfAbsent(c, unused -> new HashSet<>()).add(row.get(c));
+      }
+    }
+    values.values().removeIf(seen -> 10 * seen.size() > rows.size());
+    return values;
+  }
+
+  /** Returns the value in the innermost folder that is named after a partition column. */
+  private static @Nullable UTF8String partitionValue(String file, String column) {
+    String folder = "/" + ExternalCatalogUtils.escapePathName(column) + "=";
+    String value =
+        StringUtils.substringBefore(StringUtils.substringAfterLast(key(file), folder), "/");
+    return value.equals(ExternalCatalogUtils.DEFAULT_PARTITION_NAME())
+        ? null
+        : UTF8String.fromString(ExternalCatalogUtils.unescapePathName(value));
+  }
+
   /** Normalizes a file's URI, which Spark spells differently when listing and when reading. */
   static String key(String file) {
     return new Path(URI.create(file)).toString();
@@ -63,6 +94,7 @@ record CsvRecords(
     return new Iterator<>() {
       private final RecordCursor cursor = new RecordCursor(true);
       private List<Integer> order = List.of();
+      private Object[] ofFile = {};
       private long toSkip;
       private @Nullable Boolean isValidText; // Null until this split needs the check.
 
@@ -83,18 +115,21 @@ record CsvRecords(
           order = Objects.requireNonNull(layout).order();
           toSkip = cursor.isFirstSplit() ? layout.numSkipped() : 0;
           isValidText = null;
+          ofFile = partitions.stream().map(name -> partitionValue(cursor.file(), name)).toArray();
         }
-        Object[] fields = new Object[width + 1];
+        int status = width + ofFile.length;
+        Object[] fields = new Object[status + 1];
+        System.arraycopy(ofFile, 0, fields, width, ofFile.length);
         for (int c = 0; c < width; c++) {
           fields[c] = record.getUTF8String(order.isEmpty() ? c : order.get(c));
         }
         String malformed = record.isNullAt(width) ? null : record.getString(width);
         boolean isSkipped = isEmpty(fields, malformed) || toSkip-- > 0 || repeatsHeader(fields);
-        fields[width] = UTF8String.fromString(isSkipped ? "" : error(fields, malformed));
+        fields[status] = UTF8String.fromString(isSkipped ? "" : error(fields, malformed));
         if (hasReplacement(record)) {
           isValidText = isValidText == null ? encoding.isValid() : isValidText;
           if (!isValidText) {
-            fields[width] = UTF8String.fromString(SplitEncoding.expected(encoding.charset()));
+            fields[status] = UTF8String.fromString(SplitEncoding.expected(encoding.charset()));
           }
         }
         return new GenericInternalRow(fields);
@@ -179,6 +214,13 @@ record CsvRecords(
         || lines.get(0).length != width - c
         || last.length != c + 1
         || !later.stream().limit(later.size() - 1L).allMatch(cells -> cells.length == width)) {
+      return false;
+    }
+    // Two lines contain no whole row, so the cells around their break must be known values.
+    IntPredicate isUnknown =
+        j -> !categories.get(j).contains(Cells.trim(j < c ? last[j] : lines.get(0)[j - c]));
+    if (lines.size() == 2
+        && categories.keySet().stream().anyMatch(j -> j != c && isUnknown.test(j))) {
       return false;
     }
     // Prose can have the same number of separators, but not the same kinds of cell between them.

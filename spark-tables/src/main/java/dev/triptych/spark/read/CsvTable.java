@@ -5,7 +5,6 @@ import static dev.triptych.core.InvalidInputException.require;
 import java.io.IOException;
 import java.net.URI;
 import java.security.PrivilegedAction;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
@@ -15,6 +14,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.hadoop.security.UserGroupInformation;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.DataFrameReader;
@@ -25,6 +26,7 @@ import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.util.SerializableConfiguration;
+import org.jspecify.annotations.Nullable;
 
 /** Reads delimited text with Spark's CSV reader, every column as a string. */
 final class CsvTable {
@@ -32,12 +34,20 @@ final class CsvTable {
 
   private CsvTable() {}
 
-  static RawTable read(DataFiles files, Collection<String> expectedNames, InputNotes notes)
+  static RawTable read(
+      DataFiles files,
+      Collection<String> expectedNames,
+      @Nullable Notation trained,
+      InputNotes notes)
       throws IOException {
     files.checkLineLengths();
     ReadOptions options = files.options();
     FileSample sample = files.sample();
-    CsvDialect dialect = CsvDialect.detect(files.name(), sample.text(), options.separator());
+    CsvDialect detected = CsvDialect.detect(files.name(), sample.text(), options.separator());
+    CsvDialect dialect =
+        trained == null || options.separator() != null
+            ? detected
+            : detected.orTrained(files.name(), sample.text(), trained, expectedNames);
     List<List<String>> rows = dialect.parse(files.name(), sample.text(), Integer.MAX_VALUE);
     CsvHeader header = CsvHeader.detect(files.name(), rows, options, expectedNames, notes);
     boolean multiline =
@@ -45,17 +55,18 @@ final class CsvTable {
             ? options.multiline()
             : dialect.hasLineBreaksInFields(files.name(), sample.text());
 
-    StructType schema =
-        new StructType(
-            IntStream.range(0, header.width())
-                .mapToObj(
-                    c ->
-                        DataTypes.createStructField(RawTable.column(c), DataTypes.StringType, true))
-                .toArray(StructField[]::new));
+    boolean hasHeader = !header.names().isEmpty();
+    // Where columns are matched by position, a further one would shift the others.
+    boolean takesAny = trained == null || (hasHeader && !expectedNames.contains("_c0"));
+    List<String> partitions =
+        files.partitionColumns().stream()
+            .filter(name -> header.names().stream().noneMatch(name::equalsIgnoreCase))
+            .filter(name -> takesAny || expectedNames.contains(name))
+            .toList();
     DataFrameReader reader =
         files
             .reader()
-            .schema(schema.add(MALFORMED, DataTypes.StringType))
+            .schema(strings(header.width(), MALFORMED))
             .option("columnNameOfCorruptRecord", MALFORMED)
             .option("sep", dialect.separator())
             .option("quote", String.valueOf(dialect.quote()))
@@ -70,14 +81,6 @@ final class CsvTable {
     }
     Dataset<Row> parsed =
         dialect.isWhitespace() ? reader.csv(collapsedLines(files)) : reader.csv(files.paths());
-    List<String> partitionColumns =
-        Arrays.stream(parsed.columns()).skip(header.width() + 1L).toList();
-    if (!partitionColumns.isEmpty()) {
-      notes.warn(
-          "%s: partition columns of CSV folders are not read: %s; register the folder as a table to use them"
-              .formatted(files.name(), InputNotes.list(partitionColumns)));
-    }
-
     // The threads of a parallel stream would open the files as the login user, not a proxy user.
     UserGroupInformation user = UserGroupInformation.getCurrentUser();
     Map<String, CsvRecords.Layout> layouts =
@@ -100,12 +103,13 @@ final class CsvTable {
                         header.names(),
                         dialect.separator(),
                         options.multiline() != null,
+                        multiline ? CsvRecords.categories(rows, header.width()) : Map.of(),
+                        partitions,
                         layouts,
                         new SplitEncoding(
                             sample.encoding().name(),
                             new SerializableConfiguration(files.hadoop())))),
-            schema.add(RawTable.STATUS, DataTypes.StringType));
-    boolean hasHeader = !header.names().isEmpty();
+            strings(header.width() + partitions.size(), RawTable.STATUS));
     String description =
         String.join(
                 ", ",
@@ -115,14 +119,24 @@ final class CsvTable {
                 hasHeader ? "header" : "no header (columns are numbered from 1)")
             + (header.numTitleRows() == 0
                 ? ""
-                : ", " + InputNotes.count(header.numTitleRows(), "title row") + " skipped");
+                : ", " + InputNotes.count(header.numTitleRows(), "title row") + " skipped")
+            + (partitions.isEmpty() ? "" : ", partitioned by " + InputNotes.list(partitions));
     return new RawTable(
         files.name(),
         FileFormat.CSV,
         description,
-        hasHeader ? header.names() : Collections.nCopies(header.width(), ""),
+        new Notation(dialect.separator(), sample.encoding().name()),
+        ListUtils.union(
+            hasHeader ? header.names() : Collections.nCopies(header.width(), ""), partitions),
         hasHeader,
         records);
+  }
+
+  private static StructType strings(int width, String last) {
+    return new StructType(
+        Stream.concat(IntStream.range(0, width).mapToObj(RawTable::column), Stream.of(last))
+            .map(name -> DataTypes.createStructField(name, DataTypes.StringType, true))
+            .toArray(StructField[]::new));
   }
 
   private static Dataset<String> collapsedLines(DataFiles files) {

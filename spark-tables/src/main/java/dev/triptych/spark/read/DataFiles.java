@@ -6,6 +6,7 @@ import dev.triptych.core.InvalidInputException;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.Charset;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.apache.spark.sql.DataFrameReader;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.jspecify.annotations.Nullable;
 
 /** The files behind some paths, and their detected format. */
 public final class DataFiles {
@@ -34,7 +36,7 @@ public final class DataFiles {
   private final FileSample sample;
   private final FileFormat format;
 
-  private DataFiles(SparkSession session, List<String> names, ReadOptions options)
+  private DataFiles(SparkSession session, List<String> names, ReadOptions options, Notation trained)
       throws IOException {
     // These settings have no reader option, and must not leak into the user's session.
     this.spark = ((org.apache.spark.sql.classic.SparkSession) session).cloneSession();
@@ -57,6 +59,10 @@ public final class DataFiles {
         head = next;
         first = f;
       }
+    }
+    if (options.encoding() == null && head.isOtherText()) {
+      Charset earlier = Charset.forName(trained.encoding());
+      head = FileSample.read(files.get(first), hadoop, earlier, SAMPLE_BYTES);
     }
     this.sample = head;
     if (options.format() == null) {
@@ -87,7 +93,13 @@ public final class DataFiles {
    * @throws InvalidInputException if there are no files or their format is not supported
    */
   public static DataFiles open(SparkSession spark, List<String> paths, ReadOptions options) {
-    return reading(String.join(", ", paths), () -> new DataFiles(spark, paths, options));
+    return open(spark, paths, options, Notation.USUAL);
+  }
+
+  /** The same for files that have the encoding of the training data unless they are UTF-8. */
+  public static DataFiles open(
+      SparkSession spark, List<String> paths, ReadOptions options, Notation trained) {
+    return reading(String.join(", ", paths), () -> new DataFiles(spark, paths, options, trained));
   }
 
   /** Runs a reader and reports its failure as bad input. */
@@ -161,16 +173,34 @@ public final class DataFiles {
    * @param expectedNames column names that identify a CSV header; {@code _c0} expects no header
    */
   public RawTable table(Collection<String> expectedNames, InputNotes notes) {
-    return SessionSettings.during(spark, () -> reading(name(), () -> read(expectedNames, notes)));
+    return table(expectedNames, null, notes);
   }
 
-  private RawTable read(Collection<String> expectedNames, InputNotes notes) throws IOException {
+  /** The same, but with a notation the names are all columns of the training data. */
+  public RawTable table(Collection<String> names, @Nullable Notation trained, InputNotes notes) {
+    return SessionSettings.during(spark, () -> reading(name(), () -> read(names, trained, notes)));
+  }
+
+  private RawTable read(Collection<String> names, @Nullable Notation trained, InputNotes notes)
+      throws IOException {
     return switch (format) {
-      case CSV -> CsvTable.read(this, expectedNames, notes);
-      case JSON -> TypedTables.json(this);
+      case CSV -> CsvTable.read(this, names, trained, notes);
+      case JSON -> TypedTables.json(this).with(new Notation(",", sample.encoding().name()));
       case PARQUET, ORC -> TypedTables.columnar(this, notes);
       case LIBSVM -> throw new IllegalStateException("LIBSVM has no columns");
     };
+  }
+
+  /** Returns the distinct labels at the beginning of a LIBSVM file. */
+  public List<String> firstLabels() {
+    return sample
+        .text()
+        .lines()
+        .map(line -> DecimalMark.POINT.parse(line.strip().split("\\s", 2)[0]) + 0.0)
+        .filter(Double::isFinite)
+        .distinct()
+        .map(String::valueOf)
+        .toList();
   }
 
   /** Returns the options for a list of values, unless it is a table with this column. */
@@ -189,6 +219,11 @@ public final class DataFiles {
                     .count()
                 != 1;
     return options().asCsv(valuesHaveSpaces ? "\t" : options().separator());
+  }
+
+  /** Returns the columns that Spark finds in the names of folders such as {@code zone=east}. */
+  List<String> partitionColumns() {
+    return Arrays.stream(lines.columns()).skip(1).toList();
   }
 
   void checkLineLengths() {

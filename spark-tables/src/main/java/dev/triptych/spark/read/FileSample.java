@@ -69,6 +69,11 @@ record FileSample(String magic, Charset encoding, String text, long invalidLine)
         : 0;
   }
 
+  /** Returns whether the file is neither in this encoding nor in a columnar format. */
+  boolean isOtherText() {
+    return invalidLine > 0 && !magic.startsWith("PAR1") && !magic.startsWith("ORC");
+  }
+
   /** Rejects a text file whose sample is not in the encoding. */
   void requireValidText(String file) {
     InvalidInputException.require(

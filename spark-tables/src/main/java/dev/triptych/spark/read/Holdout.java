@@ -26,8 +26,9 @@ import scala.Tuple2;
  * numbers, not on the format or on how Spark partitions them.
  *
  * @param share of the rows that are held out, between 0 and 1
+ * @param isAlwaysRandom false if a table that is sorted by time holds out its latest rows instead
  */
-public record Holdout(double share, long seed) {
+public record Holdout(double share, long seed, boolean isAlwaysRandom) {
   /** Keeps the split independent of the shuffle that assigns rows to workers. */
   private static final long SEED_OFFSET = 0x5DEECE66DL;
 
@@ -40,6 +41,10 @@ public record Holdout(double share, long seed) {
         share > 0 && share < 1,
         "--holdout: expected a share between 0 and 1 such as 0.2, got %s",
         share);
+  }
+
+  public Holdout(double share, long seed) {
+    this(share, seed, false);
   }
 
   /** Tells by its number, counted from 0, whether a row is held out. */

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param name of the files or the catalog table, for messages
  * @param format null unless the records come directly from files
  * @param description of the format and dialect
+ * @param notation of the files
  * @param names of the columns; empty and duplicate names are made unique as Spark's CSV reader does
  * @param hasHeader false if users refer to the columns by number
  * @param records one {@link #column} per name, then {@link #STATUS}
@@ -28,6 +29,7 @@ public record RawTable(
     String name,
     @Nullable FileFormat format,
     String description,
+    Notation notation,
     List<String> names,
     boolean hasHeader,
     Dataset<Row> records) {
@@ -69,6 +71,7 @@ public record RawTable(
         name,
         format,
         description,
+        Notation.USUAL,
         List.of(table.columns()).subList(0, width),
         true,
         table.toDF(positional));
@@ -135,6 +138,10 @@ public record RawTable(
 
   /** Returns the same table with a subset of its records. */
   public RawTable withRecords(Dataset<Row> subset) {
-    return new RawTable(name, format, description, names, hasHeader, subset);
+    return new RawTable(name, format, description, notation, names, hasHeader, subset);
+  }
+
+  RawTable with(Notation other) {
+    return new RawTable(name, format, description, other, names, hasHeader, records);
   }
 }

@@ -74,7 +74,14 @@ public final class TableFolder {
         name);
     Dataset<Row> rows = load(spark, name, format, root);
     RawTable table = RawTable.of(name, rows);
-    return new RawTable(name, null, format.title + " table", table.names(), true, table.records());
+    return new RawTable(
+        name,
+        null,
+        format.title + " table",
+        table.notation(),
+        table.names(),
+        true,
+        table.records());
   }
 
   private static Optional<Path> folder(String name, Configuration hadoop) throws IOException {

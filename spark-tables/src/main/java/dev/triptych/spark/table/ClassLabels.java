@@ -36,6 +36,9 @@ public final class ClassLabels implements Serializable {
   private final List<String> names;
   private final Map<String, Integer> indices = new HashMap<>();
 
+  /** For another letter case; -1 if that alone distinguishes classes. */
+  private final Map<String, Integer> byLetters = new HashMap<>();
+
   /** For another file's spelling of a fraction; -1 if several classes have the value. */
   private final Map<Double, Integer> byValue = new HashMap<>();
 
@@ -46,6 +49,7 @@ public final class ClassLabels implements Serializable {
       indices.put(key(names.get(k)), k);
     }
     for (int k = 0; k < names.size(); k++) {
+      byLetters.merge(Spellings.folded(names.get(k), true), k, (first, second) -> -1);
       byValue.merge(number(names.get(k)), k, (first, second) -> -1);
     }
     byValue.keySet().removeIf(value -> !(Math.abs(value) < 1e15));
@@ -61,20 +65,13 @@ public final class ClassLabels implements Serializable {
 
   /**
    * Orders the classes. Numbers and words are sorted, and the last of two is positive unless it is
-   * a negation. For multiclass problems, small non-negative integers are their own indices.
+   * a negation.
    *
    * @param place of the labels, for messages
    * @param values distinct and not missing
+   * @param areIndices whether non-negative integers are their own indices, even if some are absent
    */
   public static ClassLabels of(
-      String place, Collection<String> values, LabelKind kind, @Nullable String positive) {
-    return of(place, values, kind, positive, values.size(), true);
-  }
-
-  /**
-   * The same for a table, whose integers are codes unless they are dense or known to be indices.
-   */
-  static ClassLabels of(
       String place,
       Collection<String> values,
       LabelKind kind,
@@ -105,10 +102,10 @@ public final class ClassLabels implements Serializable {
           "%s: expected classes, got too many different values: %s; check --label-column, or use --problem linear",
           place,
           InputNotes.list(names));
-      int limit =
-          areIndices ? LabelRule.MAX_CLASSES : Math.min(LabelRule.MAX_CLASSES, 2 * names.size());
-      if (areNumbers
-          && names.stream().allMatch(name -> StringUtils.isNumeric(name) && number(name) < limit)) {
+      if (areIndices
+          && names.stream()
+              .allMatch(
+                  name -> StringUtils.isNumeric(name) && number(name) < LabelRule.MAX_CLASSES)) {
         return numbered(Math.max(2, (int) number(names.get(names.size() - 1)) + 1));
       }
     } else if (names.size() == 1 && Set.of("-1", "0", "1").containsAll(byKey.keySet())) {
@@ -156,12 +153,16 @@ public final class ClassLabels implements Serializable {
 
   /** Returns the class index of a value, or -1. */
   public int indexOf(String value) {
-    Integer index = indices.get(key(Cells.trim(value)));
-    return index != null ? index : byValue.getOrDefault(number(Cells.trim(value)), -1);
+    String text = Cells.trim(value);
+    Integer index = indices.get(key(text));
+    return index != null
+        ? index
+        : byValue.getOrDefault(
+            number(text), byLetters.getOrDefault(Spellings.folded(text, true), -1));
   }
 
-  /** Returns the rule that gives numeric labels in LIBSVM files the same classes. */
-  public LabelRule rule(LabelKind kind) {
+  /** Returns the rule that gives numeric labels in LIBSVM files these classes, and no others. */
+  public LabelRule exactRule(LabelKind kind) {
     Map<Double, Double> map = new HashMap<>();
     indices.forEach(
         (key, index) -> {
@@ -169,13 +170,19 @@ public final class ClassLabels implements Serializable {
             map.put(number(key), kind == LabelKind.BINARY ? 2.0 * index - 1 : index);
           }
         });
+    return new LabelRule(kind, map);
+  }
+
+  /** The same, but the usual labels keep the usual rule, which allows further classes. */
+  public LabelRule rule(LabelKind kind) {
+    LabelRule exact = exactRule(kind);
     boolean isDefault =
-        map.entrySet().stream()
+        exact.map().entrySet().stream()
             .allMatch(
                 each ->
                     each.getValue()
                         == (kind == LabelKind.BINARY && each.getKey() == 0 ? -1.0 : each.getKey()));
-    return isDefault ? LabelRule.of(kind) : new LabelRule(kind, map);
+    return isDefault ? LabelRule.of(kind) : exact;
   }
 
   /** Describes the classes for the summary. */

@@ -112,6 +112,9 @@ final class ColumnProfile implements Serializable {
   /** The values that are not numbers. */
   final DistinctValues words = new DistinctValues(FEW_WORDS, false);
 
+  /** The markers of missing values that could also be words, such as NA. */
+  final DistinctValues gapWords = new DistinctValues(FEW_VALUES, false);
+
   final DateProfile dates = new DateProfile();
 
   /** The cells that are a number with a unit, by that unit; only the first few units. */
@@ -150,6 +153,9 @@ final class ColumnProfile implements Serializable {
     String digits = unit.isEmpty() ? text : Units.strip(text);
     if (isPlain ? cells.isMissing(plain) : cells.isMissing(digits)) {
       missing.add(at, text);
+      if (StringUtils.isAlpha(text) && !cells.isDeclared(text)) {
+        gapWords.add(at, text);
+      }
       return;
     }
     needsCleaning |= !isPlain;
@@ -225,6 +231,7 @@ final class ColumnProfile implements Serializable {
     ambiguousPoints.merge(other.ambiguousPoints);
     values.merge(other.values);
     words.merge(other.words);
+    gapWords.merge(other.gapWords);
     numPresent += other.numPresent;
     dates.merge(other.dates);
     other.byUnit.forEach((unit, seen) -> byUnit.merge(unit, seen, Occurrences::merge));

@@ -2,8 +2,8 @@ package dev.triptych.spark.table;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.plan.FeedbackPlan;
 import dev.triptych.spark.read.FileFormat;
-import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.table.TableProfile.Shape;
 import java.util.Collections;
@@ -11,9 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The roles that follow from the options and the column names, before any cell is read.
@@ -37,8 +39,7 @@ record ColumnRoles(
   private static final Set<String> FIRST_COLUMN_INDEX =
       Set.of("_c0", "rownames", "row.names", "...1");
 
-  static ColumnRoles of(
-      RawTable table, ColumnOptions options, boolean isRatings, InputNotes notes) {
+  static ColumnRoles of(RawTable table, ColumnOptions options, boolean isRatings) {
     Map<Integer, String> dropped = new TreeMap<>();
     Set<Integer> categorical =
         options.categorical().stream()
@@ -70,7 +71,7 @@ record ColumnRoles(
     options
         .ignored()
         .forEach(name -> dropped.put(find(table, name, "--ignore-columns"), "ignored"));
-    int label = label(table, options, isRatings, dropped, notes);
+    int label = label(table, options, isRatings, dropped);
     int weight = options.weight() == null ? -1 : find(table, options.weight(), "--weight-column");
     require(
         (label < 0 || label != weight)
@@ -93,7 +94,7 @@ record ColumnRoles(
         table.name(),
         table.width() == 1 && table.format() == FileFormat.CSV ? "; set --separator" : "");
     if (isRatings) {
-      List<Integer> ids = IdColumns.of(table, options, others, notes);
+      List<Integer> ids = IdColumns.of(table, options, others);
       others.stream().filter(c -> !ids.contains(c)).forEach(c -> dropped.put(c, UNUSED));
       return new ColumnRoles(label, weight, exposure, dropped, categorical, text, times, ids);
     }
@@ -137,31 +138,28 @@ record ColumnRoles(
   }
 
   private static int label(
-      RawTable table,
-      ColumnOptions options,
-      boolean isRatings,
-      Map<Integer, String> dropped,
-      InputNotes notes) {
+      RawTable table, ColumnOptions options, boolean isRatings, Map<Integer, String> dropped) {
     String requested = options.label();
     if (requested != null) {
       return find(table, requested, "--label-column");
     }
-    String usual = !isRatings ? "label" : table.hasHeader() ? "rating" : "3";
-    if (isRatings) {
-      int c = table.indexOf(usual);
-      return (!table.hasHeader() && table.width() - dropped.size() < 3)
-              || options.otherColumns().stream().anyMatch(name -> table.indexOf(name) == c)
-          ? -1
-          : c;
-    } else if (table.indexOf(usual) >= 0
-        || table.format() != FileFormat.CSV
-        || dropped.containsKey(0)) {
-      return find(table, usual, "--label-column");
+    if (!isRatings) {
+      return table.hasHeader() || table.indexOf("label") >= 0 || dropped.containsKey(0)
+          ? find(table, "label", "--label-column")
+          : 0;
     }
-    notes.warn(
-        "no column is called label, so the label is the first column (%s); choose it with --label-column"
-            .formatted(table.shownName(0)));
-    return 0;
+    Set<Integer> taken =
+        options.otherColumns().stream().map(table::indexOf).collect(Collectors.toSet());
+    return Stream.<Predicate<String>>of(
+            "rating"::equalsIgnoreCase,
+            FeedbackPlan::namesRatings,
+            FeedbackPlan::namesCounts,
+            name -> !table.hasHeader() && name.equals("_c2") && table.width() - dropped.size() > 2)
+        .flatMapToInt(
+            rule -> IntStream.range(0, table.width()).filter(c -> rule.test(table.names().get(c))))
+        .filter(c -> !taken.contains(c))
+        .findFirst()
+        .orElse(-1);
   }
 
   static int find(RawTable table, String name, String option) {

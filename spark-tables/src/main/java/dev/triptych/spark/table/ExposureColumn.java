@@ -28,24 +28,22 @@ record ExposureColumn(ProfiledTable table, int index) {
         table.raw().shownName(index));
     Occurrences none =
         new Occurrences().merge(table.numbers(index).zero).merge(table.column(index).missing);
-    warn(none, "leaving out %s with a zero or missing one", notes);
+    note("Left out", none, "a positive", notes);
     return none.count == 0 ? rows : rows.filter(table.number(index).gt(0));
   }
 
-  void warnOfEmptyPredictions(InputNotes notes) {
+  void noteEmptyPredictions(InputNotes notes) {
     if (index >= 0) {
-      warn(table.column(index).missing, "the prediction is empty in %s", notes);
+      note("Unpredicted", table.column(index).missing, "an", notes);
     }
   }
 
-  private void warn(Occurrences cells, String effect, InputNotes notes) {
+  private void note(String topic, Occurrences cells, String wanted, InputNotes notes) {
     if (cells.count > 0) {
-      notes.warn(
-          "%s: column %s: no exposure; %s"
-              .formatted(
-                  table.profile().place(table.raw(), cells),
-                  table.raw().shownName(index),
-                  effect.replace("%s", InputNotes.count(cells.count, "row"))));
+      notes.add(
+          topic,
+          "%s of %s without %s exposure"
+              .formatted(InputNotes.count(cells.count, "row"), table.raw().name(), wanted));
     }
   }
 }

@@ -50,9 +50,9 @@ public record FeatureColumn(
       return this == ONE_HOT || this == HASHED || this == TEXT_ID;
     }
 
-    /** Earlier releases dropped such columns, so the rows to predict may lack them. */
-    boolean isOptional() {
-      return this == TEXT || this == DATE;
+    /** Returns true if the features are parts of a cell. */
+    boolean hasParts() {
+      return this == TEXT || this == DATE || this == TAGS;
     }
   }
 

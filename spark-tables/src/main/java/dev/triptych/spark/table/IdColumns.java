@@ -3,7 +3,6 @@ package dev.triptych.spark.table;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.spark.read.FileFormat;
-import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -40,13 +39,12 @@ final class IdColumns {
               "(?i)(item|product|stock|sku|article|artist|track|game|video)[-_ ]?(id|no|number|name|key|code)?"));
   private static final Pattern OF_AN_EVENT =
       Pattern.compile(
-          "(?i).*(date|time(stamp)?)|(invoice|order|transaction|session|event|row)?[-_ ]?(id|no|number)?");
+          "(?i).*(date|time(stamp)?)|year|month|week|(week)?day|hour|(invoice|order|transaction|session|event|row)?[-_ ]?(id|no|number)?");
 
   private IdColumns() {}
 
-  /** Returns the two among the candidates, and warns where it had to guess. */
-  static List<Integer> of(
-      RawTable table, ColumnOptions options, List<Integer> candidates, InputNotes notes) {
+  /** Returns the two among the candidates. */
+  static List<Integer> of(RawTable table, ColumnOptions options, List<Integer> candidates) {
     require(
         candidates.size() >= 2,
         "%s: expected columns of user and item beside the rating",
@@ -65,12 +63,6 @@ final class IdColumns {
         options.item() == null
             ? named(table, free, ITEM)
             : ColumnRoles.find(table, options.item(), "--item-column");
-    require(
-        (user >= 0 && item >= 0) || candidates.size() == 2 || table.format() != FileFormat.JSON,
-        "%s: cannot tell user and item among the keys %s; set %s",
-        table.name(),
-        table.shownNames(),
-        unset(options));
     List<Integer> rest = new ArrayList<>(candidates);
     rest.removeAll(List.of(user, item));
     int numOpen = (user < 0 ? 1 : 0) + (item < 0 ? 1 : 0);
@@ -81,19 +73,21 @@ final class IdColumns {
         candidates.containsAll(ids) && !ids.get(0).equals(ids.get(1)),
         "%s: expected different columns for user, item and rating",
         table.name());
-    boolean hasRival =
-        (options.user() == null && named(table, rest, USER) >= 0)
-            || (options.item() == null && named(table, rest, ITEM) >= 0);
-    boolean isGuess = numOpen > 0 && (rest.size() > numOpen || likely.size() < numOpen);
-    if (hasRival || (table.hasHeader() && isGuess)) {
-      notes.warn(guess(table, options, ids));
-    }
+    boolean isGuess =
+        numOpen > 0
+            && (likely.size() < numOpen
+                || (table.format() == FileFormat.JSON ? rest : likely).size() > numOpen);
+    require(
+        !isGuess || !table.hasHeader() || candidates.size() == 2,
+        "%s: cannot tell user and item among %s; set %s",
+        table.name(),
+        table.shownNames(),
+        unset(options));
     return ids;
   }
 
   /** Rejects dates and measurements in a role that neither an option nor a name gave them. */
-  static void checkGuesses(
-      ProfiledTable table, ColumnOptions options, ColumnRoles roles, InputNotes notes) {
+  static void checkGuesses(ProfiledTable table, ColumnOptions options, ColumnRoles roles) {
     RawTable raw = table.raw();
     List<Integer> ids = roles.ids();
     for (int side = 0; side < 2; side++) {
@@ -103,7 +97,9 @@ final class IdColumns {
         continue;
       }
       ColumnProfile.Numbers numbers = table.numbers(c);
-      boolean areDates = table.column(c).dates.areMostCells();
+      boolean areDates =
+          table.column(c).dates.areMostCells()
+              || (raw.width() > 2 && UnixTimes.arePlausible(numbers));
       require(
           !areDates && (!numbers.hasFractions || numbers.invalid.count > 0),
           "%s: column %s: expected ids, got %s; set %s",
@@ -111,27 +107,16 @@ final class IdColumns {
           raw.shownName(c),
           areDates ? "dates or times" : "fractions",
           unset(options));
-      if (raw.width() > 2 && UnixTimes.arePlausible(numbers)) {
-        notes.warn(
-            "column %s: its ids look like Unix times; if they are, set %s"
-                .formatted(raw.shownName(c), unset(options)));
-      }
     }
-    if (!raw.hasHeader()
-        && roles.label() < 0
-        && roles.dropped().containsValue(ColumnRoles.UNUSED)
-        && (options.user() == null || options.item() == null)) {
-      notes.warn(guess(raw, options, ids));
-    }
-  }
-
-  private static String guess(RawTable table, ColumnOptions options, List<Integer> ids) {
-    return "guessing that %s%s is the user and %s the item; otherwise set %s"
-        .formatted(
-            table.hasHeader() ? "" : "column ",
-            table.shownName(ids.get(0)),
-            table.shownName(ids.get(1)),
-            unset(options));
+    require(
+        raw.hasHeader()
+            || roles.label() >= 0
+            || !roles.dropped().containsValue(ColumnRoles.UNUSED)
+            || (options.user() != null && options.item() != null),
+        "%s: cannot tell user and item among %s; set %s",
+        raw.name(),
+        raw.shownNames(),
+        unset(options));
   }
 
   private static String unset(ColumnOptions options) {

@@ -1,6 +1,7 @@
 package dev.triptych.spark.table;
 
 import dev.triptych.spark.read.DecimalMark;
+import dev.triptych.spark.read.Notation;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -25,7 +26,8 @@ public record InputSchema(
     DecimalMark decimal,
     List<String> missingValues,
     int indexBase,
-    String exposure) {
+    String exposure,
+    Notation notation) {
   /** By MLlib's convention, a vector column of this name holds all features. */
   static final String FEATURES = "features";
 
@@ -36,7 +38,7 @@ public record InputSchema(
     missingValues = List.copyOf(missingValues);
   }
 
-  /** Creates a schema without an exposure. */
+  /** Creates a schema without an exposure, of files in the usual notation. */
   public InputSchema(
       List<String> columns,
       boolean hasHeader,
@@ -57,7 +59,8 @@ public record InputSchema(
         decimal,
         missingValues,
         indexBase,
-        "");
+        "",
+        Notation.USUAL);
   }
 
   /** Describes LIBSVM or generated data, with the columns that Spark's LIBSVM reader produces. */
@@ -102,7 +105,8 @@ public record InputSchema(
         decimal,
         missingValues,
         indexBase,
-        exposure);
+        exposure,
+        notation);
   }
 
   public int numFeatures() {
@@ -116,10 +120,7 @@ public record InputSchema(
             .map(FeatureColumn::kind)
             .noneMatch(
                 kind ->
-                    kind.isCategorical()
-                        || kind.isOptional()
-                        || kind == FeatureColumn.Kind.TAGS
-                        || kind == FeatureColumn.Kind.LEVELS);
+                    kind.isCategorical() || kind.hasParts() || kind == FeatureColumn.Kind.LEVELS);
   }
 
   /** Returns whether all features come from one column called {@code features}. */

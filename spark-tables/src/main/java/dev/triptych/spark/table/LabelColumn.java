@@ -8,10 +8,12 @@ import dev.triptych.spark.read.Cells;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.table.TableProfile.Shape;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.commons.lang3.StringUtils;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -22,6 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks and converts the label of a table. */
 record LabelColumn(ProfiledTable table, int index) {
+  private static final Comparator<Occurrences> BY_COUNT =
+      Comparator.comparingLong((Occurrences seen) -> -seen.count)
+          .thenComparing(Occurrences.BY_POSITION);
+
   /** Returns how many distinct values the profile of such a label must keep. */
   static int maxValues(boolean hasClasses) {
     return hasClasses ? LabelRule.MAX_CLASSES : ColumnProfile.FEW_VALUES;
@@ -31,21 +37,37 @@ record LabelColumn(ProfiledTable table, int index) {
   ClassLabels classes(LabelKind kind, ColumnOptions options, InputNotes notes) {
     requireValues();
     ColumnProfile column = table.column(index);
+    Map<String, Occurrences> values = new HashMap<>(column.values.values());
+    boolean isAsWritten =
+        options.categorical().stream().anyMatch(name -> table.raw().indexOf(name) == index);
+    if (isAsWritten) {
+      values.putAll(column.gapWords.values());
+    }
+    long numFolded =
+        values.keySet().stream().map(v -> Spellings.folded(v, true)).distinct().count();
+    boolean ignoresCase =
+        !isAsWritten
+            && (Spellings.ignoresCase(values.keySet())
+                || (kind == LabelKind.BINARY && numFolded == 2));
+    if (!isAsWritten
+        && (kind == LabelKind.CLASS || numFolded < 2)
+        && !values.keySet().stream().allMatch(Cells::isNumber)) {
+      rejectGapWords();
+    }
+    // A class has its most frequent spelling.
+    Map<String, String> usual = new HashMap<>();
     Map<String, Occurrences> byKey = new HashMap<>();
-    column
-        .values
-        .values()
-        .forEach(
-            (value, seen) ->
-                byKey
-                    .computeIfAbsent(ClassLabels.key(value), unused -> new Occurrences())
-                    .merge(seen));
-    List<Occurrences> byCount =
-        byKey.values().stream()
-            .sorted(
-                Comparator.comparingLong((Occurrences seen) -> -seen.count)
-                    .thenComparing(Occurrences.BY_POSITION))
-            .toList();
+    List<String> merged = new ArrayList<>();
+    for (Occurrences seen : values.values().stream().sorted(BY_COUNT).toList()) {
+      String name =
+          usual.computeIfAbsent(Spellings.folded(seen.text, ignoresCase), unused -> seen.text);
+      byKey.computeIfAbsent(ClassLabels.key(name), unused -> new Occurrences()).merge(seen);
+      if (!name.equals(seen.text)) {
+        merged.add(InputNotes.quoted(seen.text) + " as " + InputNotes.quoted(name));
+      }
+    }
+    notes.add("Respelled", merged);
+    List<Occurrences> byCount = byKey.values().stream().sorted(BY_COUNT).toList();
     if (kind == LabelKind.BINARY
         && byCount.size() > 2
         && byCount.get(0).count + byCount.get(1).count
@@ -62,11 +84,25 @@ record LabelColumn(ProfiledTable table, int index) {
         table.raw().shownName(index), column.values.values().keySet(), ClassLabels::key, notes);
     return ClassLabels.of(
         table.raw().name() + ": column " + table.raw().shownName(index),
-        column.values.values().keySet(),
+        usual.values(),
         kind,
         options.positiveClass(),
         column.numPresent,
         options.labelsAreIndices());
+  }
+
+  /** Among other words, NA may be North America. */
+  private void rejectGapWords() {
+    table.column(index).gapWords.values().values().stream()
+        .min(Occurrences.BY_POSITION)
+        .ifPresent(
+            word ->
+                table.reject(
+                    index,
+                    word,
+                    "a clear class or gap",
+                    "set --categorical-columns %s if it is a class, or --missing-values %s to leave out its rows"
+                        .formatted(table.raw().shownName(index), word.text)));
   }
 
   /** Returns class indices, or numbers if there are no classes; null where the label is missing. */
@@ -97,7 +133,7 @@ record LabelColumn(ProfiledTable table, int index) {
     Cells cells = table.cells();
     UDF1<@Nullable String, @Nullable Double> classIndex =
         value ->
-            value == null || cells.isMissing(Cells.trim(value))
+            value == null || isGap(Cells.trim(value), cells, labels)
                 ? null
                 : Double.valueOf(labels.indexOf(value));
     return functions
@@ -105,20 +141,27 @@ record LabelColumn(ProfiledTable table, int index) {
         .apply(functions.col(RawTable.column(index)).cast("string"));
   }
 
+  private static boolean isGap(String text, Cells cells, ClassLabels labels) {
+    return cells.isMissing(text) && !(StringUtils.isAlpha(text) && labels.names().contains(text));
+  }
+
   /** Leaves out the rows whose {@link #encoded} label is missing. */
   Dataset<Row> labeled(Dataset<Row> rows, Column encoded) {
     return table.column(index).missing.count == 0 ? rows : rows.filter(encoded.isNotNull());
   }
 
-  void warnIfMissing(InputNotes notes) {
-    Occurrences missing = table.column(index).missing;
-    if (missing.count > 0) {
-      notes.warn(
-          "%s: column %s: no label; leaving out %s without one"
-              .formatted(
-                  table.profile().place(table.raw(), missing),
-                  table.raw().shownName(index),
-                  InputNotes.count(missing.count, "row")));
+  void noteMissing(List<String> classes, InputNotes notes) {
+    ColumnProfile column = table.column(index);
+    long count =
+        column.missing.count
+            - column.gapWords.values().values().stream()
+                .filter(seen -> classes.contains(seen.text))
+                .mapToLong(seen -> seen.count)
+                .sum();
+    if (count > 0) {
+      notes.add(
+          "Left out",
+          "%s of %s without a label".formatted(InputNotes.count(count, "row"), table.raw().name()));
     }
   }
 

@@ -32,8 +32,7 @@ import org.apache.spark.sql.types.TimestampType;
 /**
  * A table whose columns have been matched to those of the training data, and checked.
  *
- * @param sources the table's column for each of the schema's features; -1 if an optional one is
- *     unusable
+ * @param sources the table's column for each of the schema's features
  * @param label the table's label column, or -1, as for the exposure
  */
 record MatchedTable(
@@ -48,11 +47,9 @@ record MatchedTable(
     IntStream.range(0, names.size()).forEach(c -> columns.put(names.get(c), c));
     List<String> absent =
         Stream.concat(
-                schema.features().stream()
-                    .filter(feature -> !feature.kind().isOptional())
-                    .map(FeatureColumn::name),
-                Stream.of(schema.exposure()))
+                schema.features().stream().map(FeatureColumn::name), Stream.of(schema.exposure()))
             .filter(name -> !name.isEmpty() && !columns.containsKey(name))
+            .distinct()
             .toList();
     require(
         absent.isEmpty(),
@@ -64,7 +61,7 @@ record MatchedTable(
     List<Integer> sources =
         schema.features().stream()
             .map(feature -> columns.getOrDefault(feature.name(), -1))
-            .collect(Collectors.toCollection(ArrayList::new));
+            .toList();
     int exposure = schema.exposure().isEmpty() ? -1 : columns.getOrDefault(schema.exposure(), -1);
     int label = columns.getOrDefault(schema.label(), -1);
 
@@ -90,14 +87,7 @@ record MatchedTable(
             options,
             schema.decimal() == DecimalMark.COMMA);
     for (int f = 0; f < sources.size(); f++) {
-      FeatureColumn feature = schema.features().get(f);
-      if (sources.get(f) < 0) {
-        notes.warn(
-            "%s: has no column %s; the model goes without it, and is less accurate"
-                .formatted(raw.name(), feature.name()));
-      } else if (!isUsable(table, sources.get(f), feature, notes)) {
-        sources.set(f, -1);
-      }
+      check(table, sources.get(f), schema.features().get(f), notes);
     }
     new ExposureColumn(table, exposure).check("repair the cell");
     return new MatchedTable(table, schema, sources, label, exposure);
@@ -110,13 +100,9 @@ record MatchedTable(
     }
     if (raw.width() == names.size() - 1) {
       names.remove(schema.label());
-      notes.warn(
-          raw.name()
-              + ": has one column less than the training data; assuming that only the label is absent");
+      notes.add("Columns", "of " + raw.name() + " matched by position, without the label");
     } else if (raw.hasHeader() != schema.hasHeader()) {
-      notes.warn(
-          raw.name()
-              + ": columns are matched by position, because this table or the training data has no header");
+      notes.add("Columns", "of " + raw.name() + " matched by position");
     }
     require(
         raw.width() == names.size() && raw.format() != FileFormat.JSON,
@@ -127,24 +113,22 @@ record MatchedTable(
     return names;
   }
 
-  /** Returns false if an optional column cannot be read, and throws for other faults. */
-  private static boolean isUsable(
-      ProfiledTable table, int c, FeatureColumn feature, InputNotes notes) {
+  /** Throws if a column cannot be read as this feature. */
+  private static void check(ProfiledTable table, int c, FeatureColumn feature, InputNotes notes) {
     switch (feature.kind()) {
       case NUMERIC, INTEGER_ID -> {
         String wayOut = "repair the cell, or use --missing-values";
         table.requireUnit(c, feature.unit(), false, "as in the training data", wayOut);
         table.requireNumbers(c, feature.rules().readsRanges(), wayOut);
         if (table.column(c).numPresent > 0 && !table.column(c).unit().equals(feature.unit())) {
-          notes.warn(
-              "%1$s: column %2$s has no unit; reading 5 as 5%3$s, the unit of the training data"
-                  .formatted(table.raw().name(), table.raw().shownName(c), feature.unit()));
+          notes.add(
+              "Unit", table.raw().shownName(c) + " in " + feature.unit() + ", as in training");
         }
       }
       case DATE -> {
         if (feature.hasUnixTimes()) {
           UnixTimes.check(table, c, feature);
-          return true;
+          return;
         }
         table.requireType(
             c,
@@ -191,17 +175,11 @@ record MatchedTable(
             CleaningSql.CODES_AS_TEXT);
       }
     }
-    return true;
   }
 
   /** Returns a feature of {@link #packed} rows, ready for its transformer. */
   Column cleaned(int f) {
     FeatureColumn feature = schema.features().get(f);
-    if (sources.get(f) < 0) {
-      return feature.kind() == FeatureColumn.Kind.TEXT
-          ? functions.lit("")
-          : functions.lit(null).cast("double");
-    }
     return feature.kind() == FeatureColumn.Kind.NUMERIC
         ? functions.col(EncodingStages.input(f))
         : table.cleaned(sources.get(f), feature);

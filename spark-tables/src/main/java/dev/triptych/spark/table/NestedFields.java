@@ -77,6 +77,7 @@ record NestedFields(RawTable table, Map<Integer, List<String>> paths) {
             raw.name(),
             raw.format(),
             raw.description(),
+            raw.notation(),
             names,
             true,
             raw.records().select(columns)),

@@ -66,7 +66,7 @@ public final class Predictions {
     MatchedTable matched = MatchedTable.of(raw, schema, options, notes);
     notes.add("Format", matched.table().description());
     notes.add("Imputed", matched.imputed());
-    new ExposureColumn(matched.table(), matched.exposure()).warnOfEmptyPredictions(notes);
+    new ExposureColumn(matched.table(), matched.exposure()).noteEmptyPredictions(notes);
     Map<Integer, Column> cleaned = new HashMap<>();
     matched
         .packedFeatures()
@@ -103,7 +103,7 @@ public final class Predictions {
                 .encoded(schema.classes(), LabelKind.REAL)
                 .as(LABEL));
       } catch (InvalidInputException e) {
-        notes.warn("no metrics: " + e.getMessage());
+        notes.add("No metrics", e.getMessage());
       }
     }
     Dataset<Row> rows = matched.packed(raw.rows(), -1, true).select(columns.toArray(Column[]::new));
@@ -172,7 +172,7 @@ public final class Predictions {
   private static Column input(MatchedTable matched, int f, Column cleaned) {
     FeatureColumn feature = matched.schema().features().get(f);
     int c = matched.sources().get(f);
-    if (feature.kind().isOptional() || feature.kind() == FeatureColumn.Kind.TAGS) {
+    if (feature.kind().hasParts()) {
       return cleaned;
     }
     Shape shape = matched.table().shape(c);

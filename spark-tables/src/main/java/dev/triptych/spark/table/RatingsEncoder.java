@@ -55,28 +55,27 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
     return ListUtils.union(columns.expectedNames(), IdColumns.HEADER_WORDS);
   }
 
-  /** Encodes a table and any test table. Textual IDs that only the latter has get numbers too. */
-  public Encoded fit(RawTable raw, @Nullable RawTable testRaw) {
-    ColumnRoles guessed = ColumnRoles.of(raw, columns, true, notes);
-    ProfiledTable table = profiled(raw, guessed);
-    ColumnRoles roles = withoutTimesAsRatings(table, guessed);
-    IdColumns.checkGuesses(table, columns, roles, notes);
+  /**
+   * Encodes a table and any test table. Textual IDs that only the latter has get numbers too.
+   *
+   * @param isImplicit what the user has said about the feedback, or null
+   */
+  public Encoded fit(RawTable raw, @Nullable RawTable testRaw, @Nullable Boolean isImplicit) {
+    ColumnRoles guessed = ColumnRoles.of(raw, columns, true);
+    List<Integer> others =
+        guessed.label() >= 0 || Boolean.TRUE.equals(isImplicit)
+            ? List.of()
+            : IdColumns.withoutEventDetails(
+                raw,
+                guessed.dropped().keySet().stream()
+                    .filter(c -> ColumnRoles.UNUSED.equals(guessed.dropped().get(c)))
+                    .toList());
+    ProfiledTable table =
+        profiled(raw, c -> c == guessed.label() || guessed.ids().contains(c) || others.contains(c));
+    ColumnRoles known = withoutTimesAsRatings(table, guessed);
+    IdColumns.checkGuesses(table, columns, known);
+    ColumnRoles roles = withUnnamedRatings(table, known, others, isImplicit != null);
     Checked training = checked(table, roles);
-    List<Integer> unused =
-        IdColumns.withoutEventDetails(
-            raw,
-            roles.dropped().keySet().stream()
-                .filter(c -> ColumnRoles.UNUSED.equals(roles.dropped().get(c)))
-                .toList());
-    if (roles.label() < 0 && !unused.isEmpty()) {
-      notes.warn(
-          "no column is called rating, so each row is one event; if %s holds ratings or counts, set --label-column, and for counts also --feedback implicit"
-              .formatted(
-                  (raw.hasHeader()
-                          ? (unused.size() > 1 ? "one of " : "")
-                          : (unused.size() > 1 ? "one of the columns " : "column "))
-                      + InputNotes.list(unused.stream().map(raw::shownName).toList())));
-    }
     Checked test = null;
     if (testRaw != null) {
       ColumnRoles same = sameRoles(training, testRaw);
@@ -93,7 +92,9 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
             0,
             training.table.decimal(),
             reading.missingValues(),
-            1);
+            1,
+            "",
+            raw.notation());
     TableSummary.describe(training.matched(schema), roles, LabelKind.REAL, notes);
     return new Encoded(
         schema,
@@ -127,14 +128,36 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
   /** Without a header, the third column is the rating only by a guess. */
   private ColumnRoles withoutTimesAsRatings(ProfiledTable table, ColumnRoles roles) {
     int c = roles.label();
-    if (c < 0
-        || columns.label() != null
-        || table.raw().hasHeader()
-        || !(table.column(c).dates.areMostCells() || UnixTimes.arePlausible(table.numbers(c)))) {
+    if (c < 0 || columns.label() != null || table.raw().hasHeader() || !holdsTimes(table, c)) {
       return roles;
     }
     roles.dropped().put(c, "times");
-    return new ColumnRoles(-1, -1, -1, roles.dropped(), Set.of(), Set.of(), Set.of(), roles.ids());
+    return withLabel(roles, -1);
+  }
+
+  /** Numbers of an unknown name may be prices, so they are ratings only if some are expected. */
+  private static ColumnRoles withUnnamedRatings(
+      ProfiledTable table, ColumnRoles roles, List<Integer> others, boolean expectsRatings) {
+    List<Integer> numeric =
+        others.stream()
+            .filter(c -> table.column(c).looksNumeric() && !holdsTimes(table, c))
+            .filter(c -> table.numbers(c).min < table.numbers(c).max)
+            .toList();
+    require(
+        numeric.size() <= (expectsRatings ? 1 : 0),
+        "%s: cannot tell whether these columns hold ratings: %s; set --feedback explicit for ratings or --feedback implicit for events, and name any ratings or counts with --label-column",
+        table.raw().name(),
+        InputNotes.list(numeric.stream().map(table.raw()::shownName).toList()));
+    numeric.forEach(roles.dropped()::remove);
+    return numeric.isEmpty() ? roles : withLabel(roles, numeric.get(0));
+  }
+
+  private static boolean holdsTimes(ProfiledTable table, int c) {
+    return table.column(c).dates.areMostCells() || UnixTimes.arePlausible(table.numbers(c));
+  }
+
+  private static ColumnRoles withLabel(ColumnRoles roles, int c) {
+    return new ColumnRoles(c, -1, -1, roles.dropped(), Set.of(), Set.of(), Set.of(), roles.ids());
   }
 
   private Checked checked(ProfiledTable table, ColumnRoles roles) {
@@ -143,7 +166,7 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
     if (roles.label() >= 0) {
       LabelColumn label = new LabelColumn(table, roles.label());
       encoded = label.encoded(List.of(), LabelKind.REAL);
-      label.warnIfMissing(notes);
+      label.noteMissing(List.of(), notes);
       rows = label.labeled(rows, encoded);
     }
     for (int c : roles.ids()) {
@@ -179,12 +202,10 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
     if (missing.count == 0) {
       return rows;
     }
-    notes.warn(
-        "%s: column %s: no id; leaving out %s without one"
-            .formatted(
-                table.profile().place(raw, missing),
-                raw.shownName(c),
-                InputNotes.count(missing.count, "row")));
+    notes.add(
+        "Left out",
+        "%s of %s without an id in column %s"
+            .formatted(InputNotes.count(missing.count, "row"), raw.name(), raw.shownName(c)));
     return rows.filter(
         functions
             .expr(CleaningSql.category(RawTable.column(c), table.cells(), false))

@@ -45,7 +45,7 @@ public record TableEncoder(
   /** Learns the schema of a training table. Categories and imputed means ignore held-out rows. */
   public Encoded fit(RawTable given, @Nullable Holdout holdout) {
     NestedFields nested = NestedFields.replacing(given, columns.expectedNames());
-    ColumnRoles roles = ColumnRoles.of(nested.table(), columns, false, notes);
+    ColumnRoles roles = ColumnRoles.of(nested.table(), columns, false);
     Set<Integer> declared = declaredNumeric(nested.table(), roles);
     IntPredicate isPlain = isPlain(nested.table());
     boolean hasClasses = kind == LabelKind.BINARY || kind == LabelKind.CLASS;
@@ -77,7 +77,7 @@ public record TableEncoder(
     LabelColumn label = new LabelColumn(table, roles.label());
     List<String> classes = hasClasses ? label.classes(kind, columns, notes).names() : List.of();
     Column encodedLabel = label.encoded(classes, kind);
-    label.warnIfMissing(notes);
+    label.noteMissing(classes, notes);
     // Fields often mix numbers and words, which must not make the whole table unusable.
     nested.paths().keySet().stream()
         .filter(c -> table.column(c).looksNumeric() && table.numbers(c).invalid.count > 0)
@@ -88,12 +88,10 @@ public record TableEncoder(
 
     ExposureColumn exposure = new ExposureColumn(table, roles.exposure());
     exposure.check("repair the cell, or check --exposure-column");
-    if (holdout != null) {
-      new TableWarnings(table, notes).ofRandomHoldout(chosen);
-    }
     RawTable labeled =
         raw.withRecords(exposure.exposed(label.labeled(raw.rows(), encodedLabel), notes));
-    Holdout.Parts<RawTable> parts = holdout == null ? null : holdout.split(labeled);
+    Holdout.Parts<RawTable> parts =
+        holdout == null ? null : LatestRows.split(holdout, labeled, table, chosen, notes);
     Dataset<Row> training = (parts == null ? labeled : parts.training()).records();
     FeatureFitting fitting =
         FeatureFitting.of(table, training, chosen, roles, columns.numHashed(), notes);
@@ -122,7 +120,8 @@ public record TableEncoder(
             table.decimal(),
             reading.missingValues(),
             Objects.requireNonNullElse(reading.indexBase(), 1),
-            roles.exposure() < 0 ? "" : raw.names().get(roles.exposure()));
+            roles.exposure() < 0 ? "" : raw.names().get(roles.exposure()),
+            raw.notation());
     MatchedTable matched =
         new MatchedTable(
             table,
@@ -174,7 +173,7 @@ public record TableEncoder(
         raw.shownNames());
     LabelColumn label = new LabelColumn(matched.table(), matched.label());
     Column encodedLabel = label.encoded(schema.classes(), kind);
-    label.warnIfMissing(notes);
+    label.noteMissing(schema.classes(), notes);
     notes.add("Test gaps", matched.imputed());
     notes.add("Test unseen", matched.unseen(matched::cleaned));
     RawTable body = TotalsRow.removed(matched.table(), isPlain(raw), notes);

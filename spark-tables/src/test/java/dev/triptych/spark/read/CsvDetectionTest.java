@@ -39,6 +39,9 @@ class CsvDetectionTest {
       sep=;/y;a/1;2/0;3 => 2 => 2
       Report,,/,,/y,a,b/1,2,3/0,4,5 => 3 => 3
       y a/1 0 5/2 1 6 => 1 => 3
+      2.5  4  900\t"a b"/1.5  6  1800\t"c"/2  4  1000\t"c" => 0 => 4
+      y n w name/2.5 4 900\t"a b"/1.5 6 1800\t"c"/2 4 1000\t"c" => 1 => 4
+      1\ttown 2/0\ttown 3/1\ttown 2 => 0 => 2
       p,x/e,x/p,b/e,b => 0 => 2
       class,cap/e,x/p,b/e,b/e,x/p,x => 1 => 2
       """)

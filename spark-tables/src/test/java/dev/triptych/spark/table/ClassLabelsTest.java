@@ -24,18 +24,19 @@ class ClassLabelsTest {
         "CLASS|1,-1,0|-1,0,1"
       })
   void ordersTheClasses(LabelKind kind, String values, String expected) {
-    assertThat(ClassLabels.of("f", List.of(values.split(",")), kind, null).names())
+    assertThat(ClassLabels.of("f", List.of(values.split(",")), kind, null, 1000, true).names())
         .containsExactly(expected.split(","));
   }
 
   @Test
   void thePositiveClassCanBeChosen() {
-    ClassLabels classes = ClassLabels.of("f", List.of("0", "1"), LabelKind.BINARY, "0");
+    ClassLabels classes = ClassLabels.of("f", List.of("0", "1"), LabelKind.BINARY, "0", 1000, true);
     assertThat(classes.indexOf(" 0.0")).isEqualTo(1);
     assertThat(classes.rule(LabelKind.BINARY).map())
         .containsEntry(0.0, 1.0)
         .containsEntry(1.0, -1.0);
-    assertThatThrownBy(() -> ClassLabels.of("f", List.of("a", "b"), LabelKind.BINARY, "c"))
+    assertThatThrownBy(
+            () -> ClassLabels.of("f", List.of("a", "b"), LabelKind.BINARY, "c", 1000, true))
         .hasMessageContaining("--positive-class: expected one of a, b");
   }
 
@@ -47,7 +48,7 @@ class ClassLabelsTest {
         "003,001,002|001,002,003",
         "62000,40000|40000,62000",
         "2.0,0.0,1.0|0,1,2",
-        "1,2,3|0,1,2,3",
+        "1,2,3|1,2,3",
         "1E3,2E1|2E1,1E3"
       })
   void codesInATableKeepTheirSpelling(String values, String expected) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.spark.read.DateOrder;
+import dev.triptych.spark.read.RawTable;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -114,7 +115,7 @@ class ColumnKindsIT {
   }
 
   @Test
-  void textAndDatesAreOptionalInPredictions() throws IOException {
+  void predictionsNeedTextAndDatesToo() throws IOException {
     InputSchema schema =
         tables.fit(
             tables.write(
@@ -122,11 +123,10 @@ class ColumnKindsIT {
                 20,
                 i -> "%1$s,%1$s.5,%2$s,%3$s".formatted(i, note(i), time(i, "d MMM yyyy"))));
 
-    assertThat(tables.predict(schema, tables.read(tables.write("label,x", 2, i -> "0," + (i + 5)))))
-        .containsExactly(5.0, 6.0);
-    assertThat(tables.notes().warnings())
-        .hasSize(2)
-        .allMatch(text -> text.contains("has no column"));
+    RawTable rows = tables.read(tables.write("label,x", 2, i -> "0," + (i + 5)));
+
+    assertThatThrownBy(() -> tables.predict(schema, rows))
+        .hasMessageContaining("note, at are missing");
   }
 
   @Test

@@ -1,0 +1,78 @@
+package dev.triptych.spark.table;
+
+import dev.triptych.spark.read.Holdout;
+import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.InternalRows;
+import dev.triptych.spark.read.RawTable;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.functions;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds out the latest rows of a table that is sorted by time, because random ones overstate the
+ * quality of forecasts. Rows with the same time stay together, and those without one are trained
+ * on.
+ */
+record LatestRows(ProfiledTable table, int index, FeatureColumn time) {
+  /** The split falls between periods of at most a day. Their counts are collected. */
+  private static final double MIN_PERIODS = 10_000;
+
+  /** Splits the rows by time if they are sorted by one of the features, and else at random. */
+  static Holdout.Parts<RawTable> split(
+      Holdout holdout,
+      RawTable rows,
+      ProfiledTable table,
+      Map<Integer, FeatureColumn> features,
+      InputNotes notes) {
+    return features.entrySet().stream()
+        .map(each -> new LatestRows(table, each.getKey(), each.getValue()))
+        .filter(each -> !holdout.isAlwaysRandom() && each.isSorted())
+        .findFirst()
+        .map(each -> each.split(rows, holdout.share(), notes))
+        .orElseGet(() -> holdout.split(rows));
+  }
+
+  private boolean isSorted() {
+    return time.kind() == FeatureColumn.Kind.DATE
+        && (time.hasUnixTimes()
+            ? table.numbers(index).order.isSorted()
+            : table.column(index).dates.areSorted(time.date().trainedOrder()));
+  }
+
+  /** Returns null if all rows are in one period. Runs a Spark job. */
+  private Holdout.@Nullable Parts<RawTable> split(RawTable rows, double share, InputNotes notes) {
+    double seconds = Math.min(86_400, Math.max(1, 2 * time.date().halfSpan() / MIN_PERIODS));
+    Column period =
+        functions.coalesce(
+            functions.floor(table.cleaned(index, time).divide(seconds)),
+            functions.lit(Long.MIN_VALUE));
+    SortedMap<Long, Long> counts =
+        new TreeMap<>(
+            InternalRows.of(rows.records().select(period))
+                .map(row -> row.getLong(0))
+                .countByValue());
+    long numLater = counts.values().stream().mapToLong(Long::longValue).sum();
+    double wanted = share * (double) numLater;
+    Long start = null;
+    for (Map.Entry<Long, Long> each : counts.headMap(counts.lastKey()).entrySet()) {
+      if (start != null && (double) numLater - (double) each.getValue() / 2 < wanted) {
+        break;
+      }
+      numLater -= each.getValue();
+      start = each.getKey() + 1;
+    }
+    if (start == null) {
+      return null;
+    }
+    notes.add(
+        "Holdout",
+        "the latest rows by column %s, which is sorted; --random-holdout overrides this"
+            .formatted(table.raw().shownName(index)));
+    return new Holdout.Parts<>(
+        rows.withRecords(rows.records().filter(period.lt(start))),
+        rows.withRecords(rows.records().filter(period.geq(start))));
+  }
+}
