@@ -8,6 +8,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.model.WeightDecay;
 import dev.triptych.testing.Sampled;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -272,7 +273,7 @@ class GeneratorsTest {
     Interactions generator = new Interactions(40, 5, 0, false, 3);
     ExampleBlock block = generator.rows(0, 500);
     FactorizationMachine machine =
-        new FactorizationMachine(new SquaredLoss(), 40, 4, false, false, 0, 1);
+        new FactorizationMachine(new SquaredLoss(), 40, 4, false, false, 0, 1, WeightDecay.NONE);
     double[] weights = new double[160];
     for (int j = 0; j < 40; j++) {
       System.arraycopy(generator.factors(j), 0, weights, 4 * j, 4);

@@ -3,10 +3,12 @@ package dev.triptych.ml;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.WeightDecay;
 import dev.triptych.spark.model.MllibModels;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -14,9 +16,24 @@ import java.util.stream.IntStream;
 import org.apache.spark.ml.Model;
 import org.apache.spark.ml.linalg.Matrix;
 import org.apache.spark.ml.linalg.Vector;
+import org.apache.spark.ml.regression.FactorizationMachinesParams;
 
 /** The factorization machine that a fit starts from. Internal; public for the subpackages. */
 public record InitialMachine(double intercept, Vector linear, Matrix factors) {
+
+  /** Returns the machine that the params define. Its uniform draw has their deviation. */
+  public static FactorizationMachine of(
+      FactorizationMachinesParams params, Loss loss, int numFeatures) {
+    return new FactorizationMachine(
+        loss,
+        numFeatures,
+        params.getFactorSize(),
+        params.getFitLinear(),
+        params.getFitIntercept(),
+        0,
+        Math.sqrt(3) * params.getInitStd(),
+        WeightDecay.NONE);
+  }
 
   /** Trains an objective over the columns of the rows, starting from this model. */
   public Solver<Fit> solver(ModeParams<?> params, DatasetRows rows, Objective objective) {

@@ -42,15 +42,7 @@ public record Learnable(
   public static <E extends PredictorParams & ModeParams<?>> Learnable machine(
       E estimator, Loss loss, double l2) {
     FactorizationMachinesParams params = (FactorizationMachinesParams) estimator;
-    Model model =
-        new FactorizationMachine(
-            loss,
-            1,
-            params.getFactorSize(),
-            params.getFitLinear(),
-            params.getFitIntercept(),
-            0,
-            Math.sqrt(3) * params.getInitStd());
+    Model model = InitialMachine.of(params, loss, 1);
     return new Learnable(
         batch -> DatasetRows.of(estimator, batch, loss.labelKind() == LabelKind.BINARY ? 2 : null),
         numClasses -> model,

@@ -93,16 +93,11 @@ public final class AlternatingCheckpoints {
       return;
     }
     schedule.saved(state.last().epochs(), System.nanoTime());
-    try {
-      open(Setting.CHECKPOINT_DIR, saving.directory())
-          .write(
-              state.last().updates() * numRatings,
-              saving.manifest(fingerprint),
-              1,
-              (part, out) -> state.write(out));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while writing a checkpoint", e);
-    }
+    open(Setting.CHECKPOINT_DIR, saving.directory())
+        .write(
+            state.last().updates() * numRatings,
+            saving.manifest(fingerprint),
+            1,
+            (part, out) -> state.write(out));
   }
 }

@@ -104,18 +104,13 @@ final class SyncCheckpoints {
     if (validator != null) {
       validator.save();
     }
-    try {
-      if (Objects.requireNonNull(directory)
-          .write(
-              Math.round(epochs * plan.numRows()),
-              Objects.requireNonNull(plan.settings().checkpoints()).manifest(fingerprint),
-              1,
-              (part, out) -> out.write(point))) {
-        numWritten++;
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while writing a checkpoint", e);
+    if (Objects.requireNonNull(directory)
+        .write(
+            Math.round(epochs * plan.numRows()),
+            Objects.requireNonNull(plan.settings().checkpoints()).manifest(fingerprint),
+            1,
+            (part, out) -> out.write(point))) {
+      numWritten++;
     }
   }
 

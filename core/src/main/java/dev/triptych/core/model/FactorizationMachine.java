@@ -48,29 +48,9 @@ public record FactorizationMachine(
     Layout.requireArray((numFeatures + 1L) * (numFactors + 1L));
   }
 
-  /** Without weight decay. */
-  public FactorizationMachine(
-      Loss loss,
-      int numFeatures,
-      int numFactors,
-      boolean hasLinear,
-      boolean hasIntercept,
-      double offset,
-      double initialScale) {
-    this(
-        loss,
-        numFeatures,
-        numFactors,
-        hasLinear,
-        hasIntercept,
-        offset,
-        initialScale,
-        WeightDecay.NONE);
-  }
-
   /** With linear terms and an intercept. */
   public FactorizationMachine(Loss loss, int numFeatures, int numFactors, double initialScale) {
-    this(loss, numFeatures, numFactors, true, true, 0, initialScale);
+    this(loss, numFeatures, numFactors, true, true, 0, initialScale, WeightDecay.NONE);
   }
 
   /**
@@ -87,7 +67,14 @@ public record FactorizationMachine(
       int numUsers, int numItems, int rank, boolean hasBiases, double mean, double initialScale) {
     int numFeatures = Math.addExact(numUsers, numItems);
     return new FactorizationMachine(
-        new SquaredLoss(), numFeatures, rank, hasBiases, false, mean, initialScale);
+        new SquaredLoss(),
+        numFeatures,
+        rank,
+        hasBiases,
+        false,
+        mean,
+        initialScale,
+        WeightDecay.NONE);
   }
 
   @Override

@@ -66,7 +66,8 @@ class ConditioningPropertyTest {
             new Softmax(3, FEATURES, true),
             new MultilayerPerceptron(FEATURES, 4, 3),
             new FactorizationMachine(new SquaredLoss(), FEATURES, 2, 0.1),
-            new FactorizationMachine(new SquaredLoss(), FEATURES, 2, false, false, 9e6, 0.1),
+            new FactorizationMachine(
+                new SquaredLoss(), FEATURES, 2, false, false, 9e6, 0.1, WeightDecay.NONE),
             new FactorizationMachine(
                 new SquaredLoss(), FEATURES, 2, true, false, 9e6, 0.1, new WeightDecay(1e6, 3)))) {
       ExampleBlock sparse = table(random, model.labelKind() == LabelKind.CLASS);

@@ -48,7 +48,8 @@ class ModelPropertyTest {
     MACHINE_OF_NUMBERS {
       @Override
       Model model() {
-        return new FactorizationMachine(new SquaredLoss(), NUM_FEATURES, 2, false, false, 0, 0.1);
+        return new FactorizationMachine(
+            new SquaredLoss(), NUM_FEATURES, 2, false, false, 0, 0.1, WeightDecay.NONE);
       }
     },
     MATRIX_FACTORIZATION {

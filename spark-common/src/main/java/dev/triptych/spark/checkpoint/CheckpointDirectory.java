@@ -106,8 +106,7 @@ public final class CheckpointDirectory {
    * @return whether it was written
    */
   public boolean write(
-      long examples, Map<String, String> fingerprint, int numParts, StateSource source)
-      throws InterruptedException {
+      long examples, Map<String, String> fingerprint, int numParts, StateSource source) {
     return write(examples, fingerprint, numParts, source, null);
   }
 
@@ -121,8 +120,7 @@ public final class CheckpointDirectory {
       Map<String, String> fingerprint,
       int numParts,
       StateSource source,
-      @Nullable PartTasks tasks)
-      throws InterruptedException {
+      @Nullable PartTasks tasks) {
     try {
       TreeMap<Long, Path> existing = existing();
       long number = existing.isEmpty() ? 1 : existing.lastKey() + 1;
@@ -143,6 +141,9 @@ public final class CheckpointDirectory {
       }
       failing = true;
       return false;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted while writing a checkpoint", e);
     }
     keepNewest(KEPT, fingerprint);
     LOG.debug("wrote checkpoint to {} after {} examples", directory.getName(), examples);

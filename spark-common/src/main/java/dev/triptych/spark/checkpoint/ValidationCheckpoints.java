@@ -45,13 +45,8 @@ public final class ValidationCheckpoints {
 
   /** Returns whether it was written; a failure is logged and does not end the run. */
   public boolean write(State state) {
-    try {
-      return directory.write(
-          0, fingerprint(state.bestWeights.length), 1, (part, out) -> write(state, out));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while writing a checkpoint", e);
-    }
+    return directory.write(
+        0, fingerprint(state.bestWeights.length), 1, (part, out) -> write(state, out));
   }
 
   private static Map<String, String> fingerprint(int numParameters) {

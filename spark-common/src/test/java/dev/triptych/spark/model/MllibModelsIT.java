@@ -10,6 +10,7 @@ import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Softmax;
+import dev.triptych.core.model.WeightDecay;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -60,7 +61,8 @@ class MllibModelsIT {
     assertSame(classes, weights, FMClassificationModel.load(path));
 
     FactorizationMachine numbers =
-        new FactorizationMachine(new SquaredLoss(), FEATURES, 2, false, true, 0, 0.1);
+        new FactorizationMachine(
+            new SquaredLoss(), FEATURES, 2, false, true, 0, 0.1, WeightDecay.NONE);
     weights = weights(numbers);
     path = save(MllibModels.of(numbers, weights).orElseThrow(), "numbers");
     assertSame(numbers, weights, FMRegressionModel.load(path));

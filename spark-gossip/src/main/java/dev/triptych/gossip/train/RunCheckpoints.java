@@ -106,17 +106,12 @@ record RunCheckpoints(
 
   /** Writes all of it, or nothing; returns whether it was written. */
   boolean write(Progress progress) {
-    try {
-      return directory.write(
-          progress.round(),
-          fingerprint,
-          tallies.size() + 1,
-          (part, to) -> writePart(part, progress, to),
-          parts.areOnDriver() ? null : shared -> parts.write(shared, states.handles(), tallies));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while a checkpoint was written", e);
-    }
+    return directory.write(
+        progress.round(),
+        fingerprint,
+        tallies.size() + 1,
+        (part, to) -> writePart(part, progress, to),
+        parts.areOnDriver() ? null : shared -> parts.write(shared, states.handles(), tallies));
   }
 
   private void writePart(int part, Progress progress, OutputStream to) throws IOException {

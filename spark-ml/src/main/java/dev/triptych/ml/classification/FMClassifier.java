@@ -81,14 +81,7 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
       return Solver.mllib(this, constant, () -> super.train(dataset));
     }
     FactorizationMachine machine =
-        new FactorizationMachine(
-            new LogisticLoss(),
-            rows.modelWidth(false),
-            getFactorSize(),
-            getFitLinear(),
-            getFitIntercept(),
-            0,
-            Math.sqrt(3) * getInitStd());
+        InitialMachine.of(this, new LogisticLoss(), rows.modelWidth(false));
     Objective objective = new Objective(machine, getRegParam());
     if (first != null) {
       InitialMachine initial =

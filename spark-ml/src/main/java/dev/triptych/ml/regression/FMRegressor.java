@@ -80,14 +80,7 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
       return Solver.mllib(this, constant, () -> super.train(dataset));
     }
     FactorizationMachine machine =
-        new FactorizationMachine(
-            new SquaredLoss(),
-            rows.modelWidth(false),
-            getFactorSize(),
-            getFitLinear(),
-            getFitIntercept(),
-            0,
-            Math.sqrt(3) * getInitStd());
+        InitialMachine.of(this, new SquaredLoss(), rows.modelWidth(false));
     Objective objective = new Objective(machine, getRegParam() / 2);
     if (first != null) {
       InitialMachine initial =

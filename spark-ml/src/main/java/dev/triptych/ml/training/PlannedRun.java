@@ -28,6 +28,7 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.BestConstant;
 import dev.triptych.spark.evaluate.ValidationRows;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -86,6 +87,11 @@ public final class PlannedRun implements Training {
   @Override
   public List<Decision> decisions() {
     List<Decision> lines = memory.addTo(ListUtils.union(earlier, plan.decisions()));
+    if (saved.start() != null) {
+      String start =
+          String.format(Locale.ROOT, "the weights after %.1f epochs", saved.earlierEpochs());
+      return ListUtils.union(lines, List.of(new Decision("Start", start, Planner.RESUMED)));
+    }
     return plan.transform().hasTrainedStart()
         ? ListUtils.union(lines, List.of(Planner.TRAINED_START))
         : lines;
