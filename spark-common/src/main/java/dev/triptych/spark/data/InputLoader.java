@@ -70,8 +70,8 @@ public record InputLoader(
                         spark,
                         options,
                         ReadOptions.DETECT,
-                        // Its callers get no class names.
-                        ColumnOptions.ofLabel(options.labelColumn()).withLabelsAsIndices(true),
+                        // Its callers get no schema, with which they could encode other rows.
+                        ColumnOptions.ofNumbers(options.labelColumn()).withLabelsAsIndices(true),
                         null,
                         notes,
                         LoadPlan.COMPLETE)));

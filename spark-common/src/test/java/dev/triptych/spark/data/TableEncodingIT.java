@@ -82,7 +82,7 @@ class TableEncodingIT {
             new ReadOptions(null, null, false, null, null, null, null, List.of("-999"), null),
             new ColumnOptions("5", null, "2", List.of("1"), List.of("3"), null, null, null),
             null);
-    Path file = files.write("f.csv", "11,1,07,2,cat\n12,3,7.0,-999.0,dog\n13,2,8,4,ant");
+    Path file = files.write("f.csv", "11,1,7,2,cat\n12,3,7.0,-999.0,dog\n13,2,8,4,ant");
     assertThat(rows(load(loader, file, null).data().blocks()))
         .containsExactly("0 [0, 1, 4] *1", "1 [1, 0, 2] *0.5", "2 [1, 0, 3] *1.5");
   }

@@ -25,7 +25,8 @@ final class CleaningSql {
   /** What a column must hold if {@link FeatureColumn#refusesInstants}. */
   static final String AS_WRITTEN = "the times as written, in text or timestamp_ntz";
 
-  static final String CODES_AS_TEXT = "text, because codes such as 1.1 and 1.10 differ";
+  static final String CODES_AS_TEXT =
+      "text, because codes such as 1.1 and 1.10, or 7 and 007, differ";
 
   private CleaningSql() {}
 
@@ -89,11 +90,12 @@ final class CleaningSql {
                 Spellings.of(feature.categories()).sql(written(column, cells, feature.inUtc())));
     return !feature.keepsSpelling()
         ? category
-        : "if(typeof(%1$s) RLIKE '^(double|float|decimal)' AND string(%1$s) != 'NaN', raise_error(%2$s), %3$s)"
+        : "if(typeof(%1$s) RLIKE '%4$s' AND string(%1$s) != 'NaN', raise_error(%2$s), %3$s)"
             .formatted(
                 column,
                 literal("column %s: expected %s".formatted(feature.name(), CODES_AS_TEXT)),
-                category);
+                category,
+                Spellings.of(feature.categories()).lossyTypes());
   }
 
   /** Reads a column as non-null text, in which numbers keep their spelling. */

@@ -83,7 +83,7 @@ public record ColumnOptions(
   }
 
   /** Takes all numbers as they stand. */
-  static ColumnOptions ofNumbers(@Nullable String label) {
+  public static ColumnOptions ofNumbers(@Nullable String label) {
     List<String> none = List.of();
     return new ColumnOptions(
         label, null, null, none, none, null, null, null, none, null, none, List.of(ALL), false);

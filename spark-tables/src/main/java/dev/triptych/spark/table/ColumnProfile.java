@@ -34,6 +34,7 @@ final class ColumnProfile implements Serializable {
   static final class Numbers implements Serializable {
     long count;
     double sum;
+    private double sumOfMidpoints;
     double min = Double.POSITIVE_INFINITY;
     double max = Double.NEGATIVE_INFINITY;
     boolean hasFractions;
@@ -52,6 +53,7 @@ final class ColumnProfile implements Serializable {
         invalid.add(at, cell);
         double midpoint = Ranges.midpoint(cell, decimal);
         if (Math.abs(midpoint) <= LibsvmParser.MAX_VALUE) {
+          sumOfMidpoints += midpoint;
           return midpoint;
         }
         unreadable.add(at, cell);
@@ -78,6 +80,7 @@ final class ColumnProfile implements Serializable {
     private void merge(Numbers other) {
       count += other.count;
       sum += other.sum;
+      sumOfMidpoints += other.sumOfMidpoints;
       order.merge(other.order);
       min = Math.min(min, other.min);
       max = Math.max(max, other.max);
@@ -90,9 +93,12 @@ final class ColumnProfile implements Serializable {
 
     /** Rounded, so that the order in which tasks finish does not change the training data. */
     double mean() {
-      return count == 0
+      long n = count + numRanges();
+      return n == 0
           ? 0
-          : BigDecimal.valueOf(sum / count).round(new MathContext(10)).doubleValue();
+          : BigDecimal.valueOf((sum + sumOfMidpoints) / (double) n)
+              .round(new MathContext(10))
+              .doubleValue();
     }
   }
 

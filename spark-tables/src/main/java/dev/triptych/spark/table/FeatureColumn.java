@@ -82,7 +82,7 @@ public record FeatureColumn(
 
   /** Returns true if it has categories such as 1.1 and 1.10, which are equal as numbers. */
   public boolean keepsSpelling() {
-    return kind.isCategorical() && Spellings.of(categories) == Spellings.KEEP_FRACTIONS;
+    return kind.isCategorical() && Spellings.of(categories) != Spellings.BY_VALUE;
   }
 
   /** Returns the categories as the cleaned column spells them. */

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.commons.lang3.StringUtils;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -134,8 +135,7 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
         fitted.remove(c);
         roles.dropped().put(c, "a different value in nearly every row");
       } else if (values.isExact()) {
-        List<String> written =
-            Spellings.categories(table.raw().shownName(c), values.values().keySet(), notes);
+        List<String> written = Spellings.categories(values.values().keySet());
         boolean ignoresCase = ignoresCase(feature, written, roles.categorical().contains(c));
         List<String> categories = folded(written, ignoresCase);
         fitted.put(
@@ -154,8 +154,6 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
       } else {
         fitted.remove(c);
         Set<String> some = values.values().keySet();
-        Spellings.warnIfMerged(
-            table.raw().shownName(c), some, Spellings.KEEP_FRACTIONS::apply, notes);
         // Only some values are known, and two codes among the others may differ in case alone.
         boolean ignoresCase =
             !roles.categorical().contains(c)
@@ -166,7 +164,13 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
                             .count()
                     < some.size();
         Occurrences padded = profile.columns[k].paddedFractions;
-        List<String> example = padded.count == 0 ? List.of() : List.of(padded.text);
+        List<String> example =
+            Stream.concat(
+                    Spellings.categories(some).stream()
+                        .filter(Spellings.LEADING_ZERO.asMatchPredicate()),
+                    Stream.of(padded.text).filter(text -> !text.isEmpty()))
+                .limit(1)
+                .toList();
         hashed.put(
             c,
             feature

@@ -26,7 +26,6 @@ import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.functions;
-import org.apache.spark.sql.types.FractionalType;
 import org.apache.spark.sql.types.TimestampType;
 
 /**
@@ -171,7 +170,12 @@ record MatchedTable(
         table.requireType(c, !table.shape(c).isMultivalued(), "single values");
         table.requireType(
             c,
-            !(table.raw().type(c) instanceof FractionalType && feature.keepsSpelling()),
+            !(feature.keepsSpelling()
+                && table
+                    .raw()
+                    .type(c)
+                    .catalogString()
+                    .matches(Spellings.of(feature.categories()).lossyTypes())),
             CleaningSql.CODES_AS_TEXT);
       }
     }

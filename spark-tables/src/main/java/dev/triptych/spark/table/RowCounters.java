@@ -25,15 +25,15 @@ final class RowCounters {
 
   /** Returns whether a column has another integer in each row, and may only identify it. */
   static boolean isCandidate(ProfiledTable table, SampleFit fit, int c) {
+    ColumnProfile.Numbers numbers = table.numbers(c);
+    // A counter of which some rows were removed is still dense.
+    boolean isDense = numbers.max - numbers.min < 2.0 * (double) numbers.count;
     boolean isUniqueId =
-        hasName(table, c, ID_NAME)
-            && !table.numbers(c).hasFractions
-            && table.numbers(c).count > ColumnProfile.FEW_VALUES
+        hasName(table, c, isDense ? COUNTER_NAME : ID_NAME)
+            && !numbers.hasFractions
+            && numbers.count > ColumnProfile.FEW_VALUES
             && fit.counts(fit.column(c)).values().stream().allMatch(count -> count == 1);
-    return !hasName(table, c, TIME_NAME)
-        && (isUniqueId
-            || countsFromStart(table, c)
-            || (hasName(table, c, COUNTER_NAME) && isConsecutive(table, c)));
+    return !hasName(table, c, TIME_NAME) && (isUniqueId || countsFromStart(table, c));
   }
 
   /** Decides on a candidate, after the other columns have been added to {@code fit}. */
@@ -55,15 +55,12 @@ final class RowCounters {
   }
 
   private static boolean countsFromStart(ProfiledTable table, int c) {
-    return isConsecutive(table, c) && (table.numbers(c).min == 0 || table.numbers(c).min == 1);
-  }
-
-  private static boolean isConsecutive(ProfiledTable table, int c) {
     ColumnProfile.Numbers numbers = table.numbers(c);
     long n = table.profile().numRows;
     return n > ColumnProfile.FEW_VALUES
         && numbers.count == n
         && !numbers.hasFractions
+        && (numbers.min == 0 || numbers.min == 1)
         && numbers.max - numbers.min == n - 1.0
         && Math.abs(numbers.sum / n - (numbers.min + numbers.max) / 2) < 1e-9 * n;
   }

@@ -10,14 +10,18 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Which spellings of a number or a word are one category, class or ID. */
 enum Spellings {
   /** 7, 7.0 and 007 are equal, and so are 1.1 and 1.10, as in a numeric column. */
   BY_VALUE("^(-?)0*(\\d+)(?:\\.0*|(\\.\\d*[1-9])0*)?$"),
   /** Only whole numbers are merged. */
-  KEEP_FRACTIONS("^(-?)0*(\\d+)()(?:\\.0*)?$");
+  KEEP_FRACTIONS("^(-?)0*(\\d+)()(?:\\.0*)?$"),
+  /** Only 7 and 7.0 are merged. */
+  KEEP_ZEROS("^(-?)(\\d+)()\\.0*$");
 
+  static final Pattern LEADING_ZERO = Pattern.compile("-?0\\d+");
   private static final String REPLACEMENT = "$1$2$3";
 
   /** A capital inside a word that starts no new one, as in aB3x but not in McDonald. */
@@ -42,6 +46,9 @@ enum Spellings {
 
   /** Returns the rule that has produced these categories. */
   static Spellings of(List<String> categories) {
+    if (categories.stream().anyMatch(LEADING_ZERO.asMatchPredicate())) {
+      return KEEP_ZEROS;
+    }
     return categories.stream()
             .anyMatch(each -> each.contains(".") && !BY_VALUE.apply(each).equals(each))
         ? KEEP_FRACTIONS
@@ -49,16 +56,27 @@ enum Spellings {
   }
 
   /**
-   * Returns the sorted categories of values as they were written. Fractions keep their spelling
-   * only if it distinguishes any, because the column can then no longer be served as numbers.
+   * Returns a regular expression for the Spark types that lose a spelling which this rule keeps.
    */
+  String lossyTypes() {
+    return this == KEEP_ZEROS ? "^(double|float|decimal|[a-z]*int).*" : "^(double|float|decimal).*";
+  }
+
+  /**
+   * Returns the sorted categories of values as they were written. Numbers keep their spelling only
+   * if it distinguishes any, because the column can then no longer be served as numbers.
+   */
+  static List<String> categories(Collection<String> values) {
+    return Stream.of(BY_VALUE, KEEP_FRACTIONS, KEEP_ZEROS)
+        .map(rule -> values.stream().map(rule::apply).distinct().sorted().toList())
+        .reduce((merged, finer) -> finer.size() > merged.size() ? finer : merged)
+        .orElseThrow();
+  }
+
+  /** The same for IDs, in which 7 and 007 are equal. */
   static List<String> categories(String column, Collection<String> values, InputNotes notes) {
-    List<String> spelled = values.stream().map(KEEP_FRACTIONS::apply).distinct().sorted().toList();
-    List<String> plain = spelled.stream().map(BY_VALUE::apply).distinct().sorted().toList();
-    if (spelled.size() < values.size()) {
-      warnIfMerged(column, values, KEEP_FRACTIONS::apply, notes);
-    }
-    return plain.size() == spelled.size() ? plain : spelled;
+    warnIfMerged(column, values, KEEP_FRACTIONS::apply, notes);
+    return categories(values.stream().map(KEEP_FRACTIONS::apply).toList());
   }
 
   /** Returns a value in Unicode's composed form, and optionally in lower case. */

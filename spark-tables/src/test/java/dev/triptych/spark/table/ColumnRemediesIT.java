@@ -132,6 +132,8 @@ class ColumnRemediesIT {
     assertThat(kinds(fit("label,order_id,x", 200, flat))).isEqualTo("x NUMERIC");
     assertThat(notes.lines()).anyMatch(line -> line.endsWith("order_id (row number or ID)"));
     assertThat(kinds(fit("label,No,x", 200, sorted))).isEqualTo("x NUMERIC");
+    assertThat(kinds(fit("label,row,x", 200, i -> sorted.apply(5 + 3 * i / 2))))
+        .isEqualTo("x NUMERIC");
     assertThat(kinds(fit("label,id,x", 200, byGroup))).isEqualTo("x ONE_HOT");
     assertThat(kinds(fit("label,id,x", 200, trend))).isEqualTo("id NUMERIC, x NUMERIC");
     assertThat(kinds(fit("label,week_no,x", 200, sorted))).isEqualTo("week_no NUMERIC, x NUMERIC");
@@ -315,6 +317,25 @@ class ColumnRemediesIT {
   }
 
   @Test
+  void codesThatDifferInLeadingZerosStayApartAndMustBeServedAsText() throws IOException {
+    categorical = List.of("x");
+    InputSchema codes =
+        fit(tables.write("label,x", 6, i -> i + "," + List.of("007", "7", "7.0").get(i % 3)));
+    InputSchema zips = fit(tables.write("label,x", 6, i -> i + ",0" + i));
+    InputSchema hashed =
+        fit(tables.write("label,x", 1200, i -> "1," + (i % 2 == 0 ? "0" : "") + i / 2));
+    Dataset<Row> integers = SparkSessions.local().sql("SELECT 7 AS x");
+
+    assertThat(predict(codes, "x", "007", "7", "7.0", "other")).containsExactly(1.0, 2.0, 2.0, 0.0);
+    assertThat(predict(hashed, "x", "07", "7", "other")).doesNotHaveDuplicates();
+    assertThat(predict(zips, "x", "01", "1")).containsExactly(2.0, 2.0);
+    assertThatThrownBy(() -> Tables.pipeline(codes).transform(integers).collect())
+        .hasStackTraceContaining("column x: expected text");
+    assertThatThrownBy(() -> tables.predict(codes, RawTable.of("t", integers)))
+        .hasMessageContaining("column x: expected text");
+  }
+
+  @Test
   void unitWordsAndRangesAreNumbersButBandsAreCategories() throws IOException {
     IntFunction<String> power = i -> noisy(i) + "," + (i % 10 == 7 ? "40 - 60" : i + ".5") + " kW";
 
@@ -334,6 +355,14 @@ class ColumnRemediesIT {
     assertThat(kinds(fit("label,x", 60, i -> i + "," + i % 4 + " doors"))).isEqualTo("x ONE_HOT");
     assertThatThrownBy(() -> fit("label,x", 60, i -> i + "," + (i == 7 ? "1990-95" : 1900 + i)))
         .hasMessageContaining("got \"1990-95\"");
+    numeric = List.of("x");
+    assertThat(
+            predict(
+                fit("label,x", 60, i -> i + (i % 2 == 0 ? ",10-20" : ",20-30")),
+                "x",
+                "30-40",
+                "NA"))
+        .containsExactly(35.0, 20.0);
   }
 
   @Test
