@@ -99,7 +99,7 @@ our_tests() {
     part "the three modes on a cluster, with servers in its executors" spark-submit --master "local-cluster[2,1,1024]" --class dev.triptych.cli.Triptych "$jar" \
       compare --data synthetic:clicklog,rows=2000,features=200 --epochs 2 --deployment executors --shards 2 --out "$out/report"
     part "training on a raw table" spark-submit --master "local[4]" --class dev.triptych.cli.Triptych "$jar" \
-      train --data docs/examples/churn.csv --label-column churned --intercept --holdout 0.2 --out "$out/churn"
+      train --data docs/examples/churn.csv --label-column churned --holdout 0.2 --out "$out/churn"
     part "predicting" spark-submit --master "local[4]" --class dev.triptych.cli.Triptych "$jar" \
       predict --model "$out/churn" --data docs/examples/churn.csv --out "$out/scores.csv"
     part "all estimators" spark-submit --master "local[4]" \

@@ -19,6 +19,7 @@ import dev.triptych.experiment.AsyncSpec;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.transport.Address;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -154,6 +155,8 @@ final class AsyncOptions {
   /** Whether there is something to resume; set by {@link ResumedDefaults}. */
   boolean hasCheckpoint;
 
+  Map<String, String> planLines = Map.of(Checkpoints.FITTED_DEFAULTS, "true");
+
   private final RunOptions run;
 
   AsyncOptions(RunOptions run) {
@@ -273,7 +276,7 @@ final class AsyncOptions {
         "--checkpoint-every: needs --checkpoint-dir");
     return new Durability(
         required,
-        checkpointDir == null ? null : checkpoints(checkpointDir),
+        checkpointDir == null ? null : checkpoints(checkpointDir).withPlan(planLines),
         resume,
         replicas == null && (onExecutors() || isPlanned()));
   }

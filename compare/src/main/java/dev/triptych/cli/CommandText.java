@@ -60,6 +60,8 @@ record CommandText(CommandSpec spec, SparkConf conf) {
                 .collect(Collectors.joining(" ")));
       } else if (Boolean.TRUE.equals(option.getValue())) {
         options.put(name, name);
+      } else if (option.type() == Boolean.class) {
+        options.put(name, name + "=false"); // Its default may be true.
       }
     }
     return options;

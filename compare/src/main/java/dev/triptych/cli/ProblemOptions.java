@@ -89,7 +89,7 @@ final class ProblemOptions {
       paramLabel = "L",
       defaultValue = "1e-4",
       description =
-          "Regularization strength in (L/2)|w|^2 (default: ${DEFAULT-VALUE}, adapted to the label's unit; mf, and fm on sparse data, get a weight decay instead).")
+          "Regularization strength in (L/2)|w|^2 (default: cross-validated for linear models of your own data, otherwise ${DEFAULT-VALUE}; mf, and fm on sparse data, get a weight decay instead).")
   double lambda = 1e-4;
 
   @Option(
@@ -112,15 +112,18 @@ final class ProblemOptions {
   @Option(
       names = "--intercept",
       fallbackValue = "true",
-      description = "Add an intercept, which is not penalized.")
-  boolean intercept;
+      description = "Add an intercept, which is not penalized (default for your own data).")
+  @Nullable Boolean intercept;
+
+  @Option(names = "--no-intercept", fallbackValue = "true", description = "Fit no intercept.")
+  boolean noIntercept;
 
   @Option(
       names = "--scale",
       paramLabel = "HOW",
       description =
-          "Feature scaling: none, minmax, standard or a factor such as 1/255 (default: the"
-              + " catalog's setting, otherwise none).")
+          "Feature scaling: auto (numbers are standardized, indicators are 0 or 1), none, minmax, standard or a factor such as 1/255 (default: auto"
+              + " for your own data without --lambda, otherwise the catalog's setting or none).")
   @Nullable String scale;
 
   @Option(
@@ -156,6 +159,9 @@ final class ProblemOptions {
               + " label proportions, closer to IID for larger ALPHA) (default: ${DEFAULT-VALUE}).")
   DataDistribution partition = DataDistribution.IID;
 
+  /** False if the run resumes a checkpoint whose objective has fixed defaults. */
+  boolean fitsDefaults = true;
+
   /** Refuses what can be refused before Spark starts; a user's class is found here. */
   void check() {
     ModelSpec model = model();
@@ -188,6 +194,9 @@ final class ProblemOptions {
     require(
         validation == null || !(validation.equals(test) || validation.equals(data)),
         "--validation: expected other rows than those of --data and --test; a share such as 0.1 holds out training rows");
+    require(
+        !noIntercept || !Boolean.TRUE.equals(intercept),
+        "--no-intercept: expected either this or --intercept, got both");
     require(factors >= 1, "--factors: expected at least 1, got %d", factors);
     requirePositive("--init-scale", initScale);
     require(
@@ -233,7 +242,7 @@ final class ProblemOptions {
         Arrays.stream(layers).boxed().toList(),
         lambda,
         elasticNet,
-        intercept);
+        noIntercept ? Boolean.FALSE : intercept);
   }
 
   /** Returns the checked options as a value, for the given {@code --data}. */
@@ -255,6 +264,7 @@ final class ProblemOptions {
         features,
         classes,
         partition,
+        fitsDefaults,
         details(source, seed));
   }
 

@@ -14,7 +14,6 @@ import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
-import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
@@ -30,8 +29,6 @@ import dev.triptych.report.RunsFile;
 import dev.triptych.report.Verdict;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.math.BigDecimal;
-import java.math.MathContext;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -299,19 +296,10 @@ final class Results implements ResultSink {
     verdict.commandLines().forEach(console::println);
   }
 
-  /** Names what may help poor lists, or a linear model with few rows per feature. */
   private String remedy() {
-    if (problem.ranksItems()) {
-      return "; the log may show no personal preferences, or need fewer --factors or another --lambda";
-    }
-    RunsFile.Data data = problem.facts();
-    if (!ModelFamily.of(problem.objective().model()).has(ModelFamily.Trait.CONVEX)
-        || data.rows() > 10L * data.features()) {
-      return "";
-    }
-    double lambda = 10 * Math.max(problem.objective().lambda(), 1.0 / (double) data.rows());
-    return "; rare categories or features may overfit it, so try --lambda "
-        + new BigDecimal(lambda, new MathContext(1)).stripTrailingZeros().toPlainString();
+    return problem.ranksItems()
+        ? "; the log may show no personal preferences, or need fewer --factors or another --lambda"
+        : "";
   }
 
   /** Such as {@code sync: objective 0.3245 after 0.35 s; accuracy 0.85 on the test set}. */

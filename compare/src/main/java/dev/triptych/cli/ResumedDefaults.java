@@ -28,8 +28,8 @@ import scala.Option;
 
 /**
  * Takes defaults from a checkpoint, so that an unchanged command resumes it: the number of workers,
- * and the algorithm and topology of gossip. Explicit options always win. A later attempt of a YARN
- * application resumes the checkpoints of an earlier one.
+ * the kind of objective, and the algorithm and topology of gossip. Explicit options always win. A
+ * later attempt of a YARN application resumes the checkpoints of an earlier one.
  */
 final class ResumedDefaults {
   private ResumedDefaults() {}
@@ -62,6 +62,9 @@ final class ResumedDefaults {
     Map<String, String> saved = manifests(options, directory, conf).findFirst().orElse(Map.of());
     async.hasCheckpoint = !saved.isEmpty();
     options.replicas.manifest = saved;
+    options.problem.fitsDefaults =
+        saved.isEmpty() || saved.containsKey(Checkpoints.FITTED_DEFAULTS);
+    async.planLines = options.problem.fitsDefaults ? async.planLines : Map.of();
     if (!isSet(command, "--workers")) {
       options.run.workers =
           NumberUtils.toInt(

@@ -14,7 +14,10 @@ final class ShortHelp {
 
   /** Titles, each with its options. */
   private static final String[][] GROUPS = {
-    {"Problem", "--data --label-column --ignore-columns --holdout --problem --lambda --intercept"},
+    {
+      "Problem",
+      "--data --label-column --ignore-columns --holdout --problem --lambda --no-intercept"
+    },
     {
       "Training",
       "--modes --workers --budget --epochs --target --seeds --slow-worker --pace --explain"

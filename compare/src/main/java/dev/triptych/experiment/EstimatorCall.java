@@ -173,14 +173,17 @@ record EstimatorCall(
 
   /** An ellipsis stands for the penalty where MLlib defines it differently. */
   private @Nullable String objective(ModelSpec model) {
+    boolean isScaled =
+        problem.input().scaling() != null && "auto".equals(problem.facts().details().get("scale"));
     String linear =
-        "regParam=%s, %sfitIntercept=%s, standardization=False"
+        "%s, %sfitIntercept=%s%s"
             .formatted(
-                Recipes.plain(model.lambda()),
+                isScaled ? "..." : "regParam=" + Recipes.plain(problem.problem().lambda()),
                 model.elasticNet() == 0
                     ? ""
                     : "elasticNetParam=" + Recipes.plain(model.elasticNet()) + ", ",
-                model.intercept() ? "True" : "False");
+                literal(problem.problem().intercept()),
+                isScaled ? "" : ", standardization=False");
     return switch (model.name()) {
       case "logistic" -> "LogisticRegression(" + linear;
       case ModelSpec.SOFTMAX -> "LogisticRegression(family=\"multinomial\", " + linear;

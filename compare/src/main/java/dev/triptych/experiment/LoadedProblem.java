@@ -22,6 +22,8 @@ import dev.triptych.spark.evaluate.BestConstant;
 import dev.triptych.spark.evaluate.ValidationRows;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.worker.TaskSlots;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -189,13 +191,7 @@ public record LoadedProblem(
                     simulatedCluster(simulation)),
                 true);
     return new LoadedProblem(
-        training,
-        new LoadedInput(rows, input.schema(), input.scaling(), input.ratings(), input.validation()),
-        notes,
-        problem,
-        facts,
-        null,
-        rows.data()::unpersist);
+        training, input.with(rows), notes, problem, facts, null, rows.data()::unpersist);
   }
 
   /** Returns the objective of the best constant, or null if it is unknown; runs Spark jobs. */
@@ -215,6 +211,8 @@ public record LoadedProblem(
         facts.rows(),
         facts.features(),
         problem.name(),
-        ModelFamily.of(objective().model()).numFactors() > 0 ? "" : ", lambda " + problem.lambda());
+        ModelFamily.of(objective().model()).numFactors() > 0
+            ? ""
+            : ", lambda " + new BigDecimal(problem.lambda(), new MathContext(6)).doubleValue());
   }
 }

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param name a loss, one of the constants of this class, or {@code class:NAME}
  * @param factors of a factorization machine or a matrix factorization
  * @param layers of a multilayer perceptron
+ * @param intercept null leaves it to {@link ProblemDefaults}
  */
 public record ModelSpec(
     String name,
@@ -33,7 +34,7 @@ public record ModelSpec(
     List<Integer> layers,
     double lambda,
     double elasticNet,
-    boolean intercept) {
+    @Nullable Boolean intercept) {
   public static final String SOFTMAX = "softmax";
   public static final String MACHINE = "fm";
   public static final String MACHINE_REGRESSION = "fm-regression";
@@ -58,12 +59,14 @@ public record ModelSpec(
 
   /** Returns true if {@code train} keeps the model from overfitting by default. */
   boolean isFlexible() {
-    int numFeatures = name.equals(NETWORK) ? layers.get(0) : 1;
-    return isRatings()
-        || (isUserDefined()
-                ? UserDefined.named(name).family()
-                : ModelFamily.of(build(numFeatures, name.equals(NETWORK) ? 1 : 2)))
-            .has(ModelFamily.Trait.OVERFITS);
+    return isRatings() || ModelFamily.of(smallest()).has(ModelFamily.Trait.OVERFITS);
+  }
+
+  /** Returns a model of this kind before the data is known; not for ratings. */
+  Model smallest() {
+    return name.equals(NETWORK)
+        ? build(layers.get(0), 1, false)
+        : isUserDefined() ? UserDefined.named(name).smallest() : build(1, 2, false);
   }
 
   /** Returns the layers as {@code --layers} takes them. */
@@ -98,10 +101,10 @@ public record ModelSpec(
   /**
    * Returns the model for loaded data; throws {@link InvalidInputException} if they do not match.
    */
-  Model build(int numFeatures, int numClasses) {
+  Model build(int numFeatures, int numClasses, boolean hasIntercept) {
     try {
       return switch (name) {
-        case SOFTMAX -> new Softmax(numClasses, numFeatures, intercept);
+        case SOFTMAX -> new Softmax(numClasses, numFeatures, hasIntercept);
         case MACHINE ->
             new FactorizationMachine(new LogisticLoss(), numFeatures, factors, initScale);
         case MACHINE_REGRESSION ->
@@ -109,21 +112,14 @@ public record ModelSpec(
         case NETWORK -> network(numFeatures, numClasses - 1);
         default ->
             isUserDefined()
-                ? UserDefined.named(name).model(numFeatures, intercept)
-                : new LinearModel(linearLoss(), numFeatures, intercept);
+                ? UserDefined.named(name).model(numFeatures, hasIntercept)
+                : new LinearModel(linearLoss(), numFeatures, hasIntercept);
       };
     } catch (InvalidInputException e) {
       throw e;
     } catch (IllegalArgumentException e) {
       throw new InvalidInputException("--problem " + name + ": " + e.getMessage(), e);
     }
-  }
-
-  /** Returns null unless it is a built-in model of numbers or counts from features. */
-  @Nullable Loss regressionLoss() {
-    return name.equals(MACHINE_REGRESSION)
-        ? new SquaredLoss()
-        : Losses.byName(name).filter(loss -> loss.labelKind() != LabelKind.BINARY).orElse(null);
   }
 
   private Loss linearLoss() {

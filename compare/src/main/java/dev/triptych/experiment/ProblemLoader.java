@@ -4,14 +4,12 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelRule;
-import dev.triptych.core.loss.Loss;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Choice;
-import dev.triptych.core.plan.DataSummary;
-import dev.triptych.core.plan.DefaultLambda;
 import dev.triptych.core.plan.ModelFamily;
+import dev.triptych.core.plan.PenaltySearch;
 import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;
@@ -37,7 +35,6 @@ import dev.triptych.spark.worker.TaskSlots;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.spark.api.java.JavaRDD;
@@ -46,7 +43,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads, fetches or generates the data of an experiment and builds its objective. */
 record ProblemLoader(
-    Experiment experiment, InputLoader loader, NamedData named, String scaling, Request request) {
+    Experiment experiment,
+    InputLoader loader,
+    NamedData named,
+    ProblemDefaults defaults,
+    Request request) {
 
   /** Simulated workers need no tasks; their shares are cut later. */
   private static final int TASKS_OF_SIMULATION = 4;
@@ -63,8 +64,7 @@ record ProblemLoader(
     RunSpec run = experiment.run();
     NamedData named = NamedData.of(problem.data(), spark.sessionState().newHadoopConf(), progress);
     boolean isRatings = problem.model().isRatings();
-    String scaling =
-        isRatings ? "none" : Objects.requireNonNullElse(problem.scale(), named.defaultScale());
+    ProblemDefaults defaults = ProblemDefaults.of(experiment, named);
     boolean dependsOnLabels = problem.partition().kind() == DataDistribution.Kind.DIRICHLET;
     if (workers != null && experiment.simulated() != null && !dependsOnLabels) {
       workers = new Choice<>(Math.min(workers.value(), TASKS_OF_SIMULATION), workers.reason());
@@ -78,7 +78,7 @@ record ProblemLoader(
                 problem.partition(),
                 run.seed(),
                 problem.numFeatures(),
-                Scale.parse(scaling),
+                Scale.parse(defaults.scale()),
                 LabelRule.of(problem.model().labelKind()),
                 problem.columns().label()),
             problem.reading(),
@@ -93,8 +93,9 @@ record ProblemLoader(
                 numSlots,
                 !run.stragglers().isNone(),
                 limit,
-                experiment.timesWholeFits() ? new CachedInput() : null));
-    ProblemLoader load = new ProblemLoader(experiment, loader, named, scaling, request);
+                experiment.timesWholeFits() ? new CachedInput() : null,
+                defaults.searches()));
+    ProblemLoader load = new ProblemLoader(experiment, loader, named, defaults, request);
     try {
       return isRatings ? new RatingsProblemLoader(load).problem() : load.examples();
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
@@ -119,7 +120,8 @@ record ProblemLoader(
             read.labels(),
             read.labelColumn());
     LoadPlan plan =
-        new LoadPlan(own, loader.plan().weightsPerFeature(), numSlots, false, RowLimit.NONE, null);
+        new LoadPlan(
+            own, loader.plan().weightsPerFeature(), numSlots, false, RowLimit.NONE, null, false);
     return new ProblemLoader(
         training,
         new InputLoader(
@@ -131,7 +133,7 @@ record ProblemLoader(
             new InputNotes(),
             plan),
         named,
-        scaling,
+        defaults,
         own);
   }
 
@@ -157,15 +159,28 @@ record ProblemLoader(
   }
 
   private LoadedProblem examples() {
+    ProblemSpec problem = experiment.problem();
+    LoadedInput loaded = named.load(loader, problem.test(), problem.validationData());
     LoadedInput read =
-        named.load(loader, experiment.problem().test(), experiment.problem().validationData());
+        problem.numClasses() != null && problem.model().name().equals(ModelSpec.SOFTMAX)
+            ? withClasses(loaded, problem.numClasses())
+            : loaded;
+    LoadedInput input = weighted(read);
+    Model model =
+        problem
+            .model()
+            .build(
+                input.data().numFeatures(),
+                input.schema().classes().size(),
+                defaults.hasIntercept());
+    requireKnownClasses(input, model);
+    PenaltySearch.Result chosen = defaults.objective(model, input, resumedManifest());
+    describe(input, chosen);
     return withFitter(
-        examples(read),
+        examples(input, chosen),
         (training, rows) -> {
           SummarizedData data = rows.load(training.loader.plan(), read.data().test());
-          LoadedProblem own =
-              training.examples(
-                  new LoadedInput(data, read.schema(), read.scaling(), null, read.validation()));
+          LoadedProblem own = training.examples(training.weighted(read.with(data)), chosen);
           // The test set outlives this fit.
           return own.with(
               () -> {
@@ -176,46 +191,43 @@ record ProblemLoader(
         });
   }
 
-  private LoadedProblem examples(LoadedInput input) {
+  /** Applies {@code --class-weights}. */
+  private LoadedInput weighted(LoadedInput input) {
+    ProblemSpec problem = experiment.problem();
+    if (problem.classWeights() == null) {
+      return input;
+    }
+    // Catalog datasets are documented with their mapped labels.
+    LoadedInput weighted =
+        ClassWeights.parse(
+                problem.classWeights(),
+                problem.model().labelKind(),
+                named.catalogued() == null ? new ClassLabels(input.schema().classes()) : null)
+            .weigh(input);
+    return weighted.with(
+        weighted.summarized().profiled(loader.plan().statistics(input.data().numFeatures())));
+  }
+
+  private void describe(LoadedInput input, PenaltySearch.Result chosen) {
+    InputNotes notes = loader.notes();
+    if (input.scaling() != null && defaults.scale().equals("auto")) {
+      notes.add("Scale", "numbers standardized");
+    }
+    chosen
+        .decisions()
+        .forEach(line -> notes.add(line.topic(), line.value() + " (" + line.reason() + ")"));
+    if (input.scaling() != null
+        && experiment.problem().model().isUserDefined()
+        && !ModelFamily.of(chosen.objective().model()).has(ModelFamily.Trait.LINEAR)) {
+      notes.warn(
+          "--scale: the weights of a user-defined model apply to scaled features; the factors are saved in the folder scaling");
+    }
+  }
+
+  private LoadedProblem examples(LoadedInput input, PenaltySearch.Result chosen) {
     ProblemSpec problem = experiment.problem();
     ModelSpec spec = problem.model();
-    if (problem.numClasses() != null && spec.name().equals(ModelSpec.SOFTMAX)) {
-      input = withClasses(input, problem.numClasses());
-    }
-    SummarizedData data = input.summarized();
-    if (problem.classWeights() != null) {
-      // Catalog datasets are documented with their mapped labels.
-      input =
-          ClassWeights.parse(
-                  problem.classWeights(),
-                  spec.labelKind(),
-                  named.catalogued() == null ? new ClassLabels(input.schema().classes()) : null)
-              .weigh(input);
-      data = input.summarized().profiled(loader.plan().statistics(data.data().numFeatures()));
-    }
-    Model model = spec.build(data.data().numFeatures(), input.schema().classes().size());
-    int numClasses = input.schema().classes().size();
-    require(
-        !spec.name().equals(ModelSpec.NETWORK)
-            || problem.numClasses() != null
-            || spec.layers().get(spec.layers().size() - 1) == numClasses,
-        "--layers %s: expected %d as the last size, one for each class of the data",
-        spec.sizes(),
-        numClasses);
-    requireKnownClasses(input, model);
-    Choice<Double> adapted = adaptedLambda(data);
-    double lambda = adapted == null ? spec.lambda() : adapted.value();
-    if (named.generated() == null && named.catalogued() == null && !spec.isUserDefined()) {
-      InterceptWarning.addTo(loader.notes(), model, lambda, data.summary());
-    }
-    if (input.scaling() != null
-        && spec.isUserDefined()
-        && !ModelFamily.of(model).has(ModelFamily.Trait.LINEAR)) {
-      loader
-          .notes()
-          .warn(
-              "--scale: the weights of a user-defined model apply to scaled features; the factors are saved in the folder scaling");
-    }
+    Objective objective = chosen.objective();
     boolean isAsPublished =
         spec.elasticNet() == 0
             && problem.classWeights() == null
@@ -223,54 +235,30 @@ record ProblemLoader(
             && problem.validationShare() == null
             && experiment.run().qualityTarget() == null
             && loader.notes().sample() == null
-            && scaling.equals(named.defaultScale());
-    Double optimum = isAsPublished ? named.optimum(spec.name(), lambda, spec.intercept()) : null;
+            && defaults.scale().equals(named.defaultScale());
+    Double optimum =
+        isAsPublished
+            ? named.optimum(spec.name(), objective.lambda(), defaults.hasIntercept())
+            : null;
     return problem(
-        model,
-        lambda,
-        new LoadedInput(data, input.schema(), input.scaling(), null, input.validation()),
-        adapted == null ? List.of() : List.of(DefaultLambda.line(adapted)),
-        optimum,
-        Map.of("scale", scaling),
-        null);
+        objective, input, chosen.decisions(), optimum, Map.of("scale", defaults.scale()), null);
   }
 
-  /** Returns the default penalty for the user's labels, or null if the option's value stands. */
-  private @Nullable Choice<Double> adaptedLambda(SummarizedData data) {
+  private void requireKnownClasses(LoadedInput input, Model model) {
     ModelSpec spec = experiment.problem().model();
-    Loss loss = spec.regressionLoss();
-    if (loss == null
-        || named.generated() != null
-        || named.catalogued() != null
-        || experiment.arguments().options().containsKey("--lambda")) {
-      return null;
-    }
-    boolean hasL1 = spec.elasticNet() > 0;
-    DataSummary summary = data.profiled(DataSummary.Statistics.LABELS).summary();
-    Choice<Double> adapted =
-        DefaultLambda.ofLabels(
-            spec.lambda(),
-            loss,
-            hasL1 || spec.hasFactors(),
-            Objects.requireNonNull(summary.profile()).labels(),
-            hasL1 ? Map.of() : resumedManifest());
-    // A checkpoint has L1 in standardized units, so a changed default could not resume it.
-    if (hasL1 && adapted != null && 10 * adapted.value() < spec.lambda()) {
-      loader
-          .notes()
-          .warn(
-              "--elastic-net: the default penalty is too strong for labels in this unit; set --lambda "
-                  + Recipes.plain(adapted.value()));
-    }
-    return hasL1 ? null : adapted;
-  }
-
-  private static void requireKnownClasses(LoadedInput input, Model model) {
+    int numClasses = input.schema().classes().size();
+    require(
+        !spec.name().equals(ModelSpec.NETWORK)
+            || experiment.problem().numClasses() != null
+            || spec.layers().get(spec.layers().size() - 1) == numClasses,
+        "--layers %s: expected %d as the last size, one for each class of the data",
+        spec.sizes(),
+        numClasses);
     JavaRDD<ExampleBlock> validation = input.validation();
     require(
         validation == null || LoadedProblem.hasKnownClasses(validation, input, model),
         "--validation: expected only the %d classes of the training data; remove the other rows",
-        input.schema().classes().size());
+        numClasses);
   }
 
   /** Returns the manifest of the checkpoint that the run resumes, or an empty map. */
@@ -295,17 +283,15 @@ record ProblemLoader(
   }
 
   LoadedProblem problem(
-      Model model,
-      double lambda,
+      Objective objective,
       LoadedInput input,
       List<Decision> earlier,
       @Nullable Double optimum,
       Map<String, String> found,
       @Nullable LoadedRatings ratings) {
-    ModelSpec spec = experiment.problem().model();
     TrainingProblem training =
         new TrainingProblem(
-            new Objective(model, Regularizer.elasticNet(lambda, spec.elasticNet())),
+            objective,
             unused -> input.summarized(),
             null,
             input::validation,
@@ -344,6 +330,7 @@ record ProblemLoader(
     }
     Map<String, String> details = new LinkedHashMap<>(problem.details());
     details.putAll(found);
+    Regularizer penalty = training.objective().regularizer();
     return new LoadedProblem(
         training,
         input,
@@ -352,10 +339,10 @@ record ProblemLoader(
             spec.name(),
             training.ratings() != null
                 ? 0
-                : experiment.estimator() == null && spec.elasticNet() == 0
-                    ? training.objective().lambda()
+                : spec.elasticNet() == 0 || defaults.isFitted()
+                    ? penalty.l1() + penalty.l2()
                     : spec.lambda(),
-            spec.intercept(),
+            defaults.hasIntercept(),
             experiment.run().target(),
             optimum),
         LoadedProblem.facts(
@@ -390,6 +377,11 @@ record ProblemLoader(
             schema.exposure(),
             schema.notation());
     return new LoadedInput(
-        input.summarized(), extended, input.scaling(), input.ratings(), input.validation());
+        input.summarized(),
+        extended,
+        input.scaling(),
+        input.ratings(),
+        input.validation(),
+        input.sample());
   }
 }

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param validationData the rows that {@code --validation} names, unless it is a share
  * @param isImplicit whether the ratings of a matrix factorization are implicit feedback
  * @param numClasses of softmax, if the data may lack some
+ * @param fitsDefaults false if the run resumes a checkpoint whose objective has fixed defaults
  * @param details the options that change the objective, for {@code runs.json}
  */
 public record ProblemSpec(
@@ -36,6 +37,7 @@ public record ProblemSpec(
     @Nullable Integer numFeatures,
     @Nullable Integer numClasses,
     DataDistribution partition,
+    boolean fitsDefaults,
     Map<String, String> details) {
   public ProblemSpec {
     details = Collections.unmodifiableMap(new LinkedHashMap<>(details));

@@ -5,6 +5,8 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.DefaultLambda;
 import dev.triptych.core.plan.FeedbackPlan;
@@ -254,8 +256,7 @@ record RatingsProblemLoader(ProblemLoader load) {
             ratings.mean(),
             initialScale(experiment));
     return load.problem(
-        model,
-        spec.lambda(),
+        new Objective(model, Regularizer.elasticNet(spec.lambda(), spec.elasticNet())),
         input,
         List.of(RatingsPlan.line(solver)),
         null,

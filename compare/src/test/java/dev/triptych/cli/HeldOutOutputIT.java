@@ -78,7 +78,7 @@ class HeldOutOutputIT {
 
     CommandLineRun trained =
         run(
-            "train --lambda 0 --workers 2 " + options,
+            "train --lambda 0 --no-intercept --workers 2 " + options,
             "--data",
             clicks("rows.libsvm", 1200, numFeatures),
             "--validation",

@@ -278,32 +278,6 @@ class PredictIT {
     assertThat(mine).hasContent("mine");
   }
 
-  @Test
-  @Tag("slow")
-  void warnsOfAMissingIntercept() throws IOException {
-    String data =
-        write(
-            "prices.csv",
-            "price,x",
-            i -> 100 + random.nextGaussian() + "," + random.nextGaussian());
-    assertThat(
-            CommandLineRun.of(
-                    "train",
-                    "--problem",
-                    "linear",
-                    "--epochs",
-                    "3",
-                    "--no-weights",
-                    "--data",
-                    data,
-                    "--label-column",
-                    "price",
-                    "--out",
-                    path("model"))
-                .err())
-        .contains("--intercept would lower");
-  }
-
   private String write(String name, String header, IntFunction<String> row) throws IOException {
     return Files.write(
             folder.resolve(name),

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.apache.spark.ml.linalg.Vectors;
@@ -58,6 +59,10 @@ class RawFeaturesIT {
                 "--out=" + out));
     if (mode.equals("async")) {
       args.add("--consistency=bsp");
+    }
+    // An explicit penalty leaves the features in their units.
+    if (Arrays.stream(more).noneMatch(option -> option.startsWith("--lambda"))) {
+      args.add("--lambda=1e-4");
     }
     CommandLineRun result = CommandLineRun.of(args.toArray(String[]::new), more);
     assertThat(result.status()).as(result.err()).isZero();

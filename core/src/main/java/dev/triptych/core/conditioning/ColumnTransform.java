@@ -2,6 +2,7 @@ package dev.triptych.core.conditioning;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.data.Rounding;
 import dev.triptych.core.model.Objective;
 import java.io.Serializable;
 import java.util.Locale;

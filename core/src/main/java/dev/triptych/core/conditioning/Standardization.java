@@ -2,6 +2,7 @@ package dev.triptych.core.conditioning;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.data.Rounding;
 import dev.triptych.core.loss.HuberLoss;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.PoissonLoss;
@@ -20,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A change of variables that centers and scales features and labels without changing the minimizer.
- * Features are mapped by a {@link ColumnTransform}, and the labels of a squared loss to (y − ν)/σ.
- * The penalty stays one on the original weights, so the new objective is exactly F/σ². Only the
- * weight decay of a factorization machine refers to the centered features. Immutable.
+ * Features are mapped by a {@link ColumnTransform}, and the labels of a squared or Huber loss to (y
+ * − ν)/σ. The penalty stays one on the original weights, so the new objective is exactly F/σ². Only
+ * the weight decay of a factorization machine refers to the centered features. Immutable.
  */
 public final class Standardization implements Serializable {
   /** Wider data is text or the like, where rare columns with small values are normal. */
@@ -76,7 +77,10 @@ public final class Standardization implements Serializable {
     boolean mayShift = hasIntercept && (isSquared || loss instanceof HuberLoss);
     double offset = mayShift ? Rounding.relativeTo(deviation, mean) : 0;
     boolean mayScale = isSquared && deviation > 0 && Double.isFinite(deviation);
-    double unit = mayScale ? Rounding.relativeTo(deviation, deviation) : 1;
+    double unit =
+        loss instanceof HuberLoss huber
+            ? huber.noise()
+            : mayScale ? Rounding.relativeTo(deviation, deviation) : 1;
     double rate = hasIntercept && loss instanceof PoissonLoss && mean > 0 ? mean : 1;
     boolean isNeeded =
         columns != null
@@ -168,6 +172,10 @@ public final class Standardization implements Serializable {
 
   /** Returns the model in the new variables. */
   public Model standardizedModel() {
+    if (model instanceof LinearModel linear && linear.loss() instanceof HuberLoss huber) {
+      return new LinearModel(
+          new HuberLoss(huber.noise() / labelUnit), model.numFeatures(), model.hasIntercepts());
+    }
     return model instanceof FactorizationMachine m
         ? new FactorizationMachine(
             m.loss(),

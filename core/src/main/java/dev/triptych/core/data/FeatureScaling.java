@@ -2,6 +2,7 @@ package dev.triptych.core.data;
 
 import java.io.Serializable;
 import java.util.Arrays;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +58,33 @@ public final class FeatureScaling implements Serializable {
       factors[j] = deviation > 0 ? 1 / deviation : 1;
     }
     return new FeatureScaling(factors, null);
+  }
+
+  /**
+   * Removes the unit of each feature, without centering. Indicators become 0 and 1, and other
+   * features get a standard deviation of 1. That of a mostly zero feature is measured as if half of
+   * the rows had a value, so that rare features remain small and keep their penalty. Returns null
+   * if nothing changes.
+   */
+  public static @Nullable FeatureScaling withoutUnits(
+      FeatureStatistics statistics, IntPredicate hasUnit) {
+    double[] factors = new double[statistics.numFeatures()];
+    for (int j = 0; j < factors.length; j++) {
+      double share =
+          Math.min(1, 2.0 * (double) statistics.numNonZeros(j) / (double) statistics.numRows());
+      double size =
+          statistics.isIndicator(j)
+              ? Math.max(statistics.max(j), -statistics.min(j))
+              : Math.sqrt(statistics.variance(j) / share);
+      // Rounded, because a checkpoint must find the same values on any cluster.
+      factors[j] =
+          hasUnit.test(j) && size > 0 && size < Double.POSITIVE_INFINITY
+              ? 1 / Rounding.relativeTo(size, size)
+              : 1;
+    }
+    return Arrays.stream(factors).allMatch(factor -> factor == 1)
+        ? null
+        : new FeatureScaling(factors, null);
   }
 
   public double factorOf(int feature) {

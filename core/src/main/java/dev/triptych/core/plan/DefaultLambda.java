@@ -1,21 +1,14 @@
 package dev.triptych.core.plan;
 
-import dev.triptych.core.data.FeatureStatistics;
-import dev.triptych.core.loss.HuberLoss;
-import dev.triptych.core.loss.Loss;
-import dev.triptych.core.loss.PoissonLoss;
 import dev.triptych.core.training.Decision;
-import java.math.BigDecimal;
-import java.math.MathContext;
 import java.util.List;
 import java.util.Map;
 import java.util.function.DoubleUnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The command line's penalties that depend on the data. A run that resumes keeps the penalty in its
+ * The command line's penalty for implicit feedback. A run that resumes keeps the penalty in its
  * checkpoint's manifest. Internal; public for the command line.
  */
 public final class DefaultLambda {
@@ -30,37 +23,6 @@ public final class DefaultLambda {
   private static final double CLEARLY_WORSE = 0.9;
 
   private DefaultLambda() {}
-
-  /**
-   * Adapts a penalty to the unit of the labels. Returns null if the usual one suits them, as in
-   * ridge regression, whose loss and penalty scale alike.
-   *
-   * @param hasLinearPenalty whether it grows only as the predictions do: L1, or L2 on factors
-   */
-  public static @Nullable Choice<Double> ofLabels(
-      double usual,
-      Loss loss,
-      boolean hasLinearPenalty,
-      FeatureStatistics labels,
-      Map<String, String> manifest) {
-    double deviation = labels.standardDeviation(0);
-    Choice<Double> factor;
-    if (loss instanceof PoissonLoss && labels.mean(0) > 0) {
-      factor = new Choice<>(labels.mean(0), "times the mean rate");
-    } else if (loss instanceof HuberLoss && deviation > 1) {
-      factor = new Choice<>(1 / deviation, "over the labels' standard deviation");
-    } else if (hasLinearPenalty && deviation > 0 && deviation < 1) {
-      factor = new Choice<>(deviation, "times the labels' standard deviation");
-    } else {
-      return null;
-    }
-    double saved = Double.parseDouble(manifest.getOrDefault("lambda", "0"));
-    return saved > 0
-        ? new Choice<>(saved, RESUMED)
-        : new Choice<>(
-            new BigDecimal(usual * factor.value(), new MathContext(3)).doubleValue(),
-            PlanText.number(usual) + " " + factor.reason());
-  }
 
   /**
    * Chooses the penalty of implicit feedback.

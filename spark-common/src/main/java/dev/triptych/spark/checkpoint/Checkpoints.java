@@ -41,6 +41,9 @@ public record Checkpoints(
   /** The manifest line with the workers, where the fingerprint does not fix them. */
   public static final String WORKERS = "plan-workers";
 
+  /** The manifest line of a command whose intercept, scale and penalty default to fitted ones. */
+  public static final String FITTED_DEFAULTS = "plan-fitted-defaults";
+
   /** The lines that may change when a run resumes. */
   static final Set<String> ORIGIN = Set.of(APPLICATION, ESTIMATOR, WORKERS);
 

@@ -97,12 +97,14 @@ public record ClassWeights(Map<Double, Double> given) {
   public LoadedInput weigh(LoadedInput input) {
     Map<Double, Double> factors = factors(input.data());
     JavaRDD<ExampleBlock> validation = input.validation();
+    ExampleBlock sample = input.sample();
     return new LoadedInput(
         input.summarized().with(weigh(input.data(), factors)),
         input.schema(),
         input.scaling(),
         input.ratings(),
-        validation == null ? null : validation.map(block -> weigh(block, factors)));
+        validation == null ? null : validation.map(block -> weigh(block, factors)),
+        sample == null ? null : weigh(sample, factors));
   }
 
   private Map<Double, Double> factors(TrainingData data) {

@@ -7,13 +7,16 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Layout;
+import dev.triptych.core.plan.PenaltySearch;
 import dev.triptych.spark.input.Input;
 import dev.triptych.spark.input.InputIndex;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.ReadFailure;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.spark.api.java.JavaRDD;
@@ -86,7 +89,7 @@ public final class DataLoader {
       JavaRDD<ExampleBlock> blocks, @Nullable JavaRDD<ExampleBlock> test, LoadOptions options) {
     return ReadFailure.unwrapped(
         () -> {
-          Loaded training = deal(Input.of(blocks), options, LoadPlan.COMPLETE);
+          Loaded training = deal(Input.of(blocks), options, LoadPlan.COMPLETE, feature -> true);
           return test == null ? training.data() : training.withTest(Input.of(test));
         });
   }
@@ -156,7 +159,8 @@ public final class DataLoader {
       SummarizedData summarized,
       InputIndex index,
       @Nullable FeatureScaling scaling,
-      BlockTransform transform) {
+      BlockTransform transform,
+      @Nullable ExampleBlock sample) {
     TrainingData data() {
       return summarized.data();
     }
@@ -181,7 +185,8 @@ public final class DataLoader {
     }
   }
 
-  static Loaded deal(Input input, LoadOptions requested, LoadPlan plan) {
+  /** Loads a training set. Automatic scaling applies to the features that have a unit. */
+  static Loaded deal(Input input, LoadOptions requested, LoadPlan plan, IntPredicate hasUnit) {
 
     boolean isIid = requested.distribution().kind() == DataDistribution.Kind.IID;
     PackedRows rows = PackedRows.read(input, !isIid);
@@ -190,7 +195,7 @@ public final class DataLoader {
       Layout layout = plan.layout(rows, width, requested);
       LoadOptions options = withWorkers(requested, layout);
       int numFeatures = checkedWidth(input.name(), rows.index, options);
-      Scaling scaling = scaling(rows, numFeatures, options.scale());
+      Scaling scaling = scaling(rows, numFeatures, options.scale(), hasUnit);
       boolean dense = rows.isDense(numFeatures, scaling.added);
       Shared<FeatureScaling> rule =
           scaling.rule == null
@@ -200,8 +205,13 @@ public final class DataLoader {
           block -> (rule == null ? block : rule.get().apply(block)).withLayout(numFeatures, dense);
       Encoding encoding =
           new Encoding(requested, transform, numFeatures, dense, dense || rule != null);
+      ExampleBlock sample =
+          plan.drawsSample()
+              ? RowSample.of(rows, transform, PenaltySearch.MAX_VALUES, options.seed())
+              : null;
       PackedRows source = plan.cache() == null ? rows : plan.cache().keep(rows, encoding);
-      return new Loaded(encoding.assign(source, layout, plan), rows.index, scaling.rule, transform);
+      return new Loaded(
+          encoding.assign(source, layout, plan), rows.index, scaling.rule, transform, sample);
     } catch (Exception e) {
       rows.close();
       throw e;
@@ -267,13 +277,22 @@ public final class DataLoader {
   /** What to do with the features, and how many zeros it turns into stored entries. */
   private record Scaling(@Nullable FeatureScaling rule, long added) {}
 
-  private static Scaling scaling(PackedRows rows, int numFeatures, Scale scale) {
-    if (scale.kind() != Scale.Kind.NONE) {
+  private static Scaling scaling(
+      PackedRows rows, int numFeatures, Scale scale, IntPredicate hasUnit) {
+    if (scale.kind() != Scale.Kind.NONE && scale.kind() != Scale.Kind.AUTO) {
       HeapLimit.check(
           "--scale", numFeatures, (scale.kind() == Scale.Kind.FACTOR ? 16.0 : 96.0) * numFeatures);
     }
     return switch (scale.kind()) {
       case NONE -> new Scaling(null, 0);
+      // As in the planner, the driver has no statistics of a model that it cannot hold.
+      case AUTO ->
+          new Scaling(
+              numFeatures > CostModel.MAX_COLLECTED_WEIGHTS
+                      || IntStream.range(0, numFeatures).noneMatch(hasUnit)
+                  ? null
+                  : FeatureScaling.withoutUnits(rows.statistics(numFeatures), hasUnit),
+              0);
       case FACTOR -> new Scaling(FeatureScaling.factor(numFeatures, scale.factor()), 0);
       case STANDARD ->
           new Scaling(FeatureScaling.standard(statisticsForScaling(rows, numFeatures)), 0);

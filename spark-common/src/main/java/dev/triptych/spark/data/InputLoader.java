@@ -142,7 +142,10 @@ public record InputLoader(
         () -> {
           DataLoader.Loaded loaded =
               DataLoader.deal(
-                  Input.of(DataLoader.generated(context, generator, 0, numRows)), options, plan);
+                  Input.of(DataLoader.generated(context, generator, 0, numRows)),
+                  options,
+                  plan,
+                  feature -> true);
           return new Fitted(
                   loaded,
                   InputSchema.ofVectors(loaded.data().numFeatures(), usualClasses(loaded), 1),
@@ -265,7 +268,9 @@ public record InputLoader(
               0),
           schema,
           loaded.scaling(),
-          null);
+          null,
+          null,
+          loaded.sample());
     }
   }
 
@@ -275,7 +280,11 @@ public record InputLoader(
     LabelRule rule = options.labels();
     Dataset<Row> test = encoded.test();
     return new Fitted(
-        DataLoader.deal(TableRows.input(raw.name(), encoded.training(), rule), options, plan),
+        DataLoader.deal(
+            TableRows.input(raw.name(), encoded.training(), rule),
+            options,
+            plan,
+            schema.featuresWithUnits()::get),
         schema,
         schema.classes().isEmpty() ? rule : new ClassLabels(schema.classes()).rule(rule.kind()),
         test == null ? null : TableRows.input(raw.name(), test, rule));
@@ -335,7 +344,7 @@ public record InputLoader(
     Input all = LibsvmInput.of(name, lines, rule, options.numFeatures(), false, indexBase);
     Holdout.Parts<Input> parts = holdout == null ? null : all.split(holdout);
     DataLoader.Loaded loaded =
-        DataLoader.deal(parts == null ? all : parts.training(), options, plan);
+        DataLoader.deal(parts == null ? all : parts.training(), options, plan, feature -> true);
     List<String> names = classes == null ? usualClasses(loaded) : classes.names();
     notes.add("Format", "LIBSVM, indices from " + indexBase);
     notes.add(

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param request lets the planner lay out the rows; null shuffles them to the workers of the {@link
  *     LoadOptions}, which suits every algorithm
  * @param cache keeps the rows as they were read, unless it is null
+ * @param drawsSample whether the result has a {@link LoadedInput#sample}
  */
 public record LoadPlan(
     @Nullable Request request,
@@ -19,9 +20,11 @@ public record LoadPlan(
     int numSlots,
     boolean hasStragglers,
     RowLimit limit,
-    @Nullable CachedInput cache) {
+    @Nullable CachedInput cache,
+    boolean drawsSample) {
   /** Loads every row for the requested workers, in a form that suits every algorithm. */
-  public static final LoadPlan COMPLETE = new LoadPlan(null, 1, 0, false, RowLimit.NONE, null);
+  public static final LoadPlan COMPLETE =
+      new LoadPlan(null, 1, 0, false, RowLimit.NONE, null, false);
 
   Layout layout(PackedRows rows, int numFeatures, LoadOptions options) {
     boolean isIid = options.distribution().kind() == DataDistribution.Kind.IID;

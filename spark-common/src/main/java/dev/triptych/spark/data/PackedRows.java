@@ -17,6 +17,7 @@ import dev.triptych.spark.input.Input;
 import dev.triptych.spark.input.InputBlock;
 import dev.triptych.spark.input.InputIndex;
 import dev.triptych.spark.input.RowChecksum;
+import dev.triptych.spark.input.RowNumbers;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.Placement;
 import dev.triptych.spark.rdd.TreeReduction;
@@ -24,10 +25,12 @@ import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.worker.LinkProbe;
 import dev.triptych.spark.worker.TaskSlots;
 import java.nio.LongBuffer;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.function.Function2;
 import org.apache.spark.rdd.DeterministicLevel;
 import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
@@ -200,6 +203,11 @@ public final class PackedRows implements AutoCloseable {
             (p, members) -> checksums.get(p).verify(members.get(0).iterator(), match),
             List.of())
         .toJavaRDD();
+  }
+
+  /** Maps each partition together with the numbers of its rows in the input. */
+  <T> JavaRDD<T> mapNumbered(Function2<Iterator<ExampleBlock>, RowNumbers, Iterator<T>> function) {
+    return index.mapNumbered(cached, function);
   }
 
   /** Groups the partitions of each executor into at most {@code maxWorkers} workers in all. */

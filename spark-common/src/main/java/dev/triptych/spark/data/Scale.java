@@ -23,6 +23,7 @@ public record Scale(Kind kind, double factor) {
     NONE,
     MINMAX,
     STANDARD,
+    AUTO,
     FACTOR
   }
 
@@ -38,8 +39,8 @@ public record Scale(Kind kind, double factor) {
   }
 
   /**
-   * {@code none}, {@code minmax}, {@code standard}, a number such as {@code 0.5}, or a fraction
-   * such as {@code 1/255}.
+   * {@code auto}, {@code none}, {@code minmax}, {@code standard}, a number such as {@code 0.5}, or
+   * a fraction such as {@code 1/255}.
    *
    * @throws InvalidInputException otherwise
    */
@@ -51,6 +52,8 @@ public record Scale(Kind kind, double factor) {
         return MINMAX;
       case "standard":
         return STANDARD;
+      case "auto":
+        return new Scale(Kind.AUTO, 1);
       default:
         try {
           String[] parts = text.split("/", 2);
@@ -58,7 +61,7 @@ public record Scale(Kind kind, double factor) {
           return times(Double.parseDouble(parts[0]) / divisor);
         } catch (IllegalArgumentException e) {
           throw new InvalidInputException(
-              "--scale: expected none, minmax, standard or a factor such as 1/255, got \"%s\""
+              "--scale: expected auto, none, minmax, standard or a factor such as 1/255, got \"%s\""
                   .formatted(text),
               e);
         }

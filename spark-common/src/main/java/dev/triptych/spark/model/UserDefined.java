@@ -5,7 +5,6 @@ import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.plan.ModelFamily;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Modifier;
@@ -74,11 +73,10 @@ public final class UserDefined {
     return made instanceof Loss loss ? loss.labelKind() : ((Model) made).labelKind();
   }
 
-  /** Returns its family, before the number of features is known. */
-  public ModelFamily family() {
+  /** Returns its model, before the number of features is known. */
+  public Model smallest() {
     Object made = make(1);
-    return ModelFamily.of(
-        made instanceof Loss loss ? new LinearModel(loss, 1, false) : (Model) made);
+    return made instanceof Loss loss ? new LinearModel(loss, 1, false) : (Model) made;
   }
 
   /**

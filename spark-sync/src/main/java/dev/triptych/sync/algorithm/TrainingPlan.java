@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * @param localStart what comes before L-BFGS, if anything
  * @param curvature what L-BFGS asks for on its way, if it is cheap
  * @param coordinates in which L-BFGS works if nothing better is found out on the way
- * @param classWeights the summed row weights by class, if the preconditioner uses them
+ * @param labelSums the summed row weights by class, or the weighted sum of all counts, if the
+ *     preconditioner uses them
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record TrainingPlan(
@@ -46,7 +47,7 @@ public record TrainingPlan(
     @Nullable LocalStart localStart,
     @Nullable Curvature curvature,
     Coordinates coordinates,
-    double @Nullable [] classWeights)
+    double @Nullable [] labelSums)
     implements Serializable {
   public static TrainingPlan of(Objective objective, TrainingData data, SyncSettings settings) {
     check(objective, settings);
@@ -77,7 +78,7 @@ public record TrainingPlan(
         lbfgs.isDiagonal()
             ? plain.preconditioner(objective, statistics(data, run))
             : new Coordinates.Weights(),
-        plain.classWeights);
+        plain.labelSums);
   }
 
   /** Throws {@link InvalidInputException} if the algorithm cannot minimize the objective. */
@@ -107,13 +108,13 @@ public record TrainingPlan(
         null,
         null,
         new Coordinates.Weights(),
-        classWeights(objective, data, settings));
+        labelSums(objective, data, settings));
   }
 
   /** Returns the same steps for one model-parallel worker's slice of the objective. */
   public TrainingPlan ofSlice(Objective slice, Coordinates own) {
     return new TrainingPlan(
-        settings, batches.with(slice), all.with(slice), numRows, null, null, own, classWeights);
+        settings, batches.with(slice), all.with(slice), numRows, null, null, own, labelSums);
   }
 
   private static FeatureStatistics statistics(TrainingData data, RunSettings run) {
@@ -124,31 +125,36 @@ public record TrainingPlan(
         data::featureStatistics);
   }
 
-  /** Runs a Spark job if L-BFGS preconditions a softmax model whose intercepts have no prior. */
-  private static double @Nullable [] classWeights(
+  /**
+   * Runs a Spark job if the labels determine the curvature, and the intercepts have no prior. That
+   * of counts is their rate, once the start predicts it.
+   */
+  private static double @Nullable [] labelSums(
       Objective objective, TrainingData data, SyncSettings settings) {
     Model model = objective.model();
+    boolean isRate = model.labelKind() == LabelKind.COUNT && objective.hasGivenStart();
     if (!isPreconditioned(model, settings)
-        || model.labelKind() != LabelKind.CLASS
+        || !(isRate || model.labelKind() == LabelKind.CLASS)
         || !model.hasIntercepts()
         || objective.interceptCurvature() != 0) {
       return null;
     }
     return WatchedJob.run(
         JavaSparkContext.fromSparkContext(data.blocks().context()),
-        "sizes of the classes",
+        "sums of the labels",
         settings.run().maxWait(),
-        () -> sumByClass(data, model.parametersPerFeature()));
+        () -> sumByClass(data, model.parametersPerFeature(), isRate));
   }
 
-  private static double[] sumByClass(TrainingData data, int numClasses) {
+  private static double[] sumByClass(TrainingData data, int numClasses, boolean isRate) {
     return data.summarize(
         blocks -> {
           double[] sums = new double[numClasses];
           blocks.forEachRemaining(
               block -> {
                 for (int row = 0; row < block.numRows(); row++) {
-                  sums[Math.min((int) block.label(row), numClasses - 1)] += block.weight(row);
+                  sums[Math.min((int) block.label(row), numClasses - 1)] +=
+                      block.weight(row) * (isRate ? block.label(row) : 1);
                 }
               });
           return sums;
@@ -168,15 +174,21 @@ public record TrainingPlan(
   /** Returns the diagonal preconditioner of this plan's objective, or of a slice of it. */
   public Coordinates preconditioner(Objective objective, FeatureMoments features) {
     Model model = objective.model();
+    double rate =
+        labelSums != null && model.labelKind() == LabelKind.COUNT
+            ? labelSums[0] / (double) numRows
+            : 0;
     Preconditioned plain =
         new Preconditioned(
             features,
             model.parametersPerFeature(),
-            model.curvatureBound(model.hasIntercepts() ? 0 : 1),
+            rate > 0 ? rate : model.curvatureBound(model.hasIntercepts() ? 0 : 1),
             objective::penaltyCurvature,
             model.hasIntercepts(),
             objective.interceptCurvature());
-    return classWeights == null ? plain : plain.withClassWeights(classWeights);
+    return labelSums == null || model.labelKind() != LabelKind.CLASS
+        ? plain
+        : plain.withClassWeights(labelSums);
   }
 
   /** Runs the algorithm on these workers, from the initial weights unless a point is given. */

@@ -2,6 +2,7 @@ package dev.triptych.spark.table;
 
 import dev.triptych.spark.read.DecimalMark;
 import dev.triptych.spark.read.Notation;
+import java.util.BitSet;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -111,6 +112,23 @@ public record InputSchema(
 
   public int numFeatures() {
     return features.stream().mapToInt(FeatureColumn::size).reduce(numHashed, Math::addExact);
+  }
+
+  /** Returns the features that are the input's own numbers, rather than codes that we made. */
+  public BitSet featuresWithUnits() {
+    BitSet found = new BitSet();
+    int first = 0;
+    for (FeatureColumn column : features) {
+      FeatureColumn.Kind kind = column.kind();
+      found.set(
+          first,
+          first + column.size(),
+          kind == FeatureColumn.Kind.NUMERIC
+              || kind == FeatureColumn.Kind.ARRAY
+              || kind == FeatureColumn.Kind.VECTOR);
+      first += column.size();
+    }
+    return found;
   }
 
   /** Returns whether the features are the input's numbers as they stand. */

@@ -1,13 +1,13 @@
-package dev.triptych.core.conditioning;
+package dev.triptych.core.data;
 
 /** Rounds statistics, so that the order in which Spark merged them does not show in results. */
-final class Rounding {
+public final class Rounding {
   private static final int BITS = 20;
 
   private Rounding() {}
 
   /** Rounds {@code value} to about a millionth of {@code size}. */
-  static double relativeTo(double size, double value) {
+  public static double relativeTo(double size, double value) {
     if (size == 0) {
       return value;
     }
