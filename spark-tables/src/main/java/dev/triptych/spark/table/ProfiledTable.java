@@ -118,14 +118,16 @@ record ProfiledTable(
         requestedOrder, dates.evidentOrder(), trained, dates.monthlyOrder());
   }
 
-  /** Rejects dates of an unknown order, and warns of cells that are no dates. */
+  /** Rejects dates of an unknown order. Cells that are no dates are gaps, unless most are. */
   void checkDates(int c, @Nullable DateOrder order, InputNotes notes) {
     DateProfile dates = column(c).dates;
     if (order == null) {
       reject(c, dates.ambiguous, "an unambiguous date", "set --date-order dmy or --date-order mdy");
     }
     Occurrences bad = new Occurrences().merge(dates.unreadable).merge(dates.misfits(order));
-    if (bad.count > 0) {
+    if (2 * bad.count > column(c).numPresent) {
+      reject(c, bad, "a date", "write the dates as year-month-day, or check --date-order");
+    } else if (bad.count > 0) {
       notes.warn(
           complaint(
               c,

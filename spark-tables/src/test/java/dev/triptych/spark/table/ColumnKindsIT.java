@@ -103,6 +103,9 @@ class ColumnKindsIT {
         .singleElement()
         .asString()
         .contains("row 6: column at: expected a date, got \"soon\"");
+    Path weeks = tables.write("label,at", 3, i -> i + ",week " + i);
+    assertThatThrownBy(() -> tables.predict(schema, tables.read(weeks)))
+        .hasMessageContaining("expected a date, got \"week 0\"");
   }
 
   @Test
