@@ -143,8 +143,7 @@ final class ProblemOptions {
       names = "--label-column",
       paramLabel = "NAME",
       description =
-          "Label column; a 1-based index if there is no header (default: label, else the"
-              + " first column of a CSV file).")
+          "Label column; a 1-based index if there is no header (default: label, or 1 without a header).")
   @Nullable String labelColumn;
 
   @Mixin final TableOptions table = new TableOptions();

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
 import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Encoders;
 import org.apache.spark.sql.Row;
@@ -130,14 +131,18 @@ final class RecommendCommand extends Subcommand {
   }
 
   private static Dataset<Row> matched(Dataset<Row> given, Dataset<Row> known) {
+    boolean keepsZeros =
+        !known
+            .groupBy(RatingsEncoder.normalized("name", false))
+            .count()
+            .filter("count > 1")
+            .isEmpty();
+    Column match = RatingsEncoder.normalized("name", keepsZeros);
     return given
         .toDF("name")
-        .groupBy(RatingsEncoder.normalized("name").as("match"))
+        .groupBy(match.as("match"))
         .agg(functions.min("name").as("key"))
-        .join(
-            known.withColumn("match", RatingsEncoder.normalized("name")).hint("merge"),
-            "match",
-            "left");
+        .join(known.withColumn("match", match).hint("merge"), "match", "left");
   }
 
   private Dataset<Row> lists(Dataset<Row> asked, ALSModel als, SavedInteractions saved) {

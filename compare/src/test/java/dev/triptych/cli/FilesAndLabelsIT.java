@@ -198,6 +198,8 @@ class FilesAndLabelsIT {
         "softmax|café cafe\u0301 café tea|2 classes: café, tea",
         "softmax|Aa aa AA|3 classes: AA, Aa, aa",
         "softmax --categorical-columns label|low Low high|3 classes: Low, high, low",
+        "softmax|7 007 8|3 classes: 007, 7, 8",
+        "softmax|1 1.0 2|2 classes: 1, 2",
         "softmax|1 2 NA 5|3 classes: 1, 2, 5",
         "logistic|y y Y n n N|positive class \"y\", negative class \"n\"",
         "logistic|a A|positive class \"a\", negative class \"A\""
@@ -251,6 +253,16 @@ class FilesAndLabelsIT {
     assertThat(succeed("train --problem mf --data @log.csv --out @m " + options))
         .contains("held out", "on the test set");
     assertThat(succeed("recommend --model @m --out @top.csv")).doesNotContain("Unknown");
+  }
+
+  @Test
+  void usersThatDifferInLeadingZerosGetTheirOwnLists() throws IOException {
+    write("log.csv", "user,item", 4, i -> List.of("7,a", "007,b", "8,a", "8,b").get(i));
+    succeed("train --problem mf --data @log.csv --holdout 0 --out @m");
+
+    succeed("recommend --model @m --users 007 --out @top.csv");
+
+    assertThat(column("top.csv", 1)).containsExactly("a");
   }
 
   @Test

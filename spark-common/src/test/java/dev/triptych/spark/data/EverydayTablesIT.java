@@ -88,12 +88,14 @@ class EverydayTablesIT {
   }
 
   @Test
-  void timesAreNoRatingsAndMergedIdsCauseAWarning() throws IOException {
+  void timesAreNoRatingsAndIdsThatDifferInZerosStayApart() throws IOException {
     InputLoader loader = ofLog(null, null);
     DataSource views =
         write("", i -> (i == 99 ? "00" : "") + i % 10 + "," + i % 7 + "," + (1_700_000_000 + i));
-    assertThat(loader.openRatings(views, null, null).schema().label()).isEmpty();
-    assertThat(loader.notes().warnings()).singleElement().asString().contains("\"009\" and \"9\"");
+    InputSchema schema = loader.openRatings(views, null, null).schema();
+
+    assertThat(schema.label()).isEmpty();
+    assertThat(schema.features().get(0).categories()).hasSize(11).contains("9", "009");
   }
 
   @ParameterizedTest

@@ -21,7 +21,10 @@ import java.util.stream.IntStream;
 import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
-/** Maps labels to class indices. 1, 01, 1.0 and true are one class, but 1.1 and 1.10 are two. */
+/**
+ * Maps labels to class indices. 1, 1.0 and true are one class, but 1 and 01, or 1.1 and 1.10, are
+ * two.
+ */
 public final class ClassLabels implements Serializable {
   private static final Pattern NEGATIVE =
       Pattern.compile("(?i)n|no|nein|non|neg|negative|(no|non|not)[-_ ].*");
@@ -39,7 +42,7 @@ public final class ClassLabels implements Serializable {
   /** For another letter case; -1 if that alone distinguishes classes. */
   private final Map<String, Integer> byLetters = new HashMap<>();
 
-  /** For another file's spelling of a fraction; -1 if several classes have the value. */
+  /** For another file's spelling of a number; -1 if several classes have the value. */
   private final Map<Double, Integer> byValue = new HashMap<>();
 
   /** Takes the label values by class index. */
@@ -195,7 +198,9 @@ public final class ClassLabels implements Serializable {
 
   static String key(String value) {
     double number = number(value);
-    return Math.abs(number) < 1e15 && number == Math.rint(number)
+    return Math.abs(number) < 1e15
+            && number == Math.rint(number)
+            && !Spellings.LEADING_ZERO.matcher(value).matches()
         ? Long.toString((long) number)
         : value;
   }

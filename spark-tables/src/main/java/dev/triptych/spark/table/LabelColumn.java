@@ -80,8 +80,6 @@ record LabelColumn(ProfiledTable table, int index) {
                   InputNotes.quoted(byCount.get(0).text), InputNotes.quoted(byCount.get(1).text)),
           "repair the cell, or use --missing-values or --problem softmax");
     }
-    Spellings.warnIfMerged(
-        table.raw().shownName(index), column.values.values().keySet(), ClassLabels::key, notes);
     return ClassLabels.of(
         table.raw().name() + ": column " + table.raw().shownName(index),
         usual.values(),

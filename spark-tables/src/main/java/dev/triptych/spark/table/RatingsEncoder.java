@@ -8,6 +8,7 @@ import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadOptions;
 import dev.triptych.spark.table.TableProfile.Shape;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,6 +40,11 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
   private record Checked(ProfiledTable table, ColumnRoles roles, Column label, Dataset<Row> rows) {
     Column id(int side, FeatureColumn feature) {
       return table.cleaned(roles.ids().get(side), feature);
+    }
+
+    List<String> distinctIds(int side) {
+      Column id = table.written(roles.ids().get(side), false);
+      return rows.select(id).distinct().as(Encoders.STRING()).collectAsList();
     }
 
     MatchedTable matched(InputSchema schema) {
@@ -216,39 +222,33 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
     Checked first = tables.get(0);
     int c = first.roles.ids().get(side);
     String name = first.table.raw().names().get(c);
-    if (tables.stream().allMatch(each -> areIntegers(each.table, each.roles.ids().get(side)))) {
-      warnOfMergedIntegers(first, c);
+    if (tables.stream().allMatch(each -> areIntegers(each.table, each.roles.ids().get(side)))
+        && !differInZeros(first, c)) {
       return FeatureColumn.of(name, FeatureColumn.Kind.INTEGER_ID, 1);
     }
+    List<String> values = new ArrayList<>(first.distinctIds(side));
+    // A test file may pad its IDs differently.
+    Spellings rule =
+        Spellings.of(Spellings.categories(values)) == Spellings.KEEP_ZEROS
+            ? Spellings.KEEP_ZEROS
+            : Spellings.KEEP_FRACTIONS;
+    tables.stream().skip(1).forEach(test -> values.addAll(test.distinctIds(side)));
     FeatureColumn text = FeatureColumn.of(name, FeatureColumn.Kind.TEXT_ID, 1);
-    List<String> values =
-        tables.stream()
-            .map(each -> each.rows.select(each.table.written(each.roles.ids().get(side), false)))
-            .reduce(Dataset::union)
-            .orElseThrow()
-            .distinct()
-            .as(Encoders.STRING())
-            .collectAsList();
     return text.fitted(
-        text.kind(), 1, 0, Spellings.categories(first.table.raw().shownName(c), values, notes));
+        text.kind(), 1, 0, Spellings.categories(values.stream().map(rule::apply).toList()));
   }
 
-  private void warnOfMergedIntegers(Checked checked, int c) {
-    if (checked.table.column(c).hasPaddedIntegers) {
-      Column written = checked.table.written(c, false);
-      checked
-          .rows
-          .groupBy(checked.table.number(c))
-          .agg(functions.min(written).as("one"), functions.max(written).as("other"))
-          .filter("one != other")
-          .sort("one")
-          .takeAsList(1)
-          .forEach(
-              row ->
-                  notes.warn(
-                      Spellings.merged(
-                          checked.table.raw().shownName(c), row.getString(1), row.getString(2))));
-    }
+  /** Returns true if a column of integers has IDs such as both 7 and 007. */
+  private static boolean differInZeros(Checked checked, int c) {
+    String written = CleaningSql.written(RawTable.column(c), checked.table.cells(), false);
+    Column id = functions.expr(Spellings.KEEP_ZEROS.sql(written));
+    return checked.table.column(c).hasPaddedIntegers
+        && !checked
+            .rows
+            .groupBy(checked.table.number(c))
+            .agg(functions.min(id).as("one"), functions.max(id).as("other"))
+            .filter("one != other")
+            .isEmpty();
   }
 
   private static boolean areIntegers(ProfiledTable table, int c) {
@@ -293,9 +293,9 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
     return withIds(profiled(raw, each -> each == c), c, raw.rows()).select(RawTable.column(c));
   }
 
-  /** Spells the IDs of a column so that 7, 7.0 and 007 are equal, as they are in training. */
-  public static Column normalized(String column) {
-    return functions.expr(
-        Spellings.KEEP_FRACTIONS.sql(CleaningSql.written(column, new Cells(List.of()), false)));
+  /** Spells the IDs of a column so that 7 and 7.0 are equal, and 007 too unless zeros count. */
+  public static Column normalized(String column, boolean keepsZeros) {
+    Spellings rule = keepsZeros ? Spellings.KEEP_ZEROS : Spellings.KEEP_FRACTIONS;
+    return functions.expr(rule.sql(CleaningSql.written(column, new Cells(List.of()), false)));
   }
 }

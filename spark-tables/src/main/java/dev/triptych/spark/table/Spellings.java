@@ -1,13 +1,10 @@
 package dev.triptych.spark.table;
 
-import dev.triptych.spark.read.InputNotes;
 import java.text.Normalizer;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -73,12 +70,6 @@ enum Spellings {
         .orElseThrow();
   }
 
-  /** The same for IDs, in which 7 and 007 are equal. */
-  static List<String> categories(String column, Collection<String> values, InputNotes notes) {
-    warnIfMerged(column, values, KEEP_FRACTIONS::apply, notes);
-    return categories(values.stream().map(KEEP_FRACTIONS::apply).toList());
-  }
-
   /** Returns a value in Unicode's composed form, and optionally in lower case. */
   static String folded(String value, boolean ignoresCase) {
     return Normalizer.normalize(ignoresCase ? lowerCase(value) : value, Normalizer.Form.NFC);
@@ -113,22 +104,5 @@ enum Spellings {
     return folded(value, true).chars().filter(Character::isLetter).distinct().count()
             >= MIN_LETTERS_OF_WORD
         && !INNER_CAPITAL.matcher(value).find();
-  }
-
-  static void warnIfMerged(
-      String column, Collection<String> values, UnaryOperator<String> key, InputNotes notes) {
-    Map<String, String> byKey = new HashMap<>();
-    for (String value : values.stream().sorted().toList()) {
-      String other = byKey.put(key.apply(value), value);
-      if (other != null) {
-        notes.warn(merged(column, other, value));
-        return;
-      }
-    }
-  }
-
-  static String merged(String column, String one, String other) {
-    return "column %s: reading %s and %s as the same value; if they differ, put a letter before each value"
-        .formatted(column, InputNotes.quoted(one), InputNotes.quoted(other));
   }
 }

@@ -3,7 +3,6 @@ package dev.triptych.spark.table;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.spark.read.InputNotes;
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntFunction;
@@ -26,7 +25,7 @@ class SpellingsPropertyTest {
         .containsExactlyElementsOf(codes);
     assertThat(classes.names()).hasSizeLessThanOrEqualTo(2 * codes.size());
 
-    List<String> ids = Spellings.categories("item", codes, new InputNotes());
+    List<String> ids = Spellings.categories(codes);
     assertThat(codes.stream().map(Spellings.of(ids)::apply))
         .containsExactlyInAnyOrderElementsOf(ids);
   }
