@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.IntPredicate;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.apache.commons.lang3.StringUtils;
 import org.apache.hadoop.fs.Path;
@@ -217,10 +217,12 @@ record CsvRecords(
       return false;
     }
     // Two lines contain no whole row, so the cells around their break must be known values.
-    IntPredicate isUnknown =
-        j -> !categories.get(j).contains(Cells.trim(j < c ? last[j] : lines.get(0)[j - c]));
+    IntFunction<String> cell = j -> Cells.trim(j < c ? last[j] : lines.get(0)[j - c]);
     if (lines.size() == 2
-        && categories.keySet().stream().anyMatch(j -> j != c && isUnknown.test(j))) {
+        && categories.entrySet().stream()
+            .anyMatch(
+                each ->
+                    each.getKey() != c && !each.getValue().contains(cell.apply(each.getKey())))) {
       return false;
     }
     // Prose can have the same number of separators, but not the same kinds of cell between them.

@@ -103,7 +103,7 @@ public final class Predictions {
                 .encoded(schema.classes(), LabelKind.REAL)
                 .as(LABEL));
       } catch (InvalidInputException e) {
-        notes.add("No metrics", e.getMessage());
+        notes.add("Metrics", "none; " + e.getMessage());
       }
     }
     Dataset<Row> rows = matched.packed(raw.rows(), -1, true).select(columns.toArray(Column[]::new));
