@@ -304,7 +304,7 @@ public final class ComparedEstimator {
     Request request = new Requests(experiment, problem.generalization()).ofLayout(workers);
     QualityTarget target = experiment.run().qualityTarget();
     require(
-        target == null || !ModelFamily.of(objective.model()).has(ModelFamily.Trait.RANKS_ITEMS),
+        target == null || !ModelFamily.metricOf(objective.model()).isRanking(),
         "--target %s: implicit feedback takes no such target; name an objective, or no target",
         target);
     experiment.checkTarget(objective.model().labelKind(), name());

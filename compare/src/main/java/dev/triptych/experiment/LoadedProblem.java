@@ -11,6 +11,7 @@ import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Planner;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Resources;
+import dev.triptych.core.plan.RowKind;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
@@ -75,13 +76,9 @@ public record LoadedProblem(
       Model model,
       @Nullable Long numTestRows,
       Map<String, String> details) {
-    long numRows =
-        ModelFamily.of(model).has(ModelFamily.Trait.RATINGS) ? data.numStored() : data.numRows();
-    // The columns of sentences are positions, and each word has two features.
-    int numFeatures =
-        ModelFamily.of(model).has(ModelFamily.Trait.SENTENCES)
-            ? model.numFeatures() / 2
-            : data.numFeatures();
+    RowKind rows = ModelFamily.of(model).rows();
+    long numRows = rows.hasExampleInEachValue() ? data.numStored() : data.numRows();
+    int numFeatures = rows.numFeatures(data.numFeatures());
     return new RunsFile.Data(name, numRows, numFeatures, data.numStored(), numTestRows, details);
   }
 
@@ -131,7 +128,7 @@ public record LoadedProblem(
 
   /** Returns true for implicit feedback, which is judged by its top items. */
   public boolean ranksItems() {
-    return Metric.of(objective().model()).isRanking();
+    return ModelFamily.metricOf(objective().model()).isRanking();
   }
 
   /** Returns the users and items of a factorization that steps on single ratings, else null. */

@@ -1,8 +1,8 @@
 package dev.triptych.experiment;
 
-import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
@@ -127,7 +127,9 @@ final class RunLog {
             ? run.withSetting(Question.SETTING, variant.question().optionName())
             : run;
     if (heldOut != RunLimits.HeldOutUse.NONE) {
-      result = result.withSetting(HeldOut.METRIC, Metric.of(problem.objective().model()).label);
+      result =
+          result.withSetting(
+              HeldOut.METRIC, ModelFamily.metricOf(problem.objective().model()).label);
     }
     if (metricOfConstant != null && Double.isFinite(metricOfConstant)) {
       result =

@@ -10,8 +10,10 @@ import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.RowKind;
 import dev.triptych.core.plan.ServerPlan;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -34,7 +36,10 @@ class FamiliesTest {
                         SHARED.contains(type.getPackageName())
                             && !type.isAssignableTo(ModelFamily.class))
                 .flatMap(type -> type.getInstanceofChecks().stream())
-                .filter(check -> check.getRawType().isAssignableTo(Model.class))
+                .filter(
+                    check ->
+                        Stream.of(Model.class, ModelFamily.class, RowKind.class)
+                            .anyMatch(check.getRawType()::isAssignableTo))
                 .map(InstanceofCheck::getOwner))
         .isEmpty();
     noClasses()
@@ -42,6 +47,20 @@ class FamiliesTest {
         .resideInAnyPackage(SHARED.toArray(String[]::new))
         .should()
         .callMethod(Standardization.class, "isAffine", Model.class)
+        .check(ProjectClasses.MAIN);
+  }
+
+  /** A trait of one family would be a test of its class. */
+  @Test
+  void sharedRulesAskTheFamilyInsteadOfRecognizingIt() {
+    assertThat(ModelFamily.Trait.values())
+        .extracting(Enum::name)
+        .containsExactly("CONVEX", "LINEAR", "CROSS_ENTROPY", "OVERFITS");
+    noClasses()
+        .that()
+        .doNotBelongToAnyOf(ModelFamily.class, RowKind.class)
+        .should()
+        .accessField(RowKind.class, "VECTORS")
         .check(ProjectClasses.MAIN);
   }
 

@@ -184,11 +184,10 @@ record ModeTraining(
    * @param weightDecay what {@code regParam} means for a factorization, or null for an L2 penalty
    */
   Generalization generalization(Model model, @Nullable WeightDecay weightDecay) {
-    ModelFamily family = ModelFamily.of(model);
-    return family.has(ModelFamily.Trait.RANKS_ITEMS)
+    return ModelFamily.metricOf(model).isRanking()
         ? Generalization.NONE
         : new Generalization(
-            family.has(ModelFamily.Trait.OVERFITS),
+            ModelFamily.of(model).has(ModelFamily.Trait.OVERFITS),
             ValidationColumn.isSet(params),
             params.isDefined(params.validationFraction())
                 ? (Double) params.getValidationFraction()

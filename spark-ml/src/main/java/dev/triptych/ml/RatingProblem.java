@@ -15,6 +15,7 @@ import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
+import dev.triptych.core.plan.UserRatings;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.ml.training.Training;
@@ -98,15 +99,15 @@ public final class RatingProblem implements AutoCloseable {
             resources);
     ItemFactors model = new ItemFactors(mllibLoss(als), table.numItems(), als.getRank(), 1);
     Replicas replicas =
-        Replicas.ofRatings(request, model, table.numUsers(), table.numRatings(), resources);
+        new UserRatings(model).replicas(request, table.numUsers(), table.numRatings(), resources);
     if (replicas != null && replicas.dependOnNetwork()) {
       replicas =
-          Replicas.ofRatings(
-              request,
-              model,
-              table.numUsers(),
-              table.numRatings(),
-              LinkProbe.measured(spark, resources));
+          new UserRatings(model)
+              .replicas(
+                  request,
+                  table.numUsers(),
+                  table.numRatings(),
+                  LinkProbe.measured(spark, resources));
     }
     this.replicas = replicas;
     this.validation = validation;

@@ -164,6 +164,7 @@ class HeldOutQualityIT {
     ValidationSums sums = new ValidationSums(LabelKind.BINARY);
     sums.add(
         new LinearModel(new LogisticLoss(), 1, false),
+        new LogisticLoss(),
         ExampleBlock.dense(
             1,
             rows.stream().mapToDouble(row -> 2 * row.getDouble(0) - 1).toArray(),

@@ -4,6 +4,7 @@ import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.metrics.ValidationSums;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.Progress;
@@ -133,7 +134,7 @@ final class ShardedTask implements StayingTask.Program {
     private boolean validate(Progress at, double[] slice) {
       double[] all = gradient.gather(slice);
       ValidationSums sums = new ValidationSums(model.labelKind());
-      worker.heldOut().forEach(block -> sums.add(model, block, all));
+      worker.heldOut().forEach(block -> ModelFamily.of(model).validate(model, block, all, sums));
       Validation scores = sums.allReduce(peers::sum).result();
       double[] verdict = new double[2];
       if (worker.index() == 0) {

@@ -52,8 +52,7 @@ public record Calibrator(RunsFile file, Model model, Costs costs, boolean measur
       Correction other = new Correction(sync.gradient(), 1, sync.step(), sync.start());
       List.of(TREE, ALL_REDUCE).forEach(plan -> plans.putIfAbsent(plan, other));
     }
-    // The simulator has another solver for ratings.
-    return plans.isEmpty() || ModelFamily.of(model).has(ModelFamily.Trait.RATINGS)
+    return plans.isEmpty() || !ModelFamily.of(model).isSimulated()
         ? null
         : new Calibration(model.numParameters(), plans);
   }

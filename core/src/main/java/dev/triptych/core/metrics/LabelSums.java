@@ -3,12 +3,9 @@ package dev.triptych.core.metrics;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.core.model.Model;
-import dev.triptych.core.plan.ModelFamily;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Weighted sums over labels, which determine the best constant prediction. Not thread-safe, and not
@@ -116,11 +113,6 @@ public final class LabelSums implements Serializable {
         ? ConstantMetrics.ofClasses(classWeights)
         : ConstantMetrics.ofNumbers(
             moments.mean(0), moments.variance(0), countsTimesLogs / weight());
-  }
-
-  /** Returns the weights with which a model predicts that constant, or null if they are unknown. */
-  public double @Nullable [] constantWeights(Model model) {
-    return ModelFamily.of(model).constantWeights(this);
   }
 
   /** Returns zeros, followed from {@code first} on by the constant's scores minus an offset. */

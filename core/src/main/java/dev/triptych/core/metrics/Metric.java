@@ -1,8 +1,6 @@
 package dev.triptych.core.metrics;
 
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.core.model.Model;
-import dev.triptych.core.plan.ModelFamily;
 
 /** The measures of a model's quality, in the order in which they are printed. */
 public enum Metric {
@@ -42,13 +40,6 @@ public enum Metric {
     return (this == ACCURACY || this == AUC || this == R2 || isRanking())
         ? value > other
         : value < other;
-  }
-
-  /** Returns the metric that accompanies a model's validation loss. */
-  public static Metric of(Model model) {
-    return ModelFamily.of(model).has(ModelFamily.Trait.RANKS_ITEMS)
-        ? NDCG
-        : usualFor(model.labelKind());
   }
 
   /** Returns true if the baseline is the list of the most popular items, and not a constant. */

@@ -4,10 +4,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.PoissonLoss;
-import dev.triptych.core.model.HeldOutRanking;
-import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.plan.ModelFamily;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.Objects;
@@ -38,17 +35,21 @@ public final class ValidationSums implements Serializable {
     histogram = metric == Metric.AUC ? new ScoreHistogram() : null;
   }
 
-  /** Adds the rows of a block. Penalties do not count. */
-  public void add(Model model, ExampleBlock block, double[] weights) {
-    if (metric == Metric.NDCG) {
-      for (double ndcg : HeldOutRanking.ndcg((ItemFactors) model, block, weights)) {
-        weight++;
-        loss += 1 - ndcg;
-        metricSum += ndcg;
-      }
-      return;
+  /** Adds the NDCG of some users' lists. */
+  public void addLists(double[] ndcgs) {
+    for (double ndcg : ndcgs) {
+      weight++;
+      loss += 1 - ndcg;
+      metricSum += ndcg;
     }
-    Loss ofScore = ModelFamily.of(model).scoreLoss();
+  }
+
+  /**
+   * Adds the rows of a block. Penalties do not count.
+   *
+   * @param ofScore the loss of a row's score, or null for {@link Model#lossSum}
+   */
+  public void add(Model model, @Nullable Loss ofScore, ExampleBlock block, double[] weights) {
     double[] scores = ofScore == null ? new double[block.numRows()] : model.scores(block, weights);
     if (ofScore == null) {
       loss += model.lossSumWithScores(block, weights, scores);

@@ -38,7 +38,7 @@ public record AlternatingPlan(
       int numItems,
       int maxIterations) {
     Safeguards safeguards =
-        Safeguards.ofRatings(
+        UserRatings.safeguards(
             request, numRatings, (long) numItems * mllib.rank, mllib.loss.isImplicit());
     Generalization asked = request.generalization();
     boolean isValidated = asked.hasValidationRows() || safeguards.heldOut().value() > 0;

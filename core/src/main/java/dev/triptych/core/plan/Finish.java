@@ -85,8 +85,7 @@ public record Finish(
                   ? "kept only if it lowers the validation loss"
                   : "mini-batches end above the optimum");
     }
-    boolean isRatings = work.family().has(ModelFamily.Trait.RATINGS);
-    boolean hasVectorRows = !isRatings && !work.family().has(ModelFamily.Trait.SENTENCES);
+    boolean hasVectorRows = work.family().rows().hasFeaturesAndLabels();
     // Pruning needs several dense copies of the model on the driver.
     boolean prunes =
         !request.method().isLbfgs()
@@ -104,10 +103,7 @@ public record Finish(
             && work.objective().prior() == null
             && hasCanonicalIntercept(work.objective().model()),
         // It rotates the factors, away from those that an initial model has for other IDs.
-        isRatings
-            && validation != null
-            && !hasTrainedStart
-            && !work.family().has(ModelFamily.Trait.NONNEGATIVE),
+        work.family().canDropFactors() && validation != null && !hasTrainedStart,
         (isCheap
                 || (needsLbfgs
                     && fitsDriver

@@ -51,7 +51,7 @@ final class Fold {
                         kind == LabelKind.REAL
                             || labels.numRows(LabelSums.classOf(kind, rows.label(row))) > 0)
                 .toArray());
-    weights = Objects.requireNonNull(labels.constantWeights(model));
+    weights = Objects.requireNonNull(ModelFamily.of(model).constantWeights(labels));
   }
 
   int numTrainingRows() {

@@ -95,15 +95,20 @@ public record Layout(
     return new Layout(new Choice<>(numWorkers, reason), new Choice<>(isInPlace, reason));
   }
 
+  /** Gives each core of the replicas a share of the rows. */
+  public static Layout of(Replicas replicas) {
+    return new Layout(
+        replicas.workers(),
+        new Choice<>(false, "mini-batches need a random sample on each replica"),
+        replicas);
+  }
+
   static Layout of(Safeguards safeguards, Input input, Resources resources) {
     Request request = safeguards.request();
     ReplicaCosts costs = ReplicaCosts.of(request, input, resources);
     Replicas replicas = Replicas.of(request, costs);
     if (replicas != null) {
-      return new Layout(
-          replicas.workers(),
-          new Choice<>(false, "mini-batches need a random sample on each replica"),
-          replicas);
+      return of(replicas);
     }
     Choice<Integer> workers = workers(request, input, resources, true);
     if (request.workers() == null && Replicas.areWanted(request, resources)) {

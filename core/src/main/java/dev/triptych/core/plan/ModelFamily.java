@@ -3,7 +3,10 @@ package dev.triptych.core.plan;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss;
+import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.LabelSums;
+import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.metrics.ValidationSums;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.LinearModel;
@@ -42,15 +45,7 @@ public interface ModelFamily {
     /** The loss is the cross-entropy of class probabilities. */
     CROSS_ENTROPY,
     /** Is trained on mini-batches with early stopping by default. */
-    OVERFITS,
-    /** Trains on {@link dev.triptych.core.data.RatingRows}, so ratings are held out, not rows. */
-    RATINGS,
-    /** Trains on {@link dev.triptych.core.data.TokenRows}, and is validated on their pairs. */
-    SENTENCES,
-    /** Has no loss on single examples; only comparisons validate it, by its top items. */
-    RANKS_ITEMS,
-    /** Its factors are at least 0, so they cannot be rotated. */
-    NONNEGATIVE
+    OVERFITS
   }
 
   /** Returns the family of a model. This is the only lookup by class. */
@@ -71,10 +66,19 @@ public interface ModelFamily {
     return model instanceof ItemFactors items ? new RatingsFamily(items) : Set::of;
   }
 
+  /** Returns the {@link #metric} of a model. */
+  static Metric metricOf(Model model) {
+    return of(model).metric(model.labelKind());
+  }
+
   Set<Trait> traits();
 
   default boolean has(Trait trait) {
     return traits().contains(trait);
+  }
+
+  default RowKind rows() {
+    return RowKind.VECTORS;
   }
 
   /** Returns the loss of a row's score without any penalty, or null for {@link Model#lossSum}. */
@@ -127,9 +131,42 @@ public interface ModelFamily {
     return true;
   }
 
-  /** Turns held-out rows into those that validation scores. */
-  default ExampleBlock forValidation(ExampleBlock heldOut) {
-    return heldOut;
+  /** Returns the metric that accompanies the validation loss. */
+  default Metric metric(LabelKind labels) {
+    return Metric.usualFor(labels);
+  }
+
+  /** Adds the validation loss and the {@link #metric} of some rows. */
+  default void validate(Model model, ExampleBlock rows, double[] weights, ValidationSums sums) {
+    sums.add(model, scoreLoss(), rows, weights);
+  }
+
+  /**
+   * Returns the baseline of a ranking, whose weights are the popularity of each feature, or null if
+   * the baseline is a constant.
+   */
+  default @Nullable Model popularity() {
+    return null;
+  }
+
+  /** Returns false if the weights can rest near their start for a few epochs. */
+  default boolean improvesAtOnce() {
+    return has(Trait.CONVEX);
+  }
+
+  /** Returns true if a sample of the rows is enough for the trace of an unvalidated run. */
+  default boolean estimatesTrace(Request request, DataSummary data) {
+    return false;
+  }
+
+  /** Returns false if a fit whose objective still falls needs no warning. */
+  default boolean needsConvergence() {
+    return true;
+  }
+
+  /** Returns false if the simulator trains the same problem with another model. */
+  default boolean isSimulated() {
+    return true;
   }
 
   /** Returns the lines of a plan in the family's own terms. */
@@ -157,6 +194,11 @@ public interface ModelFamily {
     return 0;
   }
 
+  /** Returns true if there is a {@link #truncation}. */
+  default boolean canDropFactors() {
+    return false;
+  }
+
   /** Returns a function that keeps only so many of the strongest factors, or null. */
   default @Nullable IntFunction<double[]> truncation(double[] weights) {
     return null;
@@ -175,5 +217,10 @@ public interface ModelFamily {
   /** Returns the memory of a whole fit, given that of its trainers. */
   default MemoryPlan memory(Plan plan, MemoryPlan training) {
     return training;
+  }
+
+  /** Returns true if {@link #memory} refuses plans without room, in place of the usual check. */
+  default boolean checksMemory() {
+    return false;
   }
 }

@@ -114,13 +114,7 @@ public record Plan(
     if (validation != null) {
       return validation.objectiveStride();
     }
-    if (family().has(ModelFamily.Trait.SENTENCES)) {
-      return ValidationPlan.stride(request(), data.numRows());
-    }
-    return family().has(ModelFamily.Trait.RATINGS)
-            && !request().frontEnd().isTimed()
-            && CostModel.isLongPass(
-                data.numStored() * transform().objective().model().parametersPerFeature())
+    return family().estimatesTrace(request(), data)
         ? ValidationPlan.stride(request(), data.numRows())
         : 1;
   }

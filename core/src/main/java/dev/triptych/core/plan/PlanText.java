@@ -25,17 +25,7 @@ record PlanText(Plan plan) {
                 ? "gossip, " + ReplicaPlan.GOSSIP_ALGORITHM + " on " + ReplicaPlan.TOPOLOGY
                 : method.name(),
             plan.safeguards().replacesLbfgs() ? "mini-batches generalize better than L-BFGS" : ""));
-    lines.add(
-        new Decision(
-            "Data",
-            plan.family().has(ModelFamily.Trait.RATINGS)
-                ? text(
-                    "%,d ratings, %,d users as rows, %,d items",
-                    data.numStored(), data.numRows(), data.numFeatures())
-                : text(
-                    "%,d rows, %,d features, %,d stored values",
-                    data.numRows(), data.numFeatures(), data.numStored()),
-            ""));
+    lines.add(new Decision("Data", plan.family().rows().describe(data), ""));
     addValidation(lines);
     Replicas replicas = plan.replicas() == null ? null : plan.replicas().replicas();
     if (replicas != null) {

@@ -35,16 +35,7 @@ public final class Planner {
 
   /** The same for a model, with the weights that the layout counted. */
   public static Safeguards safeguards(Request request, Model model, long numRows, long numStored) {
-    if (ModelFamily.of(model).has(ModelFamily.Trait.SENTENCES)) {
-      return Safeguards.ofSentences(request, numRows, numStored);
-    }
-    return ModelFamily.of(model).has(ModelFamily.Trait.RATINGS)
-        ? Safeguards.ofRatings(
-            request,
-            numStored,
-            model.numParameters(),
-            ModelFamily.of(model).has(ModelFamily.Trait.RANKS_ITEMS))
-        : safeguards(request, numRows, numStored, model.numFeatureParameters());
+    return ModelFamily.of(model).rows().safeguards(request, model, numRows, numStored);
   }
 
   /** Assigns the rows to workers. */

@@ -2,10 +2,16 @@ package dev.triptych.core.plan;
 
 import static dev.triptych.core.plan.Choice.text;
 
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss;
+import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.metrics.LabelSums;
+import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.metrics.ValidationSums;
+import dev.triptych.core.model.HeldOutRanking;
 import dev.triptych.core.model.ItemFactors;
+import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.PrincipalFactors;
 import dev.triptych.core.model.RatingLoss;
@@ -28,10 +34,54 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
 
   @Override
   public Set<Trait> traits() {
-    Trait feedback = model.loss().isImplicit() ? Trait.RANKS_ITEMS : Trait.OVERFITS;
-    return model.loss().isNonnegative()
-        ? Set.of(Trait.RATINGS, feedback, Trait.NONNEGATIVE)
-        : Set.of(Trait.RATINGS, feedback);
+    return model.loss().isImplicit() ? Set.of() : Set.of(Trait.OVERFITS);
+  }
+
+  @Override
+  public RowKind rows() {
+    return new UserRatings(model);
+  }
+
+  /** Implicit feedback has no loss on single examples, so its top items judge it. */
+  @Override
+  public Metric metric(LabelKind labels) {
+    return model.loss().isImplicit() ? Metric.NDCG : Metric.usualFor(labels);
+  }
+
+  @Override
+  public void validate(Model same, ExampleBlock rows, double[] weights, ValidationSums sums) {
+    if (model.loss().isImplicit()) {
+      sums.addLists(HeldOutRanking.ndcg(model, rows, weights));
+    } else {
+      ModelFamily.super.validate(model, rows, weights, sums);
+    }
+  }
+
+  /** With the items' popularity as the only factor, every user's own factor is positive. */
+  @Override
+  public @Nullable Model popularity() {
+    return model.loss().isImplicit()
+        ? new ItemFactors(model.loss(), model.numFeatures(), 1, 1)
+        : null;
+  }
+
+  /** Nonnegative factors of explicit ratings start at full length. */
+  @Override
+  public boolean improvesAtOnce() {
+    return model.loss().isNonnegative() && !model.loss().isImplicit();
+  }
+
+  /** A comparison ranks by the objective. */
+  @Override
+  public boolean estimatesTrace(Request request, DataSummary data) {
+    return !request.frontEnd().isTimed()
+        && CostModel.isLongPass(data.numStored() * model.parametersPerFeature());
+  }
+
+  /** The simulator steps on single ratings. */
+  @Override
+  public boolean isSimulated() {
+    return false;
   }
 
   @Override
@@ -111,6 +161,12 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
   @Override
   public int numFactors() {
     return model.rank();
+  }
+
+  /** Nonnegative factors cannot be rotated. */
+  @Override
+  public boolean canDropFactors() {
+    return !model.loss().isNonnegative();
   }
 
   @Override

@@ -1,7 +1,5 @@
 package dev.triptych.core.plan;
 
-import dev.triptych.core.model.ItemFactors;
-import dev.triptych.core.model.SkipGram;
 import dev.triptych.core.training.ModelReplica;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +26,7 @@ public record ReplicaCosts(
     boolean hasSparseGradients,
     @Nullable TouchedFeatures touched) {
   /** Waking a core twice, and the imbalance between the cores. */
-  private static final double BARRIERS = 1.5e5;
+  static final double BARRIERS = 1.5e5;
 
   /** Rounding, summing or copying one weight. */
   private static final double PER_WEIGHT = 1.5;
@@ -85,50 +83,6 @@ public record ReplicaCosts(
         input.cacheBytes(),
         !isDense,
         isDense || mayPenalizeAll ? null : input.touched());
-  }
-
-  /**
-   * Every rating adds to its user's normal equations, and implicit feedback needs a Gram matrix.
-   */
-  static ReplicaCosts ofRatings(
-      Method.Family family,
-      ItemFactors model,
-      long numUsers,
-      long numRatings,
-      Resources resources) {
-    int width = model.parametersPerFeature();
-    boolean isSparse =
-        !model.loss().isImplicit() && isSparse(numUsers, numRatings, model.numFeatures());
-    return new ReplicaCosts(
-        family,
-        numUsers,
-        numRatings,
-        model.numFeatures(),
-        width,
-        40 + width * (double) width / 2,
-        BARRIERS + (model.loss().isImplicit() ? model.numParameters() * (width / 4.0) : 0),
-        resources,
-        MemoryPlan.BYTES_PER_VALUE * numRatings,
-        isSparse,
-        isSparse ? TouchedFeatures.UNKNOWN : null);
-  }
-
-  /** A token has several pairs, and a step a turn for each core. Messages hold all vectors. */
-  static ReplicaCosts ofSentences(
-      Method.Family family, SkipGram model, long numRows, long numTokens, Resources resources) {
-    int width = model.parametersPerFeature();
-    return new ReplicaCosts(
-        family,
-        numRows,
-        numTokens,
-        model.numFeatures(),
-        width,
-        model.pairsPerToken() * (40 + 1.2 * width),
-        BARRIERS * (1 + resources.slotsPerExecutor()) / 2,
-        resources,
-        MemoryPlan.BYTES_PER_VALUE * numTokens,
-        true,
-        null);
   }
 
   ReplicaCosts inMode(Method.Family other) {

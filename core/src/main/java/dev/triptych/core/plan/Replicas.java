@@ -3,9 +3,7 @@ package dev.triptych.core.plan;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Setting;
-import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.SkipGram;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -22,35 +20,21 @@ public record Replicas(
   /** The time that measuring the link and the messages takes. */
   private static final double MEASURING_NANOS = 1e9;
 
-  /** Returns the replicas of async or gossip mode on ratings, or null for one worker per slot. */
-  public static @Nullable Replicas ofRatings(
-      Request request, ItemFactors model, int numUsers, long numRatings, Resources resources) {
-    return of(
-        request,
-        ReplicaCosts.ofRatings(request.method().family(), model, numUsers, numRatings, resources));
-  }
-
   /** Returns the replicas of the data that a sample is this share of, or null for workers. */
   public static @Nullable Replicas ofWhole(
       Request request, Model model, DataSummary sample, double share, Resources resources) {
-    long numStored = Math.round((double) sample.numStored() / share);
-    if (ModelFamily.of(model).has(ModelFamily.Trait.RATINGS)) {
-      return ofRatings(request, (ItemFactors) model, (int) sample.numRows(), numStored, resources);
-    } else if (ModelFamily.of(model).has(ModelFamily.Trait.SENTENCES)) {
-      SkipGramFamily words = new SkipGramFamily((SkipGram) model);
-      long numRows = Math.round((double) sample.numRows() / share);
-      return words.layout(request, numRows, numStored, resources).replicas();
-    }
+    RowKind rows = ModelFamily.of(model).rows();
+    double shareOfRows = rows.hasExampleInEachValue() ? 1 : share;
     Layout.Input whole =
         new Layout.Input(
-            new long[] {Math.round((double) sample.numRows() / share)},
+            new long[] {Math.round((double) sample.numRows() / shareOfRows)},
             sample.numFeatures(),
-            numStored,
+            Math.round((double) sample.numStored() / share),
             model.parametersPerFeature(),
             false,
             Math.round((double) sample.layout().cacheBytes() / share),
             TouchedFeatures.UNKNOWN);
-    return Planner.layout(request, whole, resources).replicas();
+    return rows.replicas(request, whole, resources);
   }
 
   /** Returns null if the run keeps one worker per task slot. */

@@ -18,53 +18,20 @@ import dev.triptych.core.model.Objective;
 public record Safeguards(
     Request request, Choice<Long> heldOut, boolean isActive, boolean isStratified) {
   /** Fewer rows are too few mini-batches, and too precious unless the model can memorize them. */
-  private static final int MIN_ROWS = 1000;
+  static final int MIN_ROWS = 1000;
 
   private static final int MIN_VALIDATION_ROWS = 100;
-
-  /** Only a few percent of them reach a list, and each of their users scores all items. */
-  private static final int MAX_RANKED_EVENTS = 20_000;
 
   /** Creates safeguards whose held-out rows ignore the labels. */
   public Safeguards(Request request, Choice<Long> heldOut, boolean isActive) {
     this(request, heldOut, isActive, false);
   }
 
-  /** Held-out ratings take the other ratings of their users along, so they cost more. */
-  static Safeguards ofRatings(Request given, long numRatings, long numWeights, boolean isImplicit) {
-    if (isImplicit
-        && given.frontEnd().isTimed()
-        && given.limits().target() == null
-        && given.generalization().validationFraction() == null
-        && numRatings >= MIN_ROWS) {
-      long heldOut = Math.min(numRatings / 10, MAX_RANKED_EVENTS);
-      return new Safeguards(given, new Choice<>(heldOut, "the modes are ranked by NDCG"), false);
-    }
-    return of(given, numRatings, 10 * numRatings, numWeights, 1.0 / 500);
-  }
-
-  /** Only comparisons hold out sentences by default. */
-  static Safeguards ofSentences(Request given, long numRows, long numTokens) {
-    Request request = SkipGramFamily.withReplicas(given);
-    Generalization asked = request.generalization();
-    boolean validates =
-        request.frontEnd().isTimed()
-            || asked.hasValidationRows()
-            || asked.validationFraction() != null;
-    // The pairs of a sentence store about twice as much as its tokens.
-    return new Safeguards(
-        request,
-        validates
-            ? heldOut(request, true, numRows, 2 * numTokens, 1.0 / 50)
-            : new Choice<>(0L, "rare words need all their sentences"),
-        true);
-  }
-
   static Safeguards of(Request given, long numRows, long numStored, long numWeights) {
     return of(given, numRows, numStored, numWeights, 1.0 / 50);
   }
 
-  private static Safeguards of(
+  static Safeguards of(
       Request given, long numRows, long numStored, long numWeights, double shareOfLargeData) {
     Generalization asked =
         given.limits().target() == null
@@ -109,7 +76,7 @@ public record Safeguards(
             new Request.StepSettings(null, null, set.schedule(), set.batchSize()), limits);
   }
 
-  private static Choice<Long> heldOut(
+  static Choice<Long> heldOut(
       Request request, boolean isActive, long numRows, long numStored, double shareOfLargeData) {
     Generalization asked = request.generalization();
     Double fraction = asked.validationFraction();

@@ -1,11 +1,6 @@
 package dev.triptych.core.plan;
 
-import static dev.triptych.core.InvalidInputException.require;
-import static dev.triptych.core.plan.Choice.text;
-
-import dev.triptych.core.Setting;
 import dev.triptych.core.data.BatchStream;
-import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.kernel.PairKernel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SkipGram;
@@ -21,8 +16,8 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Word embeddings, which only replicas train. Internal; public for the loader of sentences. */
-public record SkipGramFamily(SkipGram model) implements ModelFamily {
+/** Word embeddings, which only replicas train. */
+record SkipGramFamily(SkipGram model) implements ModelFamily {
   /** Words that replace each other need about half as many pairs to become neighbors. */
   private static final double PAIRS_PER_WORD = 2000;
 
@@ -31,40 +26,23 @@ public record SkipGramFamily(SkipGram model) implements ModelFamily {
 
   @Override
   public Set<Trait> traits() {
-    return Set.of(Trait.SENTENCES, Trait.OVERFITS);
+    return Set.of(Trait.OVERFITS);
   }
 
-  /** Returns the request with mini-batches in sync mode, and refuses the settings of workers. */
-  static Request withReplicas(Request given) {
-    ReplicaRequest asked = given.replicas();
-    String conflict = asked == null ? "model parallelism" : asked.conflict();
-    require(
-        conflict == null && !given.generalization().isAlgorithmSet(),
-        "%s: not supported by Word2Vec, whose replicas take their own steps; clear it, and set %s to choose their number",
-        Objects.requireNonNullElse(conflict, "syncAlgorithm or localPasses"),
-        Setting.MODEL_REPLICAS);
-    return given.method().isLbfgs()
-        ? given.with(new Method(Method.Family.SGD, "sync, sgd", false, 1), given.generalization())
-        : given;
+  @Override
+  public RowKind rows() {
+    return new Sentences(model);
   }
 
-  /** Refuses a vocabulary that no plan has room for, before the driver collects it. */
-  public static void checkSize(long numWords, int vectorSize, Resources resources) {
-    new WordMemory(numWords, vectorSize, resources).checkVocabulary();
+  @Override
+  public boolean estimatesTrace(Request request, DataSummary data) {
+    return true;
   }
 
-  /** Assigns the sentences to replicas. */
-  public Layout layout(Request given, long numRows, long numTokens, Resources resources) {
-    Request request = withReplicas(given);
-    Replicas replicas =
-        Replicas.required(
-            request,
-            ReplicaCosts.ofSentences(
-                request.method().family(), model, numRows, numTokens, resources));
-    return new Layout(
-        replicas.workers(),
-        new Choice<>(false, "mini-batches need a random sample on each replica"),
-        replicas);
+  /** Embeddings are useful long before their loss levels off. */
+  @Override
+  public boolean needsConvergence() {
+    return false;
   }
 
   @Override
@@ -94,8 +72,8 @@ public record SkipGramFamily(SkipGram model) implements ModelFamily {
   }
 
   @Override
-  public ExampleBlock forValidation(ExampleBlock heldOut) {
-    return model.pairs(heldOut);
+  public boolean checksMemory() {
+    return true;
   }
 
   /** Refuses a plan that the heaps have no room for. */
@@ -135,13 +113,6 @@ public record SkipGramFamily(SkipGram model) implements ModelFamily {
     int busy = SkipGramReplica.numGroups(model, cores);
     return switch (line.topic()) {
       case "Mode" -> new Decision("Mode", line.value(), "");
-      case "Data" ->
-          new Decision(
-              "Data",
-              text(
-                  "%,d sentences, %,d tokens, %,d words",
-                  plan.data().numRows(), plan.data().numStored(), model.numWords()),
-              "");
       case "Cores" ->
           busy == cores
               ? null

@@ -120,8 +120,7 @@ record TrainerMemory(Plan plan, Resources resources) {
 
   private boolean hasStatistics() {
     return !method().isSharded()
-        && !plan.family().has(ModelFamily.Trait.RATINGS)
-        && !plan.family().has(ModelFamily.Trait.SENTENCES)
+        && plan.family().rows().hasFeaturesAndLabels()
         && (collectsWeights() || (plan.lbfgs() != null && !method().isModelParallel()));
   }
 

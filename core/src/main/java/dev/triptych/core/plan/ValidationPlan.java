@@ -46,17 +46,13 @@ public record ValidationPlan(
   static ValidationPlan of(Request request, Workload work, Size size) {
     // Factors can rest near their start for a few epochs, and small data has few steps in each.
     long pass = work.data().numStored() * work.objective().model().parametersPerFeature();
-    // Nonnegative factors of explicit ratings start at full length.
-    boolean startsLarge =
-        work.family().has(ModelFamily.Trait.NONNEGATIVE)
-            && !work.family().has(ModelFamily.Trait.RANKS_ITEMS);
     boolean isImpatient =
         request.method().family().drawsMiniBatches()
-            && (work.isConvex() || startsLarge || CostModel.isLongPass(pass));
+            && (work.family().improvesAtOnce() || CostModel.isLongPass(pass));
 
     boolean hasOtherEnd =
         !request.generalization().isFlexible()
-            && !work.family().has(ModelFamily.Trait.RANKS_ITEMS)
+            && !ModelFamily.metricOf(work.objective().model()).isRanking()
             && (request.frontEnd().isTimed() || request.generalization().target() != null);
     return new ValidationPlan(
         size.numRows,

@@ -13,6 +13,7 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.WeightDecay;
+import dev.triptych.core.plan.ModelFamily;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Random;
@@ -30,7 +31,7 @@ class MetricsTest {
 
   private static Validation validate(Model model, ExampleBlock rows, double[] weights) {
     ValidationSums sums = new ValidationSums(model.labelKind());
-    sums.add(model, rows, weights);
+    ModelFamily.of(model).validate(model, rows, weights, sums);
     return sums.result();
   }
 
@@ -46,8 +47,10 @@ class MetricsTest {
     Model model = new LinearModel(new LogisticLoss(), 1, false);
     ValidationSums first = new ValidationSums(LabelKind.BINARY);
     ValidationSums second = new ValidationSums(LabelKind.BINARY);
-    first.add(model, all.pick(IntStream.range(0, 250).toArray()), IDENTITY);
-    second.add(model, all.pick(IntStream.range(250, 600).toArray()), IDENTITY);
+    ModelFamily.of(model)
+        .validate(model, all.pick(IntStream.range(0, 250).toArray()), IDENTITY, first);
+    ModelFamily.of(model)
+        .validate(model, all.pick(IntStream.range(250, 600).toArray()), IDENTITY, second);
     double ordered = 0;
     double pairs = 0;
     for (int i = 0; i < 600; i++) {
@@ -109,7 +112,7 @@ class MetricsTest {
                   .merge(new LabelSums(model.labelKind()).add(rows.pick(new int[] {1, 2, 3})));
           assertThat(sums.constantMetrics()).containsEntry(Metric.ACCURACY, 0.75);
           assertThat(sums.constantMetrics().get(Metric.LOG_LOSS)).isCloseTo(entropy, within(1e-12));
-          assertThat(validate(model, rows, sums.constantWeights(model)).loss())
+          assertThat(validate(model, rows, ModelFamily.of(model).constantWeights(sums)).loss())
               .isCloseTo(entropy, within(1e-12));
         });
   }

@@ -267,7 +267,8 @@ final class Scenario {
     }
     if (model instanceof ItemFactors items && replicas != null) {
       Replicas planned =
-          Replicas.ofRatings(request(), items, (int) numRows, numRows * valuesPerRow, resources);
+          new UserRatings(items)
+              .replicas(request(), (int) numRows, numRows * valuesPerRow, resources);
       layout = planned == null ? layout : new Layout(planned.workers(), layout.inPlace(), planned);
     }
     ExampleBlock rows = rows(GENERATED_ROWS, 1);

@@ -6,9 +6,10 @@ import dev.triptych.core.data.TokenRows;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.SkipGram;
 import dev.triptych.core.plan.Layout;
+import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
-import dev.triptych.core.plan.SkipGramFamily;
+import dev.triptych.core.plan.Sentences;
 import dev.triptych.core.plan.TouchedFeatures;
 import dev.triptych.spark.input.Input;
 import dev.triptych.spark.input.InputIndex;
@@ -54,7 +55,7 @@ public final class Corpus implements AutoCloseable {
       this.spark = chunks.context();
       this.vocabulary =
           Vocabulary.of(
-              chunks, minCount, size -> SkipGramFamily.checkSize(size, vectorSize, resources()));
+              chunks, minCount, size -> Sentences.checkSize(size, vectorSize, resources()));
       this.numbers = JavaSparkContext.fromSparkContext(spark).broadcast(vocabulary.numbers());
       this.rows =
           PackedRows.read(
@@ -110,12 +111,13 @@ public final class Corpus implements AutoCloseable {
 
   /** Assigns the sentences to the replicas that the planner chooses. */
   public SummarizedData assign(Request request, SkipGram model, long seed) {
-    SkipGramFamily family = new SkipGramFamily(model);
+    Sentences sentences = new Sentences(model);
     Resources resources = resources();
-    Layout layout = family.layout(request, numSentences(), numTokens(), resources);
-    if (Objects.requireNonNull(layout.replicas()).dependOnNetwork()) {
-      layout =
-          family.layout(request, numSentences(), numTokens(), LinkProbe.measured(spark, resources));
+    Replicas replicas = sentences.replicas(request, numSentences(), numTokens(), resources);
+    if (replicas.dependOnNetwork()) {
+      replicas =
+          sentences.replicas(
+              request, numSentences(), numTokens(), LinkProbe.measured(spark, resources));
     }
     Layout.Input input =
         new Layout.Input(
@@ -126,7 +128,7 @@ public final class Corpus implements AutoCloseable {
             false,
             rows.numBytes(),
             TouchedFeatures.UNKNOWN);
-    layout = rows.withCache(layout, input, resources);
+    Layout layout = rows.withCache(Layout.of(replicas), input, resources);
     LoadOptions options = LoadOptions.of(layout.workers().value(), seed, LabelKind.REAL);
     PackedRows.Assignment assignment =
         rows.assign(layout, options, Corpus::withoutLabels, TokenRows.MAX_LENGTH, false, false);

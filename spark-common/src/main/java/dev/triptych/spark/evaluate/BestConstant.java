@@ -33,7 +33,7 @@ public record BestConstant(LabelSums labels, @Nullable Loss loss, double score)
   public static @Nullable BestConstant of(Model model, JavaRDD<ExampleBlock> training) {
     ModelFamily family = ModelFamily.of(model);
     Loss loss = family.scoreLoss();
-    if (family.has(ModelFamily.Trait.RATINGS)
+    if (!family.rows().hasFeaturesAndLabels()
         || (loss == null && !family.has(ModelFamily.Trait.CROSS_ENTROPY))) {
       return null;
     }

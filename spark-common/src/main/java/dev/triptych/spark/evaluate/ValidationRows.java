@@ -8,9 +8,9 @@ import dev.triptych.core.metrics.LabelSums;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.metrics.ValidationSums;
-import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.ValidationPlan;
 import dev.triptych.spark.rdd.Broadcasts;
 import dev.triptych.spark.rdd.PlainCollect;
@@ -19,6 +19,7 @@ import dev.triptych.spark.worker.WatchedJob;
 import java.io.Serializable;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -76,11 +77,10 @@ public final class ValidationRows implements AutoCloseable {
 
   /** Ranks the held-out items by their number of users in the training rows; Spark jobs. */
   public static Validation ofPopular(
-      ItemFactors model, JavaRDD<ExampleBlock> training, JavaRDD<ExampleBlock> heldOut) {
+      Model model, JavaRDD<ExampleBlock> training, JavaRDD<ExampleBlock> heldOut) {
     double[] counts =
         SnapshotEvaluator.total(training.map(ValidationRows::numUsers), model.numFeatures());
-    // With these as the only factor, every user's own factor is positive.
-    return evaluate(new ItemFactors(model.loss(), counts.length, 1, 1), counts, heldOut);
+    return evaluate(Objects.requireNonNull(ModelFamily.of(model).popularity()), counts, heldOut);
   }
 
   private static double[] numUsers(ExampleBlock block) {
@@ -104,24 +104,27 @@ public final class ValidationRows implements AutoCloseable {
   /** Evaluates weights; a Spark job unless the rows are on the driver. */
   public Validation evaluate(Model model, double[] weights) {
     if (local != null) {
-      return sum(model, local, (sums, block) -> sums.add(model, block, weights));
+      return sum(model, local, (sums, block) -> add(sums, model, block, weights));
     }
     Broadcast<double[]> shared = Broadcasts.of(cached.context(), weights);
     return Broadcasts.destroyAfter(
-        shared, () -> sum(model, null, (sums, block) -> sums.add(model, block, shared.value())));
+        shared, () -> sum(model, null, (sums, block) -> add(sums, model, block, shared.value())));
   }
 
   /**
    * Reads only the weights of the features that each block stores; on a cluster, in a Spark job.
    */
   Validation evaluate(Model model, WeightSource weights) {
-    if (Metric.of(model).isRanking()) { // A list depends on all items.
+    if (ModelFamily.metricOf(model).isRanking()) { // A list depends on all items.
       return sum(
           model,
           local,
           (sums, block) ->
-              sums.add(
-                  model, block, weights.read(IntStream.range(0, model.numParameters()).toArray())));
+              add(
+                  sums,
+                  model,
+                  block,
+                  weights.read(IntStream.range(0, model.numParameters()).toArray())));
     }
     return sum(
         model,
@@ -130,7 +133,8 @@ public final class ValidationRows implements AutoCloseable {
           for (Iterator<CompactBlock> parts = RowParts.of(block, model.parametersPerFeature());
               parts.hasNext(); ) {
             CompactBlock rows = parts.next();
-            sums.add(
+            add(
+                sums,
                 model.withNumFeatures(rows.features().length),
                 rows.rows(),
                 weights.read(SparseWeights.parameters(model, rows.features())));
@@ -153,8 +157,12 @@ public final class ValidationRows implements AutoCloseable {
     return blocks.aggregate(new LabelSums(kind), LabelSums::add, LabelSums::merge);
   }
 
+  private static void add(ValidationSums sums, Model model, ExampleBlock rows, double[] weights) {
+    ModelFamily.of(model).validate(model, rows, weights, sums);
+  }
+
   private Validation sum(Model model, @Nullable List<ExampleBlock> onDriver, Term term) {
-    Metric kind = Metric.of(model);
+    Metric kind = ModelFamily.metricOf(model);
     if (onDriver != null) {
       return sum(kind, term, onDriver.iterator()).result();
     }

@@ -65,7 +65,7 @@ public final class Validator {
     this.constantLoss =
         hasClasses
             ? constant.getOrDefault(Metric.LOG_LOSS, 0.0)
-            : Metric.of(model).isRanking()
+            : ModelFamily.metricOf(model).isRanking()
                 ? 1
                 : Math.pow(constant.getOrDefault(Metric.RMSE, 0.0), 2) / 2;
     this.patience = patience;

@@ -8,7 +8,6 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Finish;
-import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.ValidationPlan;
@@ -215,8 +214,8 @@ record FinalPhases(
               CostModel.MAX_COLLECTED_WEIGHTS));
     } else if (validated != null || plan.safeguards().skipsValidation()) {
       return; // A lower objective could mean a worse model.
-    } else if (plan.family().has(ModelFamily.Trait.SENTENCES)) {
-      return; // Embeddings are useful long before their loss levels off.
+    } else if (!plan.family().needsConvergence()) {
+      return;
     } else if (plan.hasConvexReplicas() && !plan.finish().checksByLbfgs()) {
       warnings.accept(
           new SettingMessage(

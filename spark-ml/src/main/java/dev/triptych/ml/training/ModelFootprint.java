@@ -5,7 +5,6 @@ import dev.triptych.core.OptionName;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.plan.CostModel;
-import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.training.ModelReplica;
@@ -28,14 +27,13 @@ public record ModelFootprint(int onDriver, int perTask, int perWorker) {
 
   /**
    * Returns the footprint of a plan's main run. Model-parallel training checks its own, once it
-   * knows how many features occur, and so does the plan of word vectors.
+   * knows how many features occur, and so do some families.
    *
    * @param collectsWeights whether the driver gets the weights of parameter servers, which allocate
    *     only the pages that are used
    */
   public static ModelFootprint of(Plan plan, boolean collectsWeights) {
-    if (plan.request().method().isModelParallel()
-        || plan.family().has(ModelFamily.Trait.SENTENCES)) {
+    if (plan.request().method().isModelParallel() || plan.family().checksMemory()) {
       return new ModelFootprint(0, 0, 0);
     } else if (plan.request().method().isSharded()) {
       return new ModelFootprint(

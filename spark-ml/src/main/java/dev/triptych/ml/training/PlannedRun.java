@@ -6,11 +6,9 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
-import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.Finish;
 import dev.triptych.core.plan.MemoryPlan;
-import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Planner;
 import dev.triptych.core.training.Budget;
@@ -119,7 +117,7 @@ public final class PlannedRun implements Training {
 
   @Override
   public double heldOutMetricOfConstant() {
-    if (plan.family().has(ModelFamily.Trait.RANKS_ITEMS)) {
+    if (plan.family().popularity() != null) {
       return 1 - Objects.requireNonNull(heldOutLossOfConstant());
     }
     ValidationRows rows =
@@ -135,8 +133,8 @@ public final class PlannedRun implements Training {
     ValidationRows rows =
         Objects.requireNonNull(validationRows != null ? validationRows : testRows);
     Model model = plan.transform().objective().model();
-    if (plan.family().has(ModelFamily.Trait.RANKS_ITEMS)) {
-      return ValidationRows.ofPopular((ItemFactors) model, data.blocks(), rows.blocks()).loss();
+    if (plan.family().popularity() != null) {
+      return ValidationRows.ofPopular(model, data.blocks(), rows.blocks()).loss();
     }
     BestConstant constant = BestConstant.of(model, data.blocks());
     double unit = plan.transform().labelUnit();

@@ -19,6 +19,7 @@ import dev.triptych.core.plan.Planner;
 import dev.triptych.core.plan.Preparation;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
+import dev.triptych.core.plan.RowKind;
 import dev.triptych.core.plan.Safeguards;
 import dev.triptych.core.plan.Workload;
 import dev.triptych.core.training.Decision;
@@ -155,10 +156,8 @@ public final class TrainingSession implements AutoCloseable {
     SavedPlan saved = savedPlan(given, mode, hadoop);
     mode = mode.saving(saved.inherited());
     Safeguards safeguards = safeguards(saved.restrict(given));
-    ModelFamily family = ModelFamily.of(objective.model());
-    boolean hasRatings = family.has(ModelFamily.Trait.RATINGS);
-    boolean hasLabels = !hasRatings && !family.has(ModelFamily.Trait.SENTENCES);
-    if (safeguards.heldOut().value() > 0 && saved.mayStratify() && hasLabels) {
+    RowKind kind = ModelFamily.of(objective.model()).rows();
+    if (safeguards.heldOut().value() > 0 && saved.mayStratify() && kind.hasFeaturesAndLabels()) {
       safeguards =
           safeguards.stratified(
               labels(given).total().minoritySize(),
@@ -170,7 +169,7 @@ public final class TrainingSession implements AutoCloseable {
     SummarizedData.Split split =
         numHeldOut == 0
             ? null
-            : hasRatings
+            : kind.hasExampleInEachValue()
                 ? input.holdOutRatings(numHeldOut, seed)
                 : input.holdOut(
                     numHeldOut, safeguards.isStratified() ? labels(request) : null, seed);
@@ -292,7 +291,8 @@ public final class TrainingSession implements AutoCloseable {
               new Shared<>(blocks.context(), transform.rows(), input.data().numFeatures());
           Model model = objective.model();
           JavaRDD<ExampleBlock> rows =
-              blocks.map(block -> ModelFamily.of(model).forValidation(change.get().apply(block)));
+              blocks.map(
+                  block -> ModelFamily.of(model).rows().forValidation(change.get().apply(block)));
           return ReadFailure.unwrapped(() -> ValidationRows.load(rows));
         });
   }

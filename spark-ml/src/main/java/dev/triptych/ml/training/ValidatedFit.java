@@ -216,11 +216,8 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
       TrainingRun run, boolean keepsWeights, Consumer<SettingMessage> warnings) {
     Model model = phases.objective().model();
     LabelSums heldOut = rows.labels(model.labelKind());
-    // The labels of rating rows are their users.
-    double minority =
-        ModelFamily.of(model).has(ModelFamily.Trait.RATINGS)
-            ? Double.MAX_VALUE
-            : heldOut.minoritySize();
+    ModelFamily family = ModelFamily.of(model);
+    double minority = family.rows().numInformative(heldOut);
     if (!ValidationPlan.canRank(minority, rows.size().numRows())) {
       warnings.accept(
           new SettingMessage(
@@ -229,15 +226,15 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
       return run;
     }
     // No constant has a lower loss than the validation rows' own, which needs no Spark job.
-    if (run.weights() == null || beats(heldOut.constantWeights(model))) {
+    if (run.weights() == null || beats(family.constantWeights(heldOut))) {
       return run;
     }
     double[] constant =
-        ValidationRows.labels(phases.data().blocks(), model.labelKind()).constantWeights(model);
+        family.constantWeights(ValidationRows.labels(phases.data().blocks(), model.labelKind()));
     if (beats(constant)) {
       return run;
     } else if (keepsWeights
-        || ModelFamily.of(model).has(ModelFamily.Trait.CONVEX)
+        || family.has(ModelFamily.Trait.CONVEX)
         || minority < ValidationPlan.AMPLE_MINORITY) {
       warnings.accept(
           new SettingMessage(
