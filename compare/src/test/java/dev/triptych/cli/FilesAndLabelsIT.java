@@ -215,7 +215,7 @@ class FilesAndLabelsIT {
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
-      value = {"label,x|%d,%d|softmax", "''|%d 1:%d|softmax", "''|%d 1:%d|mlp --layers 1,4,3"})
+      value = {"label,x|%d,%d.5|softmax", "''|%d 1:%d|softmax", "''|%d 1:%d|mlp --layers 1,4,3"})
   void onlyClassesThatOccurredArePredicted(String header, String layout, String problem)
       throws IOException {
     write("f", header, 90, i -> layout.formatted(1 + i % 3, i % 3 - 1));
