@@ -37,9 +37,9 @@ final class AdviseCommand extends Subcommand {
     require(simulation.sweep == null, "--sweep: not supported by advise; use simulate");
     require(options.out == null, "--out: advise writes no files");
     Experiment given = simulation.experiment(options, "advice");
-    Experiment asked = given.withOnlyStragglers(given.run().stragglers().factors());
-    int workers = asked.run().workers();
-    boolean hasStraggler = asked.run().stragglers().anySlow();
+    Experiment asked = given.withOnlyStragglers(given.run().stragglers.factors());
+    int workers = asked.run().workers;
+    boolean hasStraggler = asked.run().stragglers.anySlow();
     try (SparkOptions.Session session = options.openSpark()) {
       ExperimentRunner runner = ConsoleProgress.unlimited(session.spark());
       LoadedProblem loaded = ConsoleProgress.load(runner, asked);
@@ -75,7 +75,7 @@ final class AdviseCommand extends Subcommand {
 
   private void printWhatIfs(ExperimentRunner runner, Candidate best) {
     Experiment experiment = best.experiment;
-    if (experiment.run().workers() > 1 && !experiment.run().stragglers().anySlow()) {
+    if (experiment.run().workers > 1 && !experiment.run().stragglers.anySlow()) {
       Experiment slowed = Sweep.Axis.SLOWNESS.apply(experiment, SLOWER);
       out()
           .println(

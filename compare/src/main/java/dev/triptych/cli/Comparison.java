@@ -183,7 +183,7 @@ public final class Comparison {
     try {
       parsed = Triptych.commandLine(arguments).parseArgs(arguments).subcommand();
     } catch (ParameterException e) {
-      throw new InvalidInputException(OptionValues.inWords(e), e);
+      throw new InvalidInputException(Triptych.inWords(e), e);
     }
     for (String option : OF_THE_COMMAND_ONLY) {
       require(

@@ -1,7 +1,7 @@
 package dev.triptych.cli;
 
-import static dev.triptych.cli.OptionValues.requirePositive;
 import static dev.triptych.core.InvalidInputException.require;
+import static dev.triptych.experiment.OptionValues.requirePositive;
 
 import dev.triptych.core.Suggestion;
 import dev.triptych.core.data.LabelRule;

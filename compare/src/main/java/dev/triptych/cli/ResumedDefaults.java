@@ -5,6 +5,8 @@ import static dev.triptych.cli.CommandText.isSet;
 import dev.triptych.cli.output.YarnApplication;
 import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.training.LocalSteps;
+import dev.triptych.experiment.AsyncOptions;
+import dev.triptych.experiment.GossipOptions;
 import dev.triptych.experiment.Mode;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.topology.Topologies;
@@ -56,12 +58,11 @@ final class ResumedDefaults {
     if (directory == null) {
       return;
     }
-    if (options.modes.contains(Mode.GOSSIP)) {
+    if (options.comparison.modes.contains(Mode.GOSSIP)) {
       followGossip(options.gossip, command, directory, conf);
     }
     Map<String, String> saved = manifests(options, directory, conf).findFirst().orElse(Map.of());
-    async.hasCheckpoint = !saved.isEmpty();
-    options.replicas.manifest = saved;
+    options.manifest = saved;
     options.problem.fitsDefaults =
         saved.isEmpty() || saved.containsKey(Checkpoints.FITTED_DEFAULTS);
     async.planLines = options.problem.fitsDefaults ? async.planLines : Map.of();
@@ -76,7 +77,7 @@ final class ResumedDefaults {
   private static Stream<Map<String, String>> manifests(
       TrainingOptions options, String directory, Configuration conf) {
     List<String> folders = new ArrayList<>();
-    if (options.modes.contains(Mode.GOSSIP)) {
+    if (options.comparison.modes.contains(Mode.GOSSIP)) {
       options.gossip.algorithmNames.stream()
           .filter(GossipAlgorithms.names()::contains)
           .forEach(
@@ -84,15 +85,15 @@ final class ResumedDefaults {
                   folders.add(
                       GossipSettings.checkpointFolder(directory, GossipAlgorithms.byName(name))));
     }
-    if (options.modes.contains(Mode.ASYNC)) {
+    if (options.comparison.modes.contains(Mode.ASYNC)) {
       folders.add(directory);
     }
-    if (options.modes.contains(Mode.SYNC)) {
+    if (options.comparison.modes.contains(Mode.SYNC)) {
       folders.add(SyncSettings.checkpointFolder(directory));
     }
     folders.add(SyncSettings.checkpointFolder(Checkpoints.refinementDirectory(directory)));
     Stream<Map<String, String>> ofReplicas =
-        options.modes.contains(Mode.GOSSIP)
+        options.comparison.modes.contains(Mode.GOSSIP)
             ? Stream.of(fingerprint(directory, ReplicaPlan.GOSSIP_ALGORITHM, conf))
             : Stream.empty();
     return Stream.concat(

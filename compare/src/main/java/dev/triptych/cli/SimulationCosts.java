@@ -58,7 +58,7 @@ record SimulationCosts(Subcommand command, boolean makesRuns) {
     if (slots < 2) {
       return null;
     }
-    int workers = Math.max(2, Math.min(simulation.run().workers(), Math.min(slots, MAX_WORKERS)));
+    int workers = Math.max(2, Math.min(simulation.run().workers, Math.min(slots, MAX_WORKERS)));
     Experiment real = simulation.real(workers, BUDGET);
     TimeBudget budget = new TimeBudget(BUDGET);
     ExperimentRunner runner =

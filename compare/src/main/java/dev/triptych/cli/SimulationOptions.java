@@ -8,6 +8,7 @@ import dev.triptych.cli.measure.Measurement;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.Mode;
+import dev.triptych.experiment.OptionValues;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -65,7 +66,7 @@ final class SimulationOptions {
    */
   Experiment experiment(TrainingOptions options, @Nullable String withoutTarget) {
     require(
-        !options.modes.contains(Mode.MLLIB),
+        !options.comparison.modes.contains(Mode.MLLIB),
         "--modes mllib: only Triptych's modes can be simulated");
     require(
         options.async.transports.equals(List.of(Transport.SOCKET)),
@@ -83,7 +84,7 @@ final class SimulationOptions {
         "--servers, --deployment, --replicas, --checkpoint-dir, --resume: a simulation has no real"
             + " servers and is not saved");
     require(
-        withoutTarget == null || options.run.target == null,
+        withoutTarget == null || !options.run.hasTarget(),
         "--target: not supported by %s, which uses the default level",
         withoutTarget);
     Costs all = costs == null ? Measurement.USUAL : CostsFile.read(costs);

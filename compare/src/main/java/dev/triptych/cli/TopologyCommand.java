@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.experiment.GossipOptions;
 import dev.triptych.gossip.mixing.TopologyReport;
 import dev.triptych.gossip.train.GossipGraph;
 import dev.triptych.report.GraphPicture;

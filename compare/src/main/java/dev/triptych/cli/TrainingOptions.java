@@ -7,16 +7,26 @@ import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.core.loss.Losses;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.plan.ReplicaRequest;
+import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Arguments;
+import dev.triptych.experiment.AsyncOptions;
 import dev.triptych.experiment.ComparedEstimator;
+import dev.triptych.experiment.ComparisonOptions;
 import dev.triptych.experiment.Experiment;
+import dev.triptych.experiment.GossipOptions;
 import dev.triptych.experiment.Mode;
-import dev.triptych.experiment.Repetitions;
+import dev.triptych.experiment.OptionValues;
+import dev.triptych.experiment.ProblemSpec;
+import dev.triptych.experiment.RunOptions;
+import dev.triptych.experiment.SyncOptions;
+import dev.triptych.ml.training.ReplicaTraining;
 import dev.triptych.peer.MllibTrainer;
+import dev.triptych.sync.SyncSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.apache.spark.SparkConf;
 import org.jspecify.annotations.Nullable;
@@ -38,51 +48,16 @@ final class TrainingOptions {
 
   @Spec CommandSpec spec;
 
-  /**
-   * Whether time matters: then modes are warmed up, and what the user leaves open is chosen so that
-   * the modes can be told apart.
-   */
-  final boolean compares;
-
-  @Option(
-      names = {"--modes", "--mode"},
-      split = ",",
-      paramLabel = "MODE",
-      description =
-          "sync, async, gossip or mllib (default: compare sync,async,gossip; train sync).")
-  List<Mode> modes;
-
-  @Option(
-      names = "--no-control",
-      fallbackValue = "true",
-      description =
-          "Compare on one kind of workers: with the stragglers of --slow-worker, or else without any.")
-  boolean noControl;
-
-  @Option(
-      names = "--best-effort-only",
-      fallbackValue = "true",
-      description =
-          "Compare only the modes' default plans, without the runs that share one optimizer.")
-  boolean bestEffortOnly;
-
-  @Option(
-      names = "--no-whole-fits",
-      fallbackValue = "true",
-      description =
-          "Rank by the training time to 1%% relative suboptimality or a held-out loss, instead of by whole fits.")
-  boolean noWholeFits;
-
+  @Mixin final ComparisonOptions comparison;
   @Mixin final ProblemOptions problem = new ProblemOptions();
 
   @Mixin final RunOptions run = new RunOptions();
 
-  @Mixin final ReplicaOptions replicas = new ReplicaOptions();
-  @Mixin final SyncOptions sync = new SyncOptions(run);
+  @Mixin final SyncOptions sync = new SyncOptions();
 
-  @Mixin final AsyncOptions async = new AsyncOptions(run);
+  @Mixin final AsyncOptions async = new AsyncOptions();
 
-  @Mixin final GossipOptions gossip = new GossipOptions(run, async);
+  @Mixin final GossipOptions gossip = new GossipOptions();
 
   @Mixin final SparkOptions spark = new SparkOptions();
 
@@ -114,31 +89,33 @@ final class TrainingOptions {
   /** Defines the problem of a comparison from code, if not null. */
   @Nullable ComparedEstimator estimator;
 
+  /** Of the checkpoint that is resumed; set by {@link ResumedDefaults}. */
+  Map<String, String> manifest = Map.of();
+
   private boolean isResolved;
 
   TrainingOptions(boolean compares) {
-    this.compares = compares;
-    this.modes = compares ? List.of(Mode.SYNC, Mode.ASYNC, Mode.GOSSIP) : List.of(Mode.SYNC);
+    this.comparison = new ComparisonOptions(compares);
   }
 
   /** Refuses bad options before Spark starts. */
   void check() {
     resolveDefaults();
-    OptionValues.requireDistinct("--modes", modes);
+    OptionValues.requireDistinct("--modes", comparison.modes);
     require(
-        compares || run.budget == null,
+        comparison.compares || run.budget == null,
         "--budget: applies only to compare; limit a training with --epochs or --target");
     problem.check();
     run.check();
     sync.checkParallelism(
-        modes.contains(Mode.SYNC), async.checkpointDir != null || async.resume != null);
-    sync.check();
-    async.check(modes.contains(Mode.ASYNC));
+        comparison.modes.contains(Mode.SYNC), async.checkpointDir != null || async.resume != null);
+    sync.check(run);
+    async.check(run, comparison.modes.contains(Mode.ASYNC));
     spark.check();
-    gossip.check(modes.contains(Mode.GOSSIP));
+    gossip.check(run, comparison.modes.contains(Mode.GOSSIP));
     boolean l1 = problem.elasticNet > 0;
     require(
-        !modes.contains(Mode.MLLIB) || MllibTrainer.canTrain(problem.problem, l1),
+        !comparison.modes.contains(Mode.MLLIB) || MllibTrainer.canTrain(problem.problem, l1),
         "--modes mllib: MLlib has no estimator for the problem %s%s",
         problem.problem,
         l1 ? " with an L1 penalty" : "");
@@ -150,8 +127,13 @@ final class TrainingOptions {
       return;
     }
     isResolved = true;
-    if (async.wire == ValueFormat.INT8 && modes.containsAll(List.of(Mode.ASYNC, Mode.GOSSIP))) {
-      gossip.ignoresWire = true;
+    if (run.optimizer != null && !isSet("--sync-algorithm")) {
+      sync.algorithm = SyncSettings.Algorithm.SGD;
+    }
+    gossip.wire = async.wire;
+    if (async.wire == ValueFormat.INT8
+        && comparison.modes.containsAll(List.of(Mode.ASYNC, Mode.GOSSIP))) {
+      gossip.wire = ValueFormat.FLOAT64;
       Triptych.complain(
           spec.commandLine().getErr(),
           "warning: --wire int8 applies only to async; gossip uses float64");
@@ -173,62 +155,40 @@ final class TrainingOptions {
     check();
     requireSingleRunOfTrain();
     boolean repeats =
-        compares
+        comparison.compares
             && simulated == null
             && run.epochs == null
             && run.seeds == null
             && async.checkpointDir == null
             && async.resume == null;
-    boolean hasDefaultData = repeats && !CommandText.isSet(spec.commandLine(), "--data");
+    boolean hasDefaultData = repeats && !isSet("--data");
     // Layer sizes and --features refer to the smaller default, and other models are slow on it too.
     boolean isLinear = Losses.byName(problem.problem).isPresent() && problem.features == null;
     String data = hasDefaultData && isLinear ? COMPARISON_DATA : problem.data;
-    Duration defaultBudget = hasDefaultData ? BUDGET_OF_DEFAULT_DATA : DEFAULT_BUDGET;
-    Repetitions repetitions =
-        repeats
-            ? new Repetitions(
-                null,
-                Objects.requireNonNullElse(run.budget, defaultBudget),
-                !noControl,
-                bestEffortOnly,
-                !noWholeFits)
-            : new Repetitions(
-                Objects.requireNonNullElse(run.seeds, 1),
-                run.budget,
-                compares && !noControl,
-                bestEffortOnly,
-                !noWholeFits);
-    boolean followsSlots =
-        simulated == null
-            && !async.hasCheckpoint
-            && !CommandText.isSet(spec.commandLine(), "--workers");
-    if (followsSlots) {
+    if (repeats && run.budget == null) {
+      run.budget = hasDefaultData ? BUDGET_OF_DEFAULT_DATA : DEFAULT_BUDGET;
+    } else if (!repeats && run.seeds == null) {
+      run.seeds = 1;
+    }
+    run.savesModels = savesModels;
+    run.followsSlots = simulated == null && manifest.isEmpty() && !isSet("--workers");
+    if (run.followsSlots) {
       run.workers = minWorkers();
     }
     CommandText text = new CommandText(spec, conf);
     Arguments arguments = new Arguments(text.command(), text.options(data));
     if (sweeps(Sweep.Axis.REPLICAS)) {
-      replicas.count = run.workers; // Each value of the sweep replaces it.
+      run.modelReplicas = run.workers; // Each value of the sweep replaces it.
     }
-    ReplicaRequest asked =
-        replicas.request(arguments, modes, obstacleToReplicas(simulated != null));
-    if (replicas.count != null && (simulated != null || isSet("--slow-worker"))) {
-      run.workers = replicas.count;
+    ReplicaRequest asked = replicas(arguments, simulated != null);
+    if (run.modelReplicas != null && (simulated != null || isSet("--slow-worker"))) {
+      run.workers = run.modelReplicas;
     }
+    run.resolve(asked, conf);
+    ProblemSpec described = problem.spec(data, run.seed, conf);
     Experiment experiment =
         new Experiment(
-            modes,
-            problem.spec(data, run.seed, conf),
-            run.spec(followsSlots, asked, conf),
-            sync.spec(gossip.localSteps),
-            async.spec(),
-            gossip.spec(),
-            compares,
-            repetitions,
-            savesModels,
-            simulated,
-            arguments,
-            estimator);
+            comparison, described, run, sync, async, gossip, simulated, arguments, estimator);
     checkValidation(experiment);
     return experiment;
   }
@@ -236,7 +196,7 @@ final class TrainingOptions {
   /** Returns the fewest workers that exchange gradients and include all that an option names. */
   private int minWorkers() {
     int lastStraggler =
-        run.stragglers(run.seed).factors().keySet().stream().max(Integer::compare).orElse(0);
+        run.parseStragglers().factors().keySet().stream().max(Integer::compare).orElse(0);
     int minNodes = isSet("--topology") || isSet("--mixing") ? MIN_NODES_OF_CHOSEN_GRAPH : 2;
     return Math.max(minNodes, Math.max(lastStraggler, sync.backupWorkers) + 1);
   }
@@ -251,13 +211,31 @@ final class TrainingOptions {
     return CommandText.isSet(spec.commandLine(), option);
   }
 
+  /** Returns null if the checkpoint is one of workers. */
+  private @Nullable ReplicaRequest replicas(Arguments arguments, boolean isSimulated) {
+    Integer count = run.modelReplicas;
+    String conflict = arguments.conflictWithReplicas(comparison.modes);
+    String other = conflict != null ? conflict : obstacleToReplicas(isSimulated);
+    ReplicaRequest request = other == null ? ReplicaTraining.request(count, manifest) : null;
+    require(
+        count == null || (count >= 1 && count <= RunSettings.MAX_WORKERS),
+        "--model-replicas: expected 1 to %d, got %d",
+        RunSettings.MAX_WORKERS,
+        count);
+    require(
+        count == null || request != null,
+        "--model-replicas: cannot be combined with %s, which is for workers that exchange every gradient; omit one of them",
+        Objects.requireNonNullElse(other, "this checkpoint"));
+    return other == null ? request : ReplicaRequest.ruledOutBy(other);
+  }
+
   private @Nullable String obstacleToReplicas(boolean isSimulated) {
     if (sweeps(Sweep.Axis.WORKERS)) {
       return "--sweep";
-    } else if (isSimulated && replicas.count == null) {
+    } else if (isSimulated && run.modelReplicas == null) {
       return "a simulation of workers";
     }
-    return compares && (async.checkpointDir != null || async.resume != null)
+    return comparison.compares && (async.checkpointDir != null || async.resume != null)
         ? "a comparison with checkpoints"
         : null;
   }
@@ -283,21 +261,21 @@ final class TrainingOptions {
 
   private void requireSingleRunOfTrain() {
     String several =
-        modes.size() > 1
+        comparison.modes.size() > 1
             ? "--modes"
-            : modes.contains(Mode.ASYNC) && async.transports.size() > 1
+            : comparison.modes.contains(Mode.ASYNC) && async.transports.size() > 1
                 ? "--transport"
-                : modes.contains(Mode.GOSSIP) && gossip.algorithmNames.size() > 1
+                : comparison.modes.contains(Mode.GOSSIP) && gossip.algorithmNames.size() > 1
                     ? "--gossip-algorithm"
                     : sync.parallelisms.size() > 1 ? "--parallelism" : null;
     require(
-        compares || several == null,
+        comparison.compares || several == null,
         "%s: train performs a single run; use compare for several",
         several);
   }
 
   SparkOptions.Session openSpark() {
-    boolean plugin = modes.contains(Mode.ASYNC) && async.onExecutors();
+    boolean plugin = comparison.modes.contains(Mode.ASYNC) && async.onExecutors();
     return spark.borrow(plugin ? TriptychPlugin.class.getName() : null);
   }
 }

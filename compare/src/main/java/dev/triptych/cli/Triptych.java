@@ -1,8 +1,29 @@
 package dev.triptych.cli;
 
+import dev.triptych.async.consistency.Consistency;
+import dev.triptych.async.consistency.DelayRule;
+import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.protocol.ValueFormat;
+import dev.triptych.async.train.Deployment;
+import dev.triptych.async.train.Transport;
 import dev.triptych.cli.progress.TaskProgress;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.OptionName;
+import dev.triptych.core.Suggestion;
+import dev.triptych.core.optimizer.Optimizer;
+import dev.triptych.core.optimizer.Optimizers;
+import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.training.RunStoppedException;
+import dev.triptych.experiment.Mode;
+import dev.triptych.experiment.OptionValues;
+import dev.triptych.experiment.RunOptions;
+import dev.triptych.spark.data.DataDistribution;
+import dev.triptych.spark.read.DateOrder;
+import dev.triptych.spark.read.DecimalMark;
+import dev.triptych.spark.read.FileFormat;
+import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.Parallelism;
+import dev.triptych.sync.SyncSettings;
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -15,6 +36,7 @@ import org.apache.spark.SparkConf;
 import org.apache.spark.util.Utils;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
@@ -95,7 +117,7 @@ public final class Triptych extends Subcommand {
    * @throws InvalidInputException if they name a {@code --config} file that cannot be used
    */
   public static CommandLine commandLine(String... args) {
-    CommandLine all = OptionValues.registerTypes(new CommandLine(new Triptych()));
+    CommandLine all = registerTypes(new CommandLine(new Triptych()));
     all.getSubcommands().values().forEach(ShortHelp::applyTo);
     ConfigFile.applyTo(all, args);
     return all;
@@ -108,7 +130,7 @@ public final class Triptych extends Subcommand {
             : List.of();
     String nearest =
         suggestions.isEmpty() ? "" : "; did you mean " + String.join(" or ", suggestions) + "?";
-    complain(e.getCommandLine().getErr(), OptionValues.inWords(e) + nearest);
+    complain(e.getCommandLine().getErr(), inWords(e) + nearest);
     return ExitStatus.BAD_INPUT;
   }
 
@@ -163,5 +185,48 @@ public final class Triptych extends Subcommand {
       String version = Triptych.class.getPackage().getImplementationVersion();
       return new String[] {"triptych " + (version == null ? "(unreleased)" : version)};
     }
+  }
+
+  /** Lets a command line read the types that our options have. */
+  static CommandLine registerTypes(CommandLine line) {
+    registerNames(line, Mode.class);
+    registerNames(line, FileFormat.class);
+    registerNames(line, DecimalMark.class);
+    registerNames(line, DateOrder.class);
+    registerNames(line, SyncSettings.Algorithm.class);
+    registerNames(line, Aggregation.class);
+    registerNames(line, Parallelism.class);
+    registerNames(line, Consistency.Kind.class);
+    registerNames(line, Deployment.class);
+    registerNames(line, Transport.class);
+    registerNames(line, ValueFormat.class);
+    registerNames(line, StepSize.Schedule.class);
+    return line.registerConverter(
+            Optimizer.class,
+            name ->
+                Optimizers.byName(name)
+                    .orElseThrow(
+                        () ->
+                            new InvalidInputException(
+                                Suggestion.unknown(name, Optimizers.names()))))
+        .registerConverter(Sweep.class, Sweep::parse)
+        .registerConverter(DelayRule.class, DelayRules::parse)
+        .registerConverter(DataDistribution.class, DataDistribution::parse)
+        .registerConverter(Duration.class, OptionValues::duration)
+        .registerConverter(RunOptions.ComputeDelay.class, RunOptions.ComputeDelay::parse);
+  }
+
+  private static <E extends OptionName> void registerNames(CommandLine line, Class<E> type) {
+    line.registerConverter(type, name -> OptionName.parse(type, name));
+  }
+
+  /** What is wrong with the arguments, in one line that begins with the option if there is one. */
+  static String inWords(ParameterException e) {
+    Throwable cause = e.getCause();
+    String message = String.valueOf(cause == null ? e.getMessage() : cause.getMessage());
+    String line = message.lines().findFirst().orElse("bad usage");
+    return cause != null && !line.startsWith("--") && e.getArgSpec() instanceof OptionSpec option
+        ? option.longestName() + ": " + line
+        : line;
   }
 }

@@ -172,9 +172,9 @@ public final class ComparedEstimator {
     ModeParams<?> own = (ModeParams<?>) given.copy(ParamMap.empty());
     own.clear(own.checkpointDir()).clear(own.resumeFrom());
     own.setNumWorkers(workers.value());
-    own.setSeed(experiment.run().seed());
-    if (own instanceof ALS als && experiment.run().epochs() != null) {
-      als.setMaxIter((int) Math.ceil(experiment.run().epochs()));
+    own.setSeed(experiment.run().seed);
+    if (own instanceof ALS als && experiment.run().epochs != null) {
+      als.setMaxIter((int) Math.ceil(experiment.run().epochs));
     }
     boolean caches = experiment.timesWholeFits() && !rows.storageLevel().isValid();
     Runnable uncache =
@@ -356,8 +356,8 @@ public final class ComparedEstimator {
   String call(Mode mode, Map<String, Object> params, Experiment experiment) {
     Map<String, Object> all = new LinkedHashMap<>(params);
     all.putAll(mode == Mode.SYNC && !experiment.timesWholeFits() ? ofSync : Map.of());
-    if (experiment.run().seed() != given.getSeed()) {
-      all.put("seed", experiment.run().seed());
+    if (experiment.run().seed != given.getSeed()) {
+      all.put("seed", experiment.run().seed);
     }
     String call = call(all, Set.of());
     paramsByCall.put(call, all);

@@ -61,7 +61,7 @@ record EstimatorCall(
       return null;
     }
     return experiment.compares()
-        ? (Integer) experiment.run().workers()
+        ? (Integer) experiment.run().workers
         : experiment.run().numReplicas();
   }
 
@@ -98,7 +98,7 @@ record EstimatorCall(
     params.put("numReplicas", numReplicas());
     params.put("numWorkers", names("--workers") ? (Integer) problem.data().numWorkers() : null);
     params.put("validationFraction", experiment.problem().validationShare());
-    Double epochs = experiment.run().epochs();
+    Double epochs = experiment.run().epochs;
     Request.StepSettings steps = experiment.run().steps();
     if (problem.alternates(variant)) {
       params.put("maxIter", epochs == null ? null : (Integer) (int) Math.ceil(epochs));
@@ -106,7 +106,7 @@ record EstimatorCall(
       addModeParams(params);
       int localPasses =
           Objects.requireNonNullElse(
-              experiment.sync().localPasses(), Request.FrontEnd.COMPARE.localPasses);
+              experiment.sync().localPasses, Request.FrontEnd.COMPARE.localPasses);
       params.put(
           "localPasses", run.plan().phases().containsValue(Phase.WARM_START) ? localPasses : null);
     } else {
@@ -141,10 +141,10 @@ record EstimatorCall(
 
   private void addModeParams(Map<String, @Nullable Object> params) {
     Set<String> given = experiment.arguments().options().keySet();
-    AsyncSpec async = experiment.async();
-    params.put("pinRows", (async.pinsRows() && variant.mode() != Mode.SYNC) ? true : null);
+    AsyncOptions async = experiment.async();
+    params.put("pinRows", (async.pinRows && variant.mode() != Mode.SYNC) ? true : null);
     if (variant.mode() == Mode.SYNC) {
-      SyncSettings.Algorithm algorithm = experiment.sync().algorithm();
+      SyncSettings.Algorithm algorithm = experiment.sync().algorithm;
       params.put(
           "syncAlgorithm",
           algorithm == SyncSettings.Algorithm.LBFGS
@@ -166,8 +166,8 @@ record EstimatorCall(
               : async.placement().deployment().optionName());
     } else {
       params.put("gossipAlgorithm", names("--gossip-algorithm") ? variant.way() : null);
-      params.put("topology", given.contains("--topology") ? experiment.gossip().topology() : null);
-      params.put("mixing", experiment.gossip().mixing());
+      params.put("topology", given.contains("--topology") ? experiment.gossip().topology : null);
+      params.put("mixing", experiment.gossip().mixing);
     }
   }
 

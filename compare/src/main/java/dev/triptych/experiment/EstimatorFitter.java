@@ -50,7 +50,7 @@ final class EstimatorFitter implements Fitter {
   @Override
   public void splitWarmUp(double share) {
     // The rows may themselves be a sample that was drawn with the same seed.
-    Column draw = functions.rand(new SplittableRandom(experiment.run().seed()).nextLong());
+    Column draw = functions.rand(new SplittableRandom(experiment.run().seed).nextLong());
     ofWarmUp = rows.filter(draw.lt(share));
     heldOut = rows.filter(draw.geq(Math.max(share, 1 - share)));
   }
@@ -82,7 +82,7 @@ final class EstimatorFitter implements Fitter {
     Map<String, Object> params =
         new LinkedHashMap<>(Map.of("mode", setup.variant().mode().optionName()));
     if (experiment.arguments().options().containsKey("--workers")) {
-      params.put("numWorkers", experiment.run().workers());
+      params.put("numWorkers", experiment.run().workers);
     }
     Integer numReplicas =
         setup.setsReplicas()

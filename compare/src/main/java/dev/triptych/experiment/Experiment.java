@@ -1,6 +1,7 @@
 package dev.triptych.experiment;
 
 import static dev.triptych.core.InvalidInputException.require;
+import static dev.triptych.experiment.OptionGroup.copy;
 
 import dev.triptych.async.train.Durability;
 import dev.triptych.core.loss.Loss.LabelKind;
@@ -21,37 +22,42 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable, validated description of a training or a comparison.
+ * A validated description of a training or a comparison. Its variations work on copies of the
+ * options.
  *
- * @param compares false for a training, which is run for its model rather than its time
- * @param savesModels whether the weights have to be collected
  * @param simulated the cost model of a simulation; null for real runs
  * @param arguments the options that it came from, for the commands in its report
  * @param estimator if not null, it defines the problem in place of the options
  */
 public record Experiment(
-    List<Mode> modes,
+    ComparisonOptions comparison,
     ProblemSpec problem,
-    RunSpec run,
-    SyncSpec sync,
-    AsyncSpec async,
-    GossipSpec gossip,
-    boolean compares,
-    Repetitions repetitions,
-    boolean savesModels,
+    RunOptions run,
+    SyncOptions sync,
+    AsyncOptions async,
+    GossipOptions gossip,
     @Nullable Costs simulated,
     Arguments arguments,
     @Nullable ComparedEstimator estimator) {
   /** Linear models with more weights are saved by an executor, without passing the driver. */
   public static final int MAX_COLLECTED = TrainingSession.MAX_CONDITIONED_PARAMETERS;
 
-  public Experiment {
-    modes = List.copyOf(modes);
+  public List<Mode> modes() {
+    return comparison.modes;
+  }
+
+  /** Returns false for a training, which is run for its model rather than its time. */
+  public boolean compares() {
+    return comparison.compares;
+  }
+
+  public boolean savesModels() {
+    return run.savesModels;
   }
 
   /** Returns true if runs end at a level of suboptimality instead of after some epochs. */
   boolean isRace() {
-    return compares() && run.epochs() == null;
+    return compares() && run.epochs == null;
   }
 
   /**
@@ -76,10 +82,10 @@ public record Experiment(
   boolean timesWholeFits() {
     return isPlannedRace()
         && simulated == null
-        && repetitions.recommends()
+        && !comparison.noWholeFits
         && !run.hasTarget()
-        && run.stragglers().isNone()
-        && (estimator != null || modes.stream().filter(mode -> mode != Mode.MLLIB).count() > 1);
+        && run.stragglers.isNone()
+        && (estimator != null || modes().stream().filter(mode -> mode != Mode.MLLIB).count() > 1);
   }
 
   /**
@@ -90,27 +96,23 @@ public record Experiment(
   Experiment training(Variant variant, @Nullable Choice<Integer> numReplicas) {
     Mode mode = variant.mode();
     String conflict = arguments.conflictWithReplicas(List.of(mode));
-    ReplicaRequest replicas =
-        conflict != null
-            ? ReplicaRequest.ruledOutBy(conflict)
-            : new ReplicaRequest(
-                numReplicas != null || run.replicas() == null
-                    ? numReplicas
-                    : run.replicas().count(),
-                null);
-    return new Experiment(
-        List.of(mode),
-        problem,
-        run.ofTraining(replicas),
-        sync.with(variant.isModelParallel() ? Parallelism.MODEL : Parallelism.DATA),
-        mode == Mode.ASYNC ? async.with(variant.transport()) : async,
-        mode == Mode.GOSSIP ? gossip.withOnly(variant.way()) : gossip,
-        false,
-        new Repetitions(1, null, false, true, true),
-        savesModels,
-        null,
-        arguments,
-        estimator);
+    Choice<Integer> count =
+        numReplicas != null || run.replicas == null ? numReplicas : run.replicas.count();
+    Experiment copy = withCosts(null);
+    copy.comparison.modes = List.of(mode);
+    copy.comparison.compares = false;
+    copy.run.replicas =
+        conflict != null ? ReplicaRequest.ruledOutBy(conflict) : new ReplicaRequest(count, null);
+    copy.run.seeds = 1;
+    copy.run.budget = null;
+    copy.sync.parallelisms =
+        List.of(variant.isModelParallel() ? Parallelism.MODEL : Parallelism.DATA);
+    if (mode == Mode.ASYNC) {
+      copy.async.transports = List.of(variant.transport());
+    } else if (mode == Mode.GOSSIP) {
+      copy.gossip.algorithmNames = List.of(variant.way());
+    }
+    return copy;
   }
 
   /** Returns true for a simulation without replicas. */
@@ -120,7 +122,7 @@ public record Experiment(
 
   /** Returns true if runs can hold out rows and prevent overfitting, which MLlib's cannot. */
   public boolean mayValidate() {
-    return (!compares || isPlannedRace()) && !modes.contains(Mode.MLLIB);
+    return (!compares() || isPlannedRace()) && !modes().contains(Mode.MLLIB);
   }
 
   /** Refuses a quality target in another metric than that of the labels. */
@@ -137,30 +139,28 @@ public record Experiment(
 
   /** Returns true if runs are repeated until the ranking is settled. */
   public boolean isAdaptive() {
-    return repetitions.seeds() == null;
+    return run.seeds == null;
   }
 
   /** Returns the time limit of the whole experiment, or null. */
   public @Nullable Duration budget() {
-    return repetitions.budget();
+    return run.budget;
   }
 
   /** Returns the same experiment on a fixed number of workers. */
   public Experiment withWorkers(int workers) {
-    return with(run.withWorkers(workers), repetitions, simulated);
+    Experiment copy = withCosts(simulated);
+    copy.run.fixWorkers(workers);
+    return copy;
   }
 
   /** Returns the same experiment with only these stragglers, and no runs without them. */
   public Experiment withOnlyStragglers(Map<Integer, Double> factors) {
-    return with(
-        run.withStragglers(run.stragglers().withSlowWorkers(factors)),
-        new Repetitions(
-            repetitions.seeds(),
-            repetitions.budget(),
-            false,
-            repetitions.isBestEffortOnly(),
-            false),
-        simulated);
+    Experiment copy = withCosts(simulated);
+    copy.run.stragglers = run.stragglers.withSlowWorkers(factors);
+    copy.comparison.noControl = true;
+    copy.comparison.noWholeFits = true;
+    return copy;
   }
 
   /**
@@ -168,80 +168,66 @@ public record Experiment(
    * and saves no models.
    */
   public Experiment ofSweep(int count) {
-    Duration budget = budget();
-    return new Experiment(
-        modes,
-        problem,
-        run,
-        sync,
-        async,
-        gossip,
-        compares,
-        new Repetitions(
-            repetitions.seeds(),
-            budget == null ? null : budget.dividedBy(count),
-            false,
-            true,
-            false),
-        false,
-        simulated,
-        arguments,
-        estimator);
-  }
-
-  /** Returns the same simulation on another network. */
-  public Experiment withNetwork(UnaryOperator<Costs.Network> change) {
-    Costs costs = Objects.requireNonNull(simulated, "not a simulation");
-    return with(run, repetitions, costs.with(change.apply(costs.network())));
-  }
-
-  /** Returns the same simulation with other costs. */
-  public Experiment withCosts(Costs costs) {
-    return with(run, repetitions, costs);
+    Experiment copy = ofOwnPlans(simulated, arguments);
+    copy.run.budget = run.budget == null ? null : run.budget.dividedBy(count);
+    return copy;
   }
 
   /** Returns real, undelayed runs of a simulation's plans on a few workers. */
   public Experiment real(int workers, Duration limit) {
     Map<String, String> options = new LinkedHashMap<>(arguments.options());
     RatingsProblemLoader.keepSingleRatings(this, options);
-    return new Experiment(
-        modes,
-        problem,
-        run.withWorkers(workers).withStragglers(Stragglers.none()),
-        sync,
-        async,
-        gossip.withDefaultGraph(),
-        true,
-        new Repetitions(isRace() ? null : (Integer) 1, limit, false, true, false),
-        false,
-        null,
-        new Arguments(arguments.command(), options),
-        null);
+    Experiment copy = ofOwnPlans(null, new Arguments(arguments.command(), options));
+    copy.run.fixWorkers(workers);
+    copy.run.stragglers = Stragglers.none();
+    copy.run.seeds = isRace() ? null : (Integer) 1;
+    copy.run.budget = limit;
+    // This graph exists for any number of nodes.
+    copy.gossip.topology = GossipOptions.DEFAULT_TOPOLOGY;
+    copy.gossip.mixing = null;
+    copy.gossip.allowDisconnected = false;
+    return copy;
+  }
+
+  private Experiment ofOwnPlans(@Nullable Costs costs, Arguments given) {
+    Experiment copy = with(costs, given);
+    copy.comparison.noControl = true;
+    copy.comparison.bestEffortOnly = true;
+    copy.comparison.noWholeFits = true;
+    copy.run.savesModels = false;
+    return copy;
   }
 
   /** Returns the same experiment, neither saved in checkpoints nor resumed. */
   public Experiment withoutCheckpoints() {
-    return with(run, async.withoutCheckpoints(), repetitions, simulated);
+    Experiment copy = withCosts(simulated);
+    copy.async.checkpointDir = null;
+    copy.async.checkpointEvery = null;
+    copy.async.resume = null;
+    return copy;
   }
 
-  private Experiment with(RunSpec newRun, Repetitions newRepetitions, @Nullable Costs costs) {
-    return with(newRun, async, newRepetitions, costs);
+  /** Returns the same simulation on another network. */
+  public Experiment withNetwork(UnaryOperator<Costs.Network> change) {
+    Costs costs = Objects.requireNonNull(simulated, "not a simulation");
+    return withCosts(costs.with(change.apply(costs.network())));
   }
 
-  private Experiment with(
-      RunSpec newRun, AsyncSpec newAsync, Repetitions newRepetitions, @Nullable Costs costs) {
+  /** Returns a copy that is simulated with these costs, or is real if they are null. */
+  public Experiment withCosts(@Nullable Costs costs) {
+    return with(costs, arguments);
+  }
+
+  private Experiment with(@Nullable Costs costs, Arguments given) {
     return new Experiment(
-        modes,
+        copy(comparison),
         problem,
-        newRun,
-        sync,
-        newAsync,
-        gossip,
-        compares,
-        newRepetitions,
-        savesModels,
+        copy(run),
+        copy(sync),
+        copy(async),
+        copy(gossip),
         costs,
-        arguments,
+        given,
         estimator);
   }
 }

@@ -119,7 +119,7 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
   }
 
   private LoadedProblem loadNow(Experiment experiment) {
-    boolean needsAllSlots = experiment.run().followsSlots() || experiment.budget() != null;
+    boolean needsAllSlots = experiment.run().followsSlots || experiment.budget() != null;
     int slots = awaitSlots(experiment, needsAllSlots ? Integer.MAX_VALUE : 1);
     if (experiment.modes().contains(Mode.ASYNC)) {
       checkServers(experiment.async());
@@ -154,8 +154,8 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
 
   /** Returns the number of workers unless the planner may choose it. */
   static @Nullable Choice<Integer> fixedWorkers(Experiment experiment, int slots) {
-    int given = experiment.run().workers();
-    if (!experiment.run().followsSlots()) {
+    int given = experiment.run().workers;
+    if (!experiment.run().followsSlots) {
       boolean isSet = experiment.arguments().options().containsKey("--workers");
       return new Choice<>(
           given, isSet ? Choice.SET : experiment.simulated() != null ? "default" : Planner.RESUMED);
@@ -182,14 +182,13 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
     return new RowLimit(
         VALUES_PER_CORE_SECOND * slots * usable / experiment.problem().model().costPerValue(),
         Duration.ofMillis((long) (1e3 * Math.max(2, SCAN_SHARE * seconds))),
-        experiment.run().seed());
+        experiment.run().seed);
   }
 
-  private void checkServers(AsyncSpec async) {
+  private void checkServers(AsyncOptions async) {
     SparkContext context = spark.sparkContext();
-    async
-        .transports()
-        .forEach(transport -> transport.checkMaster(context.isLocal(), context.master()));
+    async.transports.forEach(
+        transport -> transport.checkMaster(context.isLocal(), context.master()));
     try {
       if (!async.placement().addresses().isEmpty()) {
         StandaloneServers.reach(async.placement().addresses());

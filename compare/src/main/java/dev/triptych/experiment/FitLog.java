@@ -75,7 +75,7 @@ final class FitLog {
     entry.timings.add(timing);
     if (result != null) {
       entry.bySeed.put(timing.seed(), run(entry, result, null));
-      entry.kept = timing.seed() == experiment.run().seed() ? result : entry.kept;
+      entry.kept = timing.seed() == experiment.run().seed ? result : entry.kept;
     }
   }
 
@@ -100,7 +100,7 @@ final class FitLog {
   /** Adds all test metrics to the run of a candidate's model; Spark jobs. */
   void addTestMetrics(Entry entry) {
     if (entry.kept != null) {
-      entry.bySeed.put(experiment.run().seed(), run(entry, entry.kept, entry.kept.model()));
+      entry.bySeed.put(experiment.run().seed, run(entry, entry.kept, entry.kept.model()));
     }
   }
 

@@ -24,7 +24,7 @@ final class Lineup {
     List<String> labels = sharing(experiment, own);
     if (!experiment.isPlannedRace()
         || experiment.simulated() != null
-        || experiment.repetitions().isBestEffortOnly()
+        || experiment.comparison().bestEffortOnly
         || labels.size() < 2) {
       return own;
     }
@@ -55,7 +55,7 @@ final class Lineup {
             .filter(each -> !refused.contains(each.label()))
             .toList();
     List<String> labels = sharing(experiment, own);
-    return experiment.repetitions().isBestEffortOnly() || labels.size() < 2
+    return experiment.comparison().bestEffortOnly || labels.size() < 2
         ? List.of()
         : own.stream()
             .filter(each -> labels.contains(each.label()))

@@ -55,7 +55,7 @@ final class ModelMemory {
       footprint =
           new ModelFootprint(
               variant.mode() == Mode.GOSSIP
-                  ? 2 * experiment.run().workers()
+                  ? 2 * experiment.run().workers
                   : Math.max(footprint.onDriver(), footprint.perTask()),
               0,
               0);

@@ -61,7 +61,7 @@ record ProblemLoader(
       RowLimit limit,
       Progress progress) {
     ProblemSpec problem = experiment.problem();
-    RunSpec run = experiment.run();
+    RunOptions run = experiment.run();
     NamedData named = NamedData.of(problem.data(), spark.sessionState().newHadoopConf(), progress);
     boolean isRatings = problem.model().isRatings();
     ProblemDefaults defaults = ProblemDefaults.of(experiment, named);
@@ -74,9 +74,9 @@ record ProblemLoader(
         new InputLoader(
             spark,
             new LoadOptions(
-                workers != null ? workers.value() : Math.max(run.workers(), numSlots),
+                workers != null ? workers.value() : Math.max(run.workers, numSlots),
                 problem.partition(),
-                run.seed(),
+                run.seed,
                 problem.numFeatures(),
                 Scale.parse(defaults.scale()),
                 LabelRule.of(problem.model().labelKind()),
@@ -85,13 +85,13 @@ record ProblemLoader(
             problem.columns(),
             problem.holdoutShare() == null || problem.holdoutShare() == 0
                 ? null
-                : new Holdout(problem.holdoutShare(), run.seed(), problem.isHoldoutRandom()),
+                : new Holdout(problem.holdoutShare(), run.seed, problem.isHoldoutRandom()),
             new InputNotes(),
             new LoadPlan(
                 request,
                 problem.model().weightsPerFeature(),
                 numSlots,
-                !run.stragglers().isNone(),
+                !run.stragglers.isNone(),
                 limit,
                 experiment.timesWholeFits() ? new CachedInput() : null,
                 defaults.searches()));

@@ -52,7 +52,7 @@ record RatingsProblemLoader(ProblemLoader load) {
         load.named().openRatings(load.loader(), problem.test(), problem.isImplicit());
     double share =
         problem.isGenerated() ? 0 : Objects.requireNonNullElse(problem.holdoutShare(), HELD_OUT);
-    RatingSource.Tables tables = source.asTables(experiment.run().seed(), share);
+    RatingSource.Tables tables = source.asTables(experiment.run().seed, share);
     RatingTable read = tables.training();
     FeedbackPlan feedback;
     try {
@@ -164,7 +164,7 @@ record RatingsProblemLoader(ProblemLoader load) {
     Experiment experiment = load.experiment();
     ModelSpec model = experiment.problem().model();
     RatingTable table = loaded.training();
-    ALS als = new ALS().setRank(model.factors()).setSeed(experiment.run().seed());
+    ALS als = new ALS().setRank(model.factors()).setSeed(experiment.run().seed);
     boolean hasLambda = experiment.arguments().options().containsKey("--lambda");
     if (hasLambda) {
       als.setRegParam(model.lambda());
@@ -186,8 +186,8 @@ record RatingsProblemLoader(ProblemLoader load) {
       facts.put("feedback", "implicit");
       load.loader().notes().add("Feedback", feedback.decisions().get(0).value());
     }
-    if (experiment.run().epochs() != null) {
-      als.setMaxIter((int) Math.ceil(experiment.run().epochs()));
+    if (experiment.run().epochs != null) {
+      als.setMaxIter((int) Math.ceil(experiment.run().epochs));
     }
     Choice<Integer> workers =
         ProblemLoader.workers(

@@ -87,7 +87,7 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
         && experiment.problem().model().isFlexible()
         && !experiment.mayValidate()) {
       options.put(
-          "--sync-algorithm", "--sync-algorithm " + experiment.sync().algorithm().optionName());
+          "--sync-algorithm", "--sync-algorithm " + experiment.sync().algorithm.optionName());
     }
     if (problem.ratings() != null) {
       RatingsProblemLoader.keepSingleRatings(experiment, options);
@@ -110,7 +110,7 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
       case MLLIB -> {}
     }
     words.add(!estimator.names("--workers") ? "" : "--workers " + problem.data().numWorkers());
-    Double epochs = experiment.run().epochs();
+    Double epochs = experiment.run().epochs;
     if (epochs != null || (experiment.run().hasTarget() && !alternates)) {
       words.add("--epochs " + plain(Objects.requireNonNullElse(epochs, RunLimits.MAX_EPOCHS)));
     }
@@ -129,7 +129,7 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
     Map<String, String> options = new LinkedHashMap<>(experiment.arguments().options());
     options.keySet().removeAll(OUTPUT);
     options.remove("--model-replicas");
-    options.replace("--workers", "--workers " + experiment.run().workers());
+    options.replace("--workers", "--workers " + experiment.run().workers);
     options.put("--sync-algorithm", "--sync-algorithm sgd");
     boolean needsPlainSteps =
         experiment.modes().contains(Mode.GOSSIP)

@@ -23,7 +23,7 @@ record Requests(Experiment experiment, Generalization ofProblem) {
 
   /** Returns the request of a variant; in a comparison it ends as {@code budget} says. */
   Request of(Variant variant, Budget budget, @Nullable Choice<Integer> workers) {
-    SyncSpec sync = experiment.sync();
+    SyncOptions sync = experiment.sync();
     Method method =
         switch (variant.mode()) {
           case SYNC -> Methods.sync(sync.algorithm(variant), variant.isModelParallel());
@@ -38,22 +38,22 @@ record Requests(Experiment experiment, Generalization ofProblem) {
     Aggregation aggregation =
         experiment.compares() && variant.mode() == Mode.SYNC
             ? variant.aggregation()
-            : sync.aggregation();
+            : sync.aggregation;
     return new Request(
         variant.isExtra() ? Request.FrontEnd.SAME_OPTIMIZER : frontEnd(),
-        method.withPinnedRows(experiment.async().pinsRows()),
+        method.withPinnedRows(experiment.async().pinRows),
         workers,
         steps(variant),
         limits(
-            experiment.compares() ? (Double) budget.epochs() : experiment.run().epochs(),
+            experiment.compares() ? (Double) budget.epochs() : experiment.run().epochs,
             sync.effectiveTolerance(),
             budget.target()),
-        sync.localPasses(),
+        sync.localPasses,
         aggregation == null ? null : aggregation.optionName(),
         refinement(),
         generalization(),
-        variant.mode() == Mode.MLLIB ? null : experiment.run().replicas(),
-        experiment.run().workers());
+        variant.mode() == Mode.MLLIB ? null : experiment.run().replicas,
+        experiment.run().workers);
   }
 
   /** Returns the request for which the rows are laid out. Any layout suits full passes. */
@@ -115,10 +115,10 @@ record Requests(Experiment experiment, Generalization ofProblem) {
   }
 
   private @Nullable Choice<Boolean> refinement() {
-    if (!experiment.sync().mayRefine()) {
+    if (experiment.sync().noRefinement) {
       return new Choice<>(false, Choice.SET);
     }
-    return experiment.gossip().allowDisconnected()
+    return experiment.gossip().allowDisconnected
         ? new Choice<>(false, "it would hide that the nodes disagree")
         : null;
   }
@@ -145,16 +145,16 @@ record Requests(Experiment experiment, Generalization ofProblem) {
         null,
         generalization(),
         null,
-        experiment.run().workers());
+        experiment.run().workers);
   }
 
   private Request.Limits limits(
       @Nullable Double epochs, double tolerance, @Nullable Double target) {
     return new Request.Limits(
         epochs,
-        RunSpec.DEFAULT_EPOCHS,
+        RunOptions.DEFAULT_EPOCHS,
         new StopRule(Integer.MAX_VALUE, tolerance),
-        experiment.sync().tolerance() != null,
+        experiment.sync().tolerance != null,
         target);
   }
 

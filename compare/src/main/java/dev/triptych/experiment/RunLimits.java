@@ -88,7 +88,7 @@ final class RunLimits {
   }
 
   private int snapshots(Budget asked) {
-    if (experiment.run().snapshots() != null) {
+    if (experiment.run().snapshots != null) {
       return asked.snapshots();
     }
     boolean isCostly =

@@ -104,7 +104,7 @@ final class RunLog {
         withTerms(variant, run),
         experiment.run().target(),
         TestMetrics.of(problem, run, trained),
-        graph(experiment, variant, run, experiment.run().workers()),
+        graph(experiment, variant, run, experiment.run().workers),
         slowdown,
         experiment.compares() && !variant.isExtra() ? recipes.of(variant, run) : null);
   }
@@ -219,7 +219,7 @@ final class RunLog {
       Costs.Network network = costs.network();
       String hosts =
           RunsFile.Environment.simulated(
-                  experiment.run().workers(), network.bandwidth() * Byte.SIZE, network.latency())
+                  experiment.run().workers, network.bandwidth() * Byte.SIZE, network.latency())
               .master();
       int perHost = problem.layout().replicas() == null ? network.workersPerHost() : 1;
       return new RunsFile.Environment(

@@ -225,7 +225,7 @@ final class Trials {
   }
 
   private void runFixedSeeds() {
-    int seeds = Objects.requireNonNull(experiment.repetitions().seeds());
+    int seeds = Objects.requireNonNull(experiment.run().seeds);
     int total = seeds * variants.size();
     int done = 0;
     for (int repetition = 0; repetition < seeds; repetition++) {
@@ -413,6 +413,6 @@ final class Trials {
   private String title(Variant variant, Round round) {
     return round.repetition() == 0
         ? variant.title()
-        : variant.title() + ", seed " + (experiment.run().seed() + round.repetition());
+        : variant.title() + ", seed " + (experiment.run().seed + round.repetition());
   }
 }

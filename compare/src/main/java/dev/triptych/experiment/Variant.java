@@ -65,10 +65,10 @@ record Variant(Mode mode, String way, String label, boolean slowed, Question que
 
   /** Returns all best-effort variants, mode by mode; a straggler follows its control. */
   static List<Variant> all(Experiment experiment) {
-    boolean hasControl = experiment.repetitions().hasControl();
+    boolean hasControl = experiment.compares() && !experiment.comparison().noControl;
     boolean anySlow =
-        experiment.run().stragglers().anySlow()
-            || (experiment.isRace() && experiment.run().workers() > 1 && hasControl);
+        experiment.run().stragglers.anySlow()
+            || (experiment.isRace() && experiment.run().workers > 1 && hasControl);
     List<Boolean> slowed = anySlow && hasControl ? List.of(false, true) : List.of(anySlow);
     List<Variant> all = new ArrayList<>();
     for (Mode mode : experiment.modes()) {
@@ -76,7 +76,7 @@ record Variant(Mode mode, String way, String label, boolean slowed, Question que
           switch (mode) {
             case SYNC -> syncWays(experiment);
             case ASYNC ->
-                experiment.async().transports().stream().map(OptionName::optionName).toList();
+                experiment.async().transports.stream().map(OptionName::optionName).toList();
             case GOSSIP ->
                 experiment.gossip().algorithms().stream().map(GossipAlgorithm::name).toList();
             case MLLIB -> List.of("");
@@ -95,12 +95,12 @@ record Variant(Mode mode, String way, String label, boolean slowed, Question que
   }
 
   private static List<String> syncWays(Experiment experiment) {
-    SyncSpec sync = experiment.sync();
+    SyncOptions sync = experiment.sync();
     List<String> ways = new ArrayList<>();
     boolean plansAggregation =
         experiment.estimator() != null
             || (experiment.isPlannedRace() && !experiment.simulatesWorkers());
-    if (sync.has(Parallelism.DATA) && sync.aggregation() == null && plansAggregation) {
+    if (sync.has(Parallelism.DATA) && sync.aggregation == null && plansAggregation) {
       ways.add("");
     } else if (sync.has(Parallelism.DATA)) {
       sync.aggregations(experiment.isRace()).forEach(each -> ways.add(each.optionName()));

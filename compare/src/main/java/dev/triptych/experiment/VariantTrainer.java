@@ -126,13 +126,13 @@ final class VariantTrainer {
 
   /** Returns the delays of a run; a comparison adds a straggler if the user named none. */
   Stragglers stragglers(Variant variant, int repetition) {
-    Stragglers asked = experiment.run().stragglers();
+    Stragglers asked = experiment.run().stragglers;
     Map<Integer, Double> factors =
         !variant.slowed()
             ? Map.of()
             : asked.anySlow()
                 ? asked.factors()
-                : Map.of(experiment.run().workers() - 1, DEFAULT_SLOWDOWN);
+                : Map.of(experiment.run().workers - 1, DEFAULT_SLOWDOWN);
     return variant.mode() == Mode.MLLIB
         ? Stragglers.none()
         : asked.withSlowWorkers(factors).withSeed(asked.seed() + repetition);
@@ -153,7 +153,7 @@ final class VariantTrainer {
             .settings()
             .with(budget)
             .with(stragglers(variant, repetition))
-            .withSeed(experiment.run().seed() + repetition);
+            .withSeed(experiment.run().seed + repetition);
     if (variant.mode() == Mode.MLLIB) {
       trained = problem.objective().model();
       new ModelFootprint(CostModel.LBFGS_VECTORS, 1, 0).check("mllib", trained, problem.data());
@@ -280,7 +280,8 @@ final class VariantTrainer {
 
   /** Synchronous weights come to the driver when they are few, or are saved from there. */
   private SyncSettings syncSettings(Variant variant, RunSettings settings, boolean keep) {
-    SyncSettings all = experiment.sync().settings(settings, variant);
+    SyncSettings all =
+        experiment.sync().settings(settings, variant, experiment.gossip().localSteps);
     all = withDurability(all, durability(keep));
     boolean isSaved = experiment.savesModels() && !variant.isModelParallel();
     return checksWeights() || (keep && (isSaved || hasFewWeights())) ? all : all.withoutWeights();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.async.worker.Traffic;
+import dev.triptych.experiment.AsyncOptions;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -36,8 +37,8 @@ class AsyncOptionsTest {
   }
 
   private static AsyncOptions parse(String... args) {
-    AsyncOptions options = new AsyncOptions(new RunOptions());
-    OptionValues.registerTypes(new CommandLine(new Command(options))).parseArgs(args);
+    AsyncOptions options = new AsyncOptions();
+    Triptych.registerTypes(new CommandLine(new Command(options))).parseArgs(args);
     return options;
   }
 

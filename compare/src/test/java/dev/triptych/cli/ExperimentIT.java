@@ -73,7 +73,7 @@ class ExperimentIT {
 
     assertThat(experiment.isAdaptive()).isEqualTo(repeats);
     assertThat(experiment.budget()).isEqualTo(seconds == null ? null : Duration.ofSeconds(seconds));
-    assertThat(experiment.run().stragglers().isNone()).isTrue();
+    assertThat(experiment.run().stragglers.isNone()).isTrue();
   }
 
   @ParameterizedTest

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.experiment.GossipOptions;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -23,7 +24,7 @@ class TrainingOptionsTest {
   @ParameterizedTest
   @ValueSource(strings = {"--classes 1", "--servers 2"})
   void badValuesAreRejected(String flags) {
-    assertThatThrownBy(() -> check(("train " + flags).split(" ")).async.spec())
+    assertThatThrownBy(() -> check(("train " + flags).split(" ")))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageStartingWith(flags.split(" ")[0]);
   }
@@ -47,13 +48,13 @@ class TrainingOptionsTest {
   void theFewestWorkersFollowFromTheOptions(String command, int expected) {
     var run = check(command.split(" ")).experiment(null).run();
 
-    assertThat(run.followsSlots()).isTrue();
-    assertThat(run.workers()).isEqualTo(expected);
+    assertThat(run.followsSlots).isTrue();
+    assertThat(run.workers).isEqualTo(expected);
   }
 
   @Test
   void int8InAComparisonAppliesOnlyToAsync() {
-    assertThat(check("compare", "--wire", "int8").gossip.wire()).isEqualTo(ValueFormat.FLOAT64);
+    assertThat(check("compare", "--wire", "int8").gossip.wire).isEqualTo(ValueFormat.FLOAT64);
     assertThat(err.toString()).containsOnlyOnce("--wire int8 applies only to async");
   }
 

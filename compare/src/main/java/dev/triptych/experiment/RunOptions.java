@@ -1,7 +1,7 @@
-package dev.triptych.cli;
+package dev.triptych.experiment;
 
-import static dev.triptych.cli.OptionValues.requirePositive;
 import static dev.triptych.core.InvalidInputException.require;
+import static dev.triptych.experiment.OptionValues.requirePositive;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.metrics.QualityTarget;
@@ -9,18 +9,20 @@ import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
-import dev.triptych.experiment.RunSpec;
 import dev.triptych.spark.worker.Timeouts;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.spark.SparkConf;
@@ -29,9 +31,12 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 
 /** How to train, whatever the mode. */
-final class RunOptions {
+public final class RunOptions extends OptionGroup {
   /** Where no task slots decide: in a simulation, or for a checkpoint that names no number. */
-  static final int DEFAULT_WORKERS = 4;
+  private static final int DEFAULT_WORKERS = 4;
+
+  static final double DEFAULT_EPOCHS = 10;
+  private static final int DEFAULT_SNAPSHOTS = 60;
 
   private static final Pattern SLOW_WORKER =
       Pattern.compile("(\\d{1,9}|moving):(\\d+(?:\\.\\d+)?)x?");
@@ -41,7 +46,7 @@ final class RunOptions {
       paramLabel = "N",
       description =
           "Logical workers that exchange every gradient, instead of model replicas; at most 100000. Other options of workers imply one per task slot, and at least 2 or as many as they refer to.")
-  int workers = DEFAULT_WORKERS;
+  public int workers = DEFAULT_WORKERS;
 
   @Option(
       names = "--budget",
@@ -50,14 +55,14 @@ final class RunOptions {
           "compare: time limit for the whole command, such as 90s or 5m; data that is too large"
               + " for it is sampled (default: 5m, or 60s on the default data; none with --epochs,"
               + " --seeds or checkpoints).")
-  @Nullable Duration budget;
+  public @Nullable Duration budget;
 
   @Option(
       names = "--epochs",
       paramLabel = "E",
       description =
           "Passes over the data by all workers together. Turns off the default early stopping and refinement (default: as planned; see train --explain).")
-  @Nullable Double epochs;
+  public @Nullable Double epochs;
 
   @Option(
       names = "--batch",
@@ -91,7 +96,7 @@ final class RunOptions {
       description =
           "sgd, momentum, nesterov, adagrad, adam or ftrl (default: AdaGrad with averaged weights,"
               + " where the algorithm allows it).")
-  @Nullable Optimizer optimizer;
+  public @Nullable Optimizer optimizer;
 
   @Option(
       names = "--ftrl",
@@ -109,10 +114,10 @@ final class RunOptions {
       description =
           "Stop when the objective is at most F, or at a quality on validation rows: loss, auc, accuracy, rmse"
               + " or deviance, such as auc=0.8. A comparison ranks by the time to reach it.")
-  @Nullable String target;
+  @Nullable String targetText;
 
   @Option(names = "--seed", description = "Random seed (default: ${DEFAULT-VALUE}).")
-  long seed = 1;
+  public long seed = 1;
 
   @Option(
       names = "--seeds",
@@ -121,7 +126,7 @@ final class RunOptions {
           "Runs per mode, with consecutive seeds from --seed. Mini-batches, initial weights"
               + " and random delays vary; partitioning does not. The first run's model is saved"
               + " (default: compare repeats until the ranking is settled; 1 with --epochs).")
-  @Nullable Integer seeds;
+  public @Nullable Integer seeds;
 
   @Option(
       names = "--slow-worker",
@@ -162,6 +167,24 @@ final class RunOptions {
           "Approximate number of trace points (default: 60; 10 in repeated runs and on large data).")
   @Nullable Integer snapshots;
 
+  @Option(
+      names = "--model-replicas",
+      paramLabel = "N",
+      description =
+          "Copies of the model that take local steps on several cores each, instead of --workers (default: as planned; see train --explain).")
+  public @Nullable Integer modelReplicas;
+
+  /** Whether {@code workers} is only the minimum of one worker per task slot. */
+  public boolean followsSlots;
+
+  /** Whether the weights have to be collected. */
+  public boolean savesModels;
+
+  /** Null if a setting refers to one worker per task slot. */
+  @Nullable ReplicaRequest replicas;
+
+  public Stragglers stragglers = Stragglers.none();
+
   /** Null stands for auto. */
   static final class AutoOrNumber implements ITypeConverter<Double> {
     @Override
@@ -171,9 +194,9 @@ final class RunOptions {
   }
 
   /** Least time for a mini-batch, or the mean of a drawn one. */
-  record ComputeDelay(Duration time, boolean exponential) {
+  public record ComputeDelay(Duration time, boolean exponential) {
     /** Reads {@code 5ms} or {@code exp:5ms}. */
-    static ComputeDelay parse(String text) {
+    public static ComputeDelay parse(String text) {
       boolean exponential = text.startsWith("exp:");
       return new ComputeDelay(
           OptionValues.duration(exponential ? text.substring(4) : text), exponential);
@@ -181,7 +204,7 @@ final class RunOptions {
   }
 
   /** Checks what can be checked before any data is read. */
-  void check() {
+  public void check() {
     require(workers >= 1, "--workers: expected at least 1, got %d", workers);
     require(
         workers <= RunSettings.MAX_WORKERS,
@@ -196,11 +219,11 @@ final class RunOptions {
     require(batch == null || batch >= 0, "--batch: expected 0 (all) or more, got %d", batch);
     require(
         snapshots == null || snapshots >= 4, "--snapshots: expected at least 4, got %d", snapshots);
-    Double objective = objectiveTarget();
+    Double objective = target();
     require(
         objective == null || Double.isFinite(objective),
         "--target: expected a finite number, got %s",
-        target);
+        targetText);
     QualityTarget unusedTarget = qualityTarget();
     requirePositive("--step-size", stepSize);
     require(
@@ -208,43 +231,75 @@ final class RunOptions {
     if (schedule != null) {
       Steps.check(stochasticOptimizer(), schedule);
     }
-    Stragglers unused = stragglers(seed);
+    Stragglers unused = parseStragglers();
   }
 
-  private @Nullable Double objectiveTarget() {
+  /** Returns the objective to reach, or null; at most one of the two targets is set. */
+  @Nullable Double target() {
     try {
-      return target == null ? null : Double.valueOf(target);
+      return targetText == null ? null : Double.valueOf(targetText);
     } catch (NumberFormatException e) {
       return null;
     }
   }
 
-  private @Nullable QualityTarget qualityTarget() {
+  public @Nullable QualityTarget qualityTarget() {
     try {
-      return target == null || objectiveTarget() != null ? null : QualityTarget.parse(target);
+      return targetText == null || target() != null ? null : QualityTarget.parse(targetText);
     } catch (InvalidInputException e) {
       throw new InvalidInputException("--target: " + e.getMessage(), e);
     }
   }
 
-  /** Returns the checked options as a value. */
-  RunSpec spec(boolean followsSlots, @Nullable ReplicaRequest replicas, SparkConf conf) {
-    Request.StepSettings steps =
-        new Request.StepSettings(
-            optimizer == null ? null : stochasticOptimizer(), stepSize, schedule, batch);
-    Duration timeout = maxWait != null ? maxWait : Timeouts.defaultMaxWait(conf);
-    return new RunSpec(
+  /** Returns true if the user named an objective or a held-out quality to reach. */
+  public boolean hasTarget() {
+    return targetText != null;
+  }
+
+  /** Sets what follows from the checked options, once the number of workers is known. */
+  public void resolve(@Nullable ReplicaRequest asked, SparkConf conf) {
+    replicas = asked;
+    stragglers = parseStragglers();
+    maxWait = maxWait != null ? maxWait : Timeouts.defaultMaxWait(conf);
+  }
+
+  public Duration maxWait() {
+    return Objects.requireNonNull(maxWait);
+  }
+
+  Request.StepSettings steps() {
+    return new Request.StepSettings(
+        optimizer == null ? null : stochasticOptimizer(), stepSize, schedule, batch);
+  }
+
+  /** Returns the settings of a run whose steps are still to be chosen. */
+  RunSettings settings() {
+    return new RunSettings(
         workers,
-        followsSlots,
-        epochs,
-        objectiveTarget(),
-        qualityTarget(),
-        steps,
+        new Budget(
+            Objects.requireNonNullElse(epochs, DEFAULT_EPOCHS),
+            target(),
+            null,
+            Objects.requireNonNullElse(snapshots, DEFAULT_SNAPSHOTS)),
+        new Steps(0, StepSize.constant(1), new AdaGrad()),
         seed,
-        stragglers(seed),
-        timeout,
-        snapshots,
-        replicas);
+        stragglers,
+        maxWait());
+  }
+
+  /** Returns the number of replicas if the user or a checkpoint has fixed it. */
+  @Nullable Integer numReplicas() {
+    return replicas == null || replicas.count() == null ? null : replicas.count().value();
+  }
+
+  /** Fixes the number of workers; a fixed number of replicas changes too. */
+  void fixWorkers(int number) {
+    workers = number;
+    followsSlots = false;
+    if (replicas != null && replicas.count() != null) {
+      replicas =
+          new ReplicaRequest(new Choice<>(number, replicas.count().reason()), replicas.saved());
+    }
   }
 
   /** What steps along mini-batch gradients are taken with. */
@@ -261,12 +316,8 @@ final class RunOptions {
     return new Ftrl(ftrl[0], ftrl[1], ftrl[2]);
   }
 
-  /**
-   * Who is slow, and how fast the others may be.
-   *
-   * @param drawnBy seed of drawn delays
-   */
-  Stragglers stragglers(long drawnBy) {
+  /** Returns who is slow, and how fast the others may be. */
+  public Stragglers parseStragglers() {
     Map<Integer, Double> factors = new HashMap<>();
     int rotation = 0;
     for (String text : slowWorkers) {
@@ -295,9 +346,8 @@ final class RunOptions {
       return Stragglers.paced(pace.toNanos(), factors).movingAmong(rotation);
     }
     return (computeDelay == null
-            ? Stragglers.of(0, false, factors, drawnBy)
-            : Stragglers.of(
-                computeDelay.time.toNanos(), computeDelay.exponential, factors, drawnBy))
+            ? Stragglers.of(0, false, factors, seed)
+            : Stragglers.of(computeDelay.time.toNanos(), computeDelay.exponential, factors, seed))
         .movingAmong(rotation);
   }
 }

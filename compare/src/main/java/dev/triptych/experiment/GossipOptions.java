@@ -1,10 +1,12 @@
-package dev.triptych.cli;
+package dev.triptych.experiment;
 
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.protocol.ValueFormat;
+import dev.triptych.async.train.Durability;
+import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Suggestion;
-import dev.triptych.experiment.GossipSpec;
+import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.algorithm.Compressor;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
@@ -12,13 +14,18 @@ import dev.triptych.gossip.algorithm.GossipAlgorithms.GossipParameters;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.gossip.algorithm.SinglePrecision;
 import dev.triptych.gossip.algorithm.TrainingConditions;
+import dev.triptych.gossip.mixing.MixingSequence;
+import dev.triptych.gossip.train.GossipGraph;
+import dev.triptych.gossip.train.GossipSettings;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Options of the decentralized mode. */
-final class GossipOptions {
-  static final String TOPOLOGIES =
+public final class GossipOptions extends OptionGroup {
+  static final String DEFAULT_TOPOLOGY = "exponential";
+
+  public static final String TOPOLOGIES =
       "ring, path, star, torus[:AxB], hypercube, exponential, one-peer-exponential,"
           + " base-k[:K] (at most K neighbors per round, K = 1), complete, binary-tree,"
           + " directed-ring, random-regular[:DEGREE[:SEED]], erdos-renyi[:P[:SEED]],"
@@ -30,7 +37,7 @@ final class GossipOptions {
       description =
           TOPOLOGIES
               + " (default: one-peer-exponential for replicas, ${DEFAULT-VALUE} for workers).")
-  String topology = GossipSpec.DEFAULT_TOPOLOGY;
+  public String topology = DEFAULT_TOPOLOGY;
 
   @Option(
       names = "--mixing",
@@ -53,7 +60,7 @@ final class GossipOptions {
               + " ad-psgd (asynchronous pairwise averaging), gradient-tracking, extra and d2"
               + " (unbiased on non-IID data), push-sum (directed graphs), choco (compressed"
               + " messages) or quasi-global-momentum (default: dpsgd-atc for replicas, ${DEFAULT-VALUE} for workers).")
-  List<String> algorithmNames = List.of("gradient-tracking");
+  public List<String> algorithmNames = List.of("gradient-tracking");
 
   @Option(
       names = "--gossip-compression",
@@ -96,19 +103,11 @@ final class GossipOptions {
       description = "Train even if the graph cannot reach consensus.")
   boolean allowDisconnected;
 
-  /** Whether {@code --wire} is meant only for the async runs of a comparison. */
-  boolean ignoresWire;
-
-  private final RunOptions run;
-  private final AsyncOptions async;
-
-  GossipOptions(RunOptions run, AsyncOptions async) {
-    this.run = run;
-    this.async = async;
-  }
+  /** The value of {@code --wire}, unless that is meant only for the async runs of a comparison. */
+  public ValueFormat wire = ValueFormat.FLOAT64;
 
   /** Refuses what cannot work, before Spark starts. */
-  void check(boolean used) {
+  public void check(RunOptions run, boolean used) {
     algorithmNames.forEach(
         name -> Suggestion.requireOneOf("--gossip-algorithm", name, GossipAlgorithms.names()));
     OptionValues.requireDistinct("--gossip-algorithm", algorithmNames);
@@ -120,17 +119,17 @@ final class GossipOptions {
     refuseUnlessChosen("--gossip-compression", compression, "choco");
     refuseUnlessChosen("--consensus-step-size", consensusStepSize, "choco");
     refuseUnlessChosen("--gossip-momentum", momentum, "quasi-global-momentum");
-    List<GossipAlgorithm> algorithms = algorithmNames.stream().map(this::algorithm).toList();
+    List<GossipAlgorithm> algorithms = algorithms();
     if (!used) {
       return;
     }
     require(
-        wire() != ValueFormat.INT8,
+        wire != ValueFormat.INT8,
         "--wire int8: gossip sends weights as float64 or float32; --gossip-algorithm"
             + " choco compresses more");
 
     if (algorithms.stream().noneMatch(RoundAlgorithm.class::isInstance)) {
-      refuseWithoutRounds("--wire", wire() != ValueFormat.FLOAT64);
+      refuseWithoutRounds("--wire", wire != ValueFormat.FLOAT64);
       refuseWithoutRounds("--mixing", mixing != null);
       refuseWithoutRounds("--local-steps", localSteps != 1);
       refuseWithoutRounds("--global-average-every", globalAverageEvery != null);
@@ -140,7 +139,7 @@ final class GossipOptions {
         TrainingConditions.checkOptimizer(algorithm, run.stochasticOptimizer());
       }
     }
-    spec().checkGraph(run.workers);
+    checkGraph(run.workers);
   }
 
   private void refuseUnlessChosen(String option, @Nullable Object value, String owner) {
@@ -160,18 +159,12 @@ final class GossipOptions {
         String.join(",", algorithmNames));
   }
 
-  /** Returns the checked options as a value. */
-  GossipSpec spec() {
-    return new GossipSpec(
-        algorithmNames.stream().map(this::algorithm).toList(),
-        topology,
-        mixing,
-        localSteps,
-        globalAverageEvery,
-        allowDisconnected);
+  /** Each one is a variant of the mode. */
+  List<GossipAlgorithm> algorithms() {
+    return algorithmNames.stream().map(this::algorithm).toList();
   }
 
-  private GossipAlgorithm algorithm(String name) {
+  GossipAlgorithm algorithm(String name) {
     GossipParameters usual = GossipParameters.DEFAULT;
     GossipAlgorithm algorithm =
         GossipAlgorithms.byName(
@@ -180,12 +173,34 @@ final class GossipOptions {
                 compression == null ? usual.compressor() : Compressor.byName(compression),
                 consensusStepSize,
                 momentum == null ? usual.momentum() : momentum));
-    return wire() == ValueFormat.FLOAT32 && algorithm instanceof RoundAlgorithm inRounds
+    return wire == ValueFormat.FLOAT32 && algorithm instanceof RoundAlgorithm inRounds
         ? new SinglePrecision(inRounds)
         : algorithm;
   }
 
-  ValueFormat wire() {
-    return ignoresWire ? ValueFormat.FLOAT64 : async.wire;
+  /** Throws {@link InvalidInputException} unless all algorithms can run on this many nodes. */
+  void checkGraph(int numNodes) {
+    for (GossipAlgorithm algorithm : algorithms()) {
+      GossipGraph graph = graph(numNodes, algorithm.name());
+      TrainingConditions.checkGraph(algorithm, graph.topology(), graph.mixing(), allowDisconnected);
+    }
+  }
+
+  GossipGraph graph(int numNodes, String algorithmName) {
+    GossipGraph graph = GossipGraph.of(topology, numNodes, mixing, algorithm(algorithmName));
+    MixingSequence weights = graph.mixing().withLocalSteps(localSteps);
+    return new GossipGraph(
+        graph.topology(),
+        globalAverageEvery == null ? weights : weights.withGlobalAverage(globalAverageEvery));
+  }
+
+  GossipSettings settings(RunSettings run, String algorithmName, Durability durability) {
+    return new GossipSettings(
+        run,
+        graph(run.numWorkers(), algorithmName),
+        algorithm(algorithmName),
+        allowDisconnected,
+        durability.checkpoints(),
+        durability.resumeFrom());
   }
 }

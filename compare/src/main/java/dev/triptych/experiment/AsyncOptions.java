@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.experiment;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -15,7 +15,7 @@ import dev.triptych.async.train.Transport;
 import dev.triptych.async.worker.Traffic;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.optimizer.Optimizer;
-import dev.triptych.experiment.AsyncSpec;
+import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.transport.Address;
 import java.util.List;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Options of the asynchronous mode. */
-final class AsyncOptions {
+public final class AsyncOptions extends OptionGroup {
   private static final Pattern EPOCHS = Pattern.compile("(\\d+(?:\\.\\d+)?) ?epochs?");
 
   @Option(
@@ -41,7 +41,7 @@ final class AsyncOptions {
       names = "--servers",
       paramLabel = "HOST:PORT,...",
       description = "Addresses of standalone servers, started with the server command.")
-  @Nullable String servers;
+  public @Nullable String servers;
 
   @Option(
       names = "--spare-servers",
@@ -56,7 +56,7 @@ final class AsyncOptions {
       paramLabel = "WHERE",
       description =
           "Where parameter servers run: driver, executors or standalone (default: standalone with --servers, driver with --shards, otherwise as planned).")
-  @Nullable Deployment deployment;
+  public @Nullable Deployment deployment;
 
   @Option(
       names = "--consistency",
@@ -88,7 +88,7 @@ final class AsyncOptions {
       description =
           "Precision of transmitted values, with error feedback: float64, float32 or int8"
               + " (async only) (default: float32 with int8 pushes for replicas, ${DEFAULT-VALUE} for workers).")
-  ValueFormat wire = ValueFormat.FLOAT64;
+  public ValueFormat wire = ValueFormat.FLOAT64;
 
   @Option(
       names = "--kkt-filter",
@@ -124,7 +124,7 @@ final class AsyncOptions {
       description =
           "Checkpoint directory on any Hadoop file system. Sync uses the subdirectory sync,"
               + " gossip gossip-ALGORITHM. The latest two checkpoints are kept.")
-  @Nullable String checkpointDir;
+  public @Nullable String checkpointDir;
 
   @Option(
       names = "--checkpoint-every",
@@ -140,7 +140,7 @@ final class AsyncOptions {
       description =
           "Resume from the latest checkpoint in this directory. Data and settings must match. If"
               + " it is also --checkpoint-dir, it may be empty.")
-  @Nullable String resume;
+  public @Nullable String resume;
 
   @Option(
       names = "--transport",
@@ -150,25 +150,17 @@ final class AsyncOptions {
       description =
           "Gradient transport: socket, memory (lock-free shared memory, Hogwild) or locked;"
               + " compare accepts several (default: ${DEFAULT-VALUE}).")
-  List<Transport> transports = List.of(Transport.SOCKET);
+  public List<Transport> transports = List.of(Transport.SOCKET);
 
-  /** Whether there is something to resume; set by {@link ResumedDefaults}. */
-  boolean hasCheckpoint;
-
-  Map<String, String> planLines = Map.of(Checkpoints.FITTED_DEFAULTS, "true");
-
-  private final RunOptions run;
-
-  AsyncOptions(RunOptions run) {
-    this.run = run;
-  }
+  /** What checkpoints record of the objective. */
+  public Map<String, String> planLines = Map.of(Checkpoints.FITTED_DEFAULTS, "true");
 
   /**
    * Refuses what cannot work.
    *
    * @param used whether there is an asynchronous run
    */
-  void check(boolean used) {
+  public void check(RunOptions run, boolean used) {
     boolean overSockets = transports.equals(List.of(Transport.SOCKET));
     int replicas = durability().replicas();
     OptionValues.requireDistinct("--transport", transports);
@@ -201,17 +193,13 @@ final class AsyncOptions {
         run.seeds == null || run.seeds == 1 || (checkpointDir == null && resume == null),
         "--seeds: cannot be combined with --checkpoint-dir or --resume, which apply to a"
             + " single run");
+    ShardPlacement unused = placement();
     Consistency asked = consistency();
     if (used) {
       Optimizer optimizer = run.stochasticOptimizer();
       AsyncSettings.check(optimizer, delayRule);
       transports.forEach(transport -> transport.check(asked, delayRule, optimizer.name()));
     }
-  }
-
-  /** S, the number of shards. */
-  int numServers() {
-    return shards != null ? shards : Math.max(1, addresses().size());
   }
 
   /** Of the stand-alone servers. */
@@ -231,24 +219,33 @@ final class AsyncOptions {
     return shards == null && servers == null && deployment == null;
   }
 
-  boolean onExecutors() {
+  public boolean onExecutors() {
     return deployment == Deployment.EXECUTORS;
   }
 
-  /** Returns the checked options as a value. */
-  AsyncSpec spec() {
+  ShardPlacement placement() {
     Deployment usual = servers != null ? Deployment.STANDALONE : Deployment.DRIVER;
-    ShardPlacement placement =
-        isPlanned()
-            ? ShardPlacement.planned()
-            : new ShardPlacement(
-                numServers(), deployment == null ? usual : deployment, addresses(), spares());
-    return new AsyncSpec(
-        transports, placement, consistency(), delayRule, traffic(), durability(), pinRows);
+    return isPlanned()
+        ? ShardPlacement.planned()
+        : new ShardPlacement(
+            shards != null ? shards : Math.max(1, addresses().size()),
+            deployment == null ? usual : deployment,
+            addresses(),
+            spares());
+  }
+
+  AsyncSettings settings(RunSettings run, Transport transport) {
+    return transport == Transport.SOCKET
+        ? AsyncSettings.of(run, placement(), consistency())
+            .withDelayRule(delayRule)
+            .withTraffic(traffic())
+        : AsyncSettings.of(run, 1, Deployment.DRIVER, consistency())
+            .withDelayRule(delayRule)
+            .withTransport(transport);
   }
 
   /** How gradients and weights travel between workers and servers. */
-  Traffic traffic() {
+  public Traffic traffic() {
     require(pushEvery >= 1, "--push-every: expected a number of at least 1, got %d", pushEvery);
     return new Traffic(wire, kktFilter, pushEvery);
   }
@@ -268,7 +265,7 @@ final class AsyncOptions {
    *
    * @throws InvalidInputException if they do not go together
    */
-  Durability durability() {
+  public Durability durability() {
     int required = replicas == null ? 1 : replicas;
     require(required == 1 || required == 2, "--replicas: expected 1 or 2, got %d", required);
     require(

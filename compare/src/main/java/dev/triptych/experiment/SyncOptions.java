@@ -1,19 +1,20 @@
-package dev.triptych.cli;
+package dev.triptych.experiment;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.experiment.SyncSpec;
+import dev.triptych.core.training.RunSettings;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.ModelParallelTrainer;
 import dev.triptych.sync.Parallelism;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncSettings.Algorithm;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Options of the synchronous mode. */
-final class SyncOptions {
+public final class SyncOptions extends OptionGroup {
   @Option(
       names = "--sync-algorithm",
       paramLabel = "NAME",
@@ -22,7 +23,7 @@ final class SyncOptions {
               + " gd-line-search (gd with line search), sgd (mini-batch SGD), local-sgd (averages"
               + " weights every --local-steps) or svrg (variance-reduced SGD) (default: lbfgs;"
               + " sgd with --optimizer, and when train has enough rows for fm, mf or mlp).")
-  @Nullable Algorithm algorithm;
+  public Algorithm algorithm = Algorithm.LBFGS;
 
   @Option(
       names = "--parallelism",
@@ -32,7 +33,7 @@ final class SyncOptions {
           "data (workers hold rows and exchange gradients) or model (workers hold columns and"
               + " exchange scores; for linear and softmax models with many more features than"
               + " rows); compare accepts both (default: data).")
-  List<Parallelism> parallelisms = List.of(Parallelism.DATA);
+  public List<Parallelism> parallelisms = List.of(Parallelism.DATA);
 
   @Option(
       names = "--aggregation",
@@ -50,7 +51,7 @@ final class SyncOptions {
       description =
           "Drop the B slowest mini-batches of each step; requires reduce-scatter or"
               + " all-reduce (default: ${DEFAULT-VALUE}).")
-  int backupWorkers = 0;
+  public int backupWorkers = 0;
 
   @Option(
       names = "--tolerance",
@@ -75,18 +76,12 @@ final class SyncOptions {
           "train: do not finish a linear or softmax model of async or gossip mode with synchronous L-BFGS.")
   boolean noRefinement;
 
-  private final RunOptions run;
-
-  SyncOptions(RunOptions run) {
-    this.run = run;
-  }
-
   /** Refuses what cannot work. */
-  void check() {
+  public void check(RunOptions run) {
     require(
-        tolerance() >= 0 && tolerance() < 1,
+        effectiveTolerance() >= 0 && effectiveTolerance() < 1,
         "--tolerance: expected a number from 0 to below 1, got %s",
-        tolerance());
+        effectiveTolerance());
     require(
         localPasses == null || localPasses >= 0,
         "--local-passes: expected 0 or more, got %d",
@@ -94,7 +89,7 @@ final class SyncOptions {
     OptionValues.requireDistinct("--parallelism", parallelisms);
     int batch = run.batch == null ? 1 : run.batch;
     SyncSettings.check(
-        algorithm(),
+        algorithm,
         aggregation == null ? Aggregation.TREE : aggregation,
         backupWorkers,
         run.workers,
@@ -102,34 +97,44 @@ final class SyncOptions {
   }
 
   /** Refuses what model parallelism cannot do, if it was asked for. */
-  void checkParallelism(boolean isUsed, boolean hasCheckpoints) {
+  public void checkParallelism(boolean isUsed, boolean hasCheckpoints) {
     if (parallelisms.contains(Parallelism.MODEL)) {
       require(isUsed, "--parallelism model: applies only to sync mode; add sync to --modes");
-      ModelParallelTrainer.check(algorithm(), backupWorkers, hasCheckpoints);
+      ModelParallelTrainer.check(algorithm, backupWorkers, hasCheckpoints);
       require(
           aggregation == null || aggregation == Aggregation.ALL_REDUCE || parallelisms.size() > 1,
           "--parallelism model: scores are always summed by all-reduce; remove --aggregation");
     }
   }
 
-  Algorithm algorithm() {
-    return algorithm != null ? algorithm : run.optimizer == null ? Algorithm.LBFGS : Algorithm.SGD;
+  boolean has(Parallelism parallelism) {
+    return parallelisms.contains(parallelism);
   }
 
-  /** Returns the checked options as a value. */
-  SyncSpec spec(int localSteps) {
-    return new SyncSpec(
-        algorithm(),
-        aggregation,
-        backupWorkers,
-        localSteps,
-        tolerance,
-        parallelisms,
-        localPasses,
-        !noRefinement);
+  /**
+   * Returns the data-parallel aggregations. A simulated or checkpointed race adds all-reduce, which
+   * shows the cost of Spark jobs.
+   */
+  List<Aggregation> aggregations(boolean isRace) {
+    if (aggregation != null) {
+      return List.of(aggregation);
+    }
+    return isRace && algorithm == Algorithm.LBFGS
+        ? List.of(Aggregation.TREE, Aggregation.ALL_REDUCE)
+        : List.of(Aggregation.TREE);
   }
 
-  private double tolerance() {
-    return tolerance == null ? 1e-6 : tolerance;
+  double effectiveTolerance() {
+    return Objects.requireNonNullElse(tolerance, SyncSettings.USUAL_TOLERANCE);
+  }
+
+  SyncSettings settings(RunSettings run, Variant variant, int localSteps) {
+    return new SyncSettings(run, algorithm(variant), effectiveTolerance())
+        .with(Objects.requireNonNullElse(variant.aggregation(), Aggregation.TREE))
+        .withSteps(backupWorkers, localSteps);
+  }
+
+  Algorithm algorithm(Variant variant) {
+    return variant.isExtra() ? Algorithm.SGD : algorithm;
   }
 }
