@@ -11,6 +11,7 @@ from triptych.ml.classification import (
     LogisticRegression,
     MultilayerPerceptronClassifier,
 )
+from triptych.ml.feature import Word2Vec
 from triptych.ml.recommendation import ALS
 from triptych.ml.regression import FMRegressor, GeneralizedLinearRegression, LinearRegression
 
@@ -65,6 +66,20 @@ def test_params_have_defaults_setters_and_copies():
 
     assert (changed.getMode(), changed.getEpochs(), changed.uid) == ("gossip", 3.0, logistic.uid)
     assert logistic.getMode() == "sync"
+
+
+@classic_only
+@pytest.mark.parametrize("estimator", [*dict(ESTIMATORS), ALS, Word2Vec])
+def test_logged_params_have_no_planned_values(spark, estimator):
+    original = estimator(mode="gossip")
+    logged = {param.name: original.getOrDefault(param) for param in original.params if original.isDefined(param)}
+    in_java = {pair.param().name() for pair in original._java_obj.extractParamMap().toList()}
+
+    assert {param.name for param in original.extractParamMap()} == set(logged)
+    assert set(logged) == {name for name in in_java if original.hasParam(name)}
+    assert not {"epochs", "topology", "gossipAlgorithm", "tol", "stepSize"} & set(logged)
+    assert {param.name: value for param, value in estimator(**logged).extractParamMap().items()} == logged
+    assert original.getMaxIter() == original._java_obj.getMaxIter()
 
 
 def test_a_wrong_mode_is_refused_by_name(data):

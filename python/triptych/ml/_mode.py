@@ -32,16 +32,16 @@ class ModeParams(JavaParams, metaclass=JavaNamed):
     numWorkers : logical workers that exchange every gradient; by default the plan chooses replicas,
         or at most one worker per task slot
     seed : random seed
-    syncAlgorithm : ``lbfgs`` (the default) uses maxIter and tol, others epochs and stepSize;
-        factorization machines and networks with enough rows default to ``sgd``
+    syncAlgorithm : ``lbfgs`` uses maxIter and tol, others epochs and stepSize; by default ``sgd`` for
+        factorization machines and networks with enough rows, else ``lbfgs``
     syncParallelism : ``data`` (the default) partitions rows, ``model`` columns and their weights
     aggregation : ``tree``, ``all-reduce`` or ``reduce-scatter`` for sync mode; by default all-reduce
         for ``lbfgs`` in local mode or with one worker, else tree
     numReplicas : model replicas that take local steps on several cores; by default at most one per
-        executor. Not used with numWorkers, batchSize or an explicit algorithm
+        executor. Not used with numWorkers, batchSize or an algorithm of workers
     localPasses : maximum passes of local SGD that warm-start ``lbfgs`` (default: none)
-    epochs : passes over the data, counted over all workers together (default: up to 10);
-        setting it, even to 10, turns off the default early stopping and refinement
+    epochs : passes over the data, counted over all workers together (default: planned);
+        setting it turns off the default early stopping and refinement
     validationIndicatorCol : boolean column that marks validation rows; training stops when their
         loss no longer improves, and the model has the weights with the lowest one
     validationFraction : share of the rows to hold out for the same purpose; by default a few percent
@@ -55,11 +55,12 @@ class ModeParams(JavaParams, metaclass=JavaNamed):
     consistency : consistency model for async mode: ``bsp``, ``ssp`` or ``asp`` (the default)
     staleness : steps that a worker may be ahead of the slowest one with ``ssp``
     pinRows : keeps rows with their workers; by default, fast asynchronous workers take over those of slow ones
-    numServers : number of parameter servers in async mode (default: 1)
+    numServers : number of parameter servers in async mode (default: planned)
     deployment : where parameter servers run: ``auto`` (the default), ``driver`` or ``executors``
-    topology : communication graph for gossip mode (default: ``exponential``)
+    topology : communication graph for gossip mode (default: planned)
     mixing : mixing weights for gossip mode; the default depends on the topology
-    gossipAlgorithm : algorithm for gossip mode (default: ``gradient-tracking``)
+    gossipAlgorithm : algorithm for gossip mode; by default ``dpsgd-atc`` for replicas and
+        ``gradient-tracking`` for workers
     tracePoints : number of ``triptych.trace`` points in async and gossip modes (default: 4)
     maxWait : worker timeout in seconds (default: three times ``spark.network.timeout``)
     checkpointDir : directory for checkpoints, on any Hadoop file system (default: none)
@@ -97,12 +98,10 @@ class ModeParams(JavaParams, metaclass=JavaNamed):
     validationIndicatorCol = _param("validationIndicatorCol", TypeConverters.toString, "true for validation rows")
     validationFraction = _param("validationFraction", TypeConverters.toFloat, "share of the rows to hold out")
 
-    _NAMES = (
-        "mode numWorkers seed syncAlgorithm epochs batchSize stepSize schedule optimizer consistency"
-        " staleness numServers deployment topology mixing gossipAlgorithm tracePoints maxWait"
-        " aggregation localPasses checkpointDir checkpointSeconds resumeFrom syncParallelism refinement"
-        " validationIndicatorCol validationFraction numReplicas pinRows"
-    ).split()
+    # The plan chooses these unless they are set, so a default serves only the getter. As in DefaultValues.java.
+    _PLANNED: tuple[str, ...] = tuple(
+        "tol stepSize epochs batchSize schedule optimizer syncAlgorithm numServers topology gossipAlgorithm".split()
+    )
 
     def __init__(self, **params: Any) -> None:
         super().__init__()  # PySpark makes MLlib's estimator; ours takes its place
@@ -111,17 +110,7 @@ class ModeParams(JavaParams, metaclass=JavaNamed):
             self._java_obj = self._new_java_obj(java_class(type(self)), self.uid)
         except TypeError as e:
             raise RuntimeError(_NO_JAR) from e
-        self._setDefault(
-            mode="sync",
-            syncAlgorithm="lbfgs",
-            epochs=10.0,
-            consistency="asp",
-            numServers=1,
-            deployment="auto",
-            topology="exponential",
-            gossipAlgorithm="gradient-tracking",
-            tracePoints=4,
-        )
+        self._setDefault(mode="sync", consistency="asp", deployment="auto", tracePoints=4)
         if not is_remote():
             self._transfer_params_from_java()
         self.setParams(**params)
@@ -157,9 +146,17 @@ class ModeParams(JavaParams, metaclass=JavaNamed):
     @keyword_only
     def setParams(self: Self, **params: Any) -> Self:
         """Sets params by name: MLlib's and those of the mode."""
-        ours = {name: params.pop(name) for name in self._NAMES if name in params}
-        super().setParams(**params)  # type: ignore[misc]
-        return self._set(**ours)
+        self._set(**{name: params.pop(name) for name in list(params) if self.hasParam(name)})
+        return super().setParams(**params)  # type: ignore[misc]  # It checks the params, and refuses other names.
+
+    def hasDefault(self, param: Any) -> bool:
+        """Returns whether a param has a default, which one that the plan chooses has not."""
+        return super().hasDefault(param) and self._resolveParam(param).name not in self._PLANNED
+
+    def extractParamMap(self, extra: Any = None) -> Any:
+        """Returns the defaults and the values that are set. Setting all of them changes no fit."""
+        values = {param: value for param, value in super().extractParamMap().items() if self.isDefined(param)}
+        return {**values, **(extra or {})}
 
     def setMode(self: Self, value: str) -> Self:
         """Sets the training mode: sync, async or gossip."""

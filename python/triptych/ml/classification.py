@@ -30,6 +30,7 @@ class FMClassifier(ModeParams, Incremental, InitialModel, _mllib.FMClassifier):
 
     __module__ = _JAVA_PACKAGE
     _MODEL = _mllib.FMClassificationModel
+    _PLANNED = (*ModeParams._PLANNED, "maxIter", "regParam")
 
 
 class MultilayerPerceptronClassifier(ModeParams, InitialModel, _mllib.MultilayerPerceptronClassifier):
@@ -37,6 +38,7 @@ class MultilayerPerceptronClassifier(ModeParams, InitialModel, _mllib.Multilayer
 
     __module__ = _JAVA_PACKAGE
     _MODEL = _mllib.MultilayerPerceptronClassificationModel
+    _PLANNED = (*ModeParams._PLANNED, "maxIter")
 
 
 inherit_names(__name__)

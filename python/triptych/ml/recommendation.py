@@ -16,6 +16,7 @@ class ALS(ModeParams, Incremental, InitialModel, _mllib.ALS):
 
     __module__ = _JAVA_PACKAGE
     _MODEL = _mllib.ALSModel
+    _PLANNED = (*ModeParams._PLANNED, "maxIter", "regParam")
 
 
 inherit_names(__name__)

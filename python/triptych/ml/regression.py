@@ -23,6 +23,7 @@ class FMRegressor(ModeParams, Incremental, InitialModel, _mllib.FMRegressor):
 
     __module__ = _JAVA_PACKAGE
     _MODEL = _mllib.FMRegressionModel
+    _PLANNED = (*ModeParams._PLANNED, "maxIter", "regParam")
 
 
 class GeneralizedLinearRegression(ModeParams, Incremental, _mllib.GeneralizedLinearRegression):

@@ -287,8 +287,8 @@ public final class ComparedEstimator {
   private Solver<?> ownSolver(ModeParams<?> own, Fitting<?> fitting) {
     if (own instanceof LinearRegression linear && linear.getSolver().equals("auto")) {
       ofSync.put("solver", "l-bfgs");
-    } else if (own instanceof GeneralizedLinearRegression) {
-      ofSync.put("syncAlgorithm", own.getSyncAlgorithm());
+    } else if (own instanceof GeneralizedLinearRegression && own.allowsLbfgs()) {
+      ofSync.put("syncAlgorithm", "lbfgs");
     }
     ofSync.forEach(own::set);
     return fitting.solver().get();

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.commons.collections4.map.LRUMap;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassifier;
+import org.apache.spark.ml.param.Param;
 import org.apache.spark.ml.param.Params;
 import org.apache.spark.ml.recommendation.ALS;
 import org.slf4j.Logger;
@@ -101,10 +102,15 @@ final class IgnoredParams {
         .toList();
   }
 
+  /** A replayed param map sets every default. */
+  private static boolean isChanged(Params params, Param<?> param) {
+    return params.isSet(param) && !params.get(param).equals(params.getDefault(param));
+  }
+
   private static void warn(Params params, List<String> candidates, String reason) {
     List<String> names =
         candidates.stream()
-            .filter(name -> params.hasParam(name) && params.isSet(params.getParam(name)))
+            .filter(name -> params.hasParam(name) && isChanged(params, params.getParam(name)))
             .filter(name -> WARNED.put(params.uid() + " " + name, true) == null)
             .sorted()
             .toList();

@@ -25,17 +25,17 @@ import org.apache.spark.ml.param.ParamValidators;
  * @param <E> the estimator, returned by every setter
  */
 public interface ModeParams<E> extends ValidationParams<E> {
-  /** Sets the defaults; every estimator's constructor calls this. */
-  static void setDefaults(ModeParams<?> estimator) {
+  /**
+   * Sets the defaults; every estimator's constructor calls this.
+   *
+   * @param planned MLlib's params that the plan chooses for this model, besides the usual ones
+   */
+  static void setDefaults(ModeParams<?> estimator, String... planned) {
+    DefaultValues.install(estimator, planned);
     estimator.setDefault(estimator.mode(), "sync");
     estimator.setDefault(estimator.seed(), (long) estimator.getClass().getName().hashCode());
-    estimator.setDefault(estimator.syncAlgorithm(), "lbfgs");
-    estimator.setDefault(estimator.epochs(), 10.0);
     estimator.setDefault(estimator.consistency(), "asp");
-    estimator.setDefault(estimator.numServers(), 1);
     estimator.setDefault(estimator.deployment(), "auto");
-    estimator.setDefault(estimator.topology(), "exponential");
-    estimator.setDefault(estimator.gossipAlgorithm(), "gradient-tracking");
     estimator.setDefault(estimator.tracePoints(), 4);
   }
 
@@ -95,7 +95,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
     return new IntParam(
         this,
         "numReplicas",
-        "number of model replicas (1 to 100000) that take local steps on several cores; if not set, at most one per executor; not used with numWorkers, batchSize or an explicit algorithm",
+        "number of model replicas (1 to 100000) that take local steps on several cores; if not set, at most one per executor; not used with numWorkers, batchSize or an algorithm of workers",
         ParamValidators.inRange(1, RunSettings.MAX_WORKERS));
   }
 
@@ -112,7 +112,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
     return new LongParam(this, "seed", "random seed");
   }
 
-  /** Algorithm of mode sync; {@code lbfgs} by default. */
+  /** Algorithm of mode sync; not set: planned. */
   default E setSyncAlgorithm(String value) {
     return with(syncAlgorithm(), value);
   }
@@ -145,6 +145,12 @@ public interface ModeParams<E> extends ValidationParams<E> {
         "what sync mode partitions: data (rows; if not set) or model (columns and their weights;"
             + " linear and softmax models only)",
         Arrays.stream(Parallelism.values()).map(Parallelism::optionName).toList());
+  }
+
+  /** Returns true in mode sync, unless the params name another algorithm than L-BFGS. */
+  default boolean allowsLbfgs() {
+    return getMode().equals("sync")
+        && (!isDefined(syncAlgorithm()) || getSyncAlgorithm().equals("lbfgs"));
   }
 
   /** Returns true if the params ask for model parallelism, which only mode sync has. */
@@ -205,7 +211,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
         this,
         "epochs",
         "passes over the data (> 0), counted over all workers together; not used by lbfgs;"
-            + " setting it, even to 10, turns off the default early stopping and refinement",
+            + " setting it turns off the default early stopping and refinement",
         ParamValidators.gt(0));
   }
 
@@ -349,7 +355,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
         "whether workers of async mode and ad-psgd train only on their own rows; if not set, fast workers take over the rows of slow ones");
   }
 
-  /** Parameter servers of mode async; 1. */
+  /** Parameter servers of mode async; not set: planned. */
   default E setNumServers(int value) {
     return with(numServers(), value);
   }
@@ -385,7 +391,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
         List.of("auto", "driver", "executors"));
   }
 
-  /** Graph of mode gossip; {@code exponential}. */
+  /** Graph of mode gossip; not set: planned. */
   default E setTopology(String value) {
     return with(topology(), value);
   }
@@ -418,7 +424,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
         MixingRules.names());
   }
 
-  /** Algorithm of mode gossip; {@code gradient-tracking}. */
+  /** Algorithm of mode gossip; not set: planned. */
   default E setGossipAlgorithm(String value) {
     return with(gossipAlgorithm(), value);
   }
@@ -428,7 +434,10 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> gossipAlgorithm() {
-    return choice("gossipAlgorithm", "algorithm for gossip mode", GossipAlgorithms.names());
+    return choice(
+        "gossipAlgorithm",
+        "algorithm for gossip mode; if not set, dpsgd-atc for replicas and gradient-tracking for workers",
+        GossipAlgorithms.names());
   }
 
   /** Points of the trace of modes async and gossip; 4. */

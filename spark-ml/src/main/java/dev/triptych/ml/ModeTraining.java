@@ -60,6 +60,8 @@ import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.spark.SparkContext;
+import org.apache.spark.ml.param.Param;
+import org.apache.spark.ml.recommendation.ALS;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,6 +76,7 @@ import org.slf4j.LoggerFactory;
 record ModeTraining(
     ModeParams<?> params, @Nullable ShardedTrainer sharded, int @Nullable [] features) {
   private static final Logger LOG = LoggerFactory.getLogger(ModeTraining.class);
+  private static final double DEFAULT_EPOCHS = 10;
 
   ModeTraining(ModeParams<?> params) {
     this(params, null, null);
@@ -111,9 +114,7 @@ record ModeTraining(
           };
       PlannedRun planned =
           session.plan(
-              request,
-              method,
-              settings(data.numWorkers(), params.getEpochs(), data.blocks().context()));
+              request, method, settings(data.numWorkers(), epochs(), data.blocks().context()));
       ModelFootprint.of(planned.plan(), true).check(params.getMode(), objective.model(), data);
       return action.apply(planned);
     }
@@ -154,7 +155,7 @@ record ModeTraining(
     Method method =
         switch (params.getMode()) {
           case "sync" -> Methods.sync(algorithm(), params.isModelParallel());
-          case "gossip" -> Methods.gossip(GossipAlgorithms.byName(params.getGossipAlgorithm()));
+          case "gossip" -> Methods.gossip(GossipAlgorithms.byName(gossipAlgorithm()));
           default -> Methods.async(consistency(), Transport.SOCKET, 1);
         };
     return new Request(
@@ -164,7 +165,7 @@ record ModeTraining(
         steps(),
         new Request.Limits(
             params.isSet(params.epochs()) ? (Double) params.getEpochs() : null,
-            params.getEpochs(),
+            epochs(),
             new StopRule(params.getMaxIter(), params.getTol()),
             isSet("tol"),
             null),
@@ -199,6 +200,21 @@ record ModeTraining(
             null);
   }
 
+  private double epochs() {
+    return params instanceof ALS && !params.isSet(params.epochs())
+        ? params.getMaxIter()
+        : (double) valueOr(params.epochs(), DEFAULT_EPOCHS);
+  }
+
+  /** Returns the algorithm of workers; a plan with replicas replaces it. */
+  String gossipAlgorithm() {
+    return valueOr(params.gossipAlgorithm(), "gradient-tracking");
+  }
+
+  private <T> T valueOr(Param<T> param, T otherwise) {
+    return params.isDefined(param) ? params.getOrDefault(param) : otherwise;
+  }
+
   private boolean isSet(String name) {
     return params.hasParam(name) && params.isSet(params.getParam(name));
   }
@@ -218,7 +234,7 @@ record ModeTraining(
   }
 
   private SyncSettings.Algorithm algorithm() {
-    return OptionName.parse(SyncSettings.Algorithm.class, params.getSyncAlgorithm());
+    return OptionName.parse(SyncSettings.Algorithm.class, valueOr(params.syncAlgorithm(), "lbfgs"));
   }
 
   private TrainingMethod modelParallel(TrainingSession session, Objective objective) {
@@ -241,7 +257,7 @@ record ModeTraining(
         isAutomatic && !params.isSet(params.numServers())
             ? ShardPlacement.planned()
             : new ShardPlacement(
-                params.getNumServers(),
+                (int) valueOr(params.numServers(), 1),
                 isAutomatic
                     ? Deployment.DRIVER
                     : OptionName.parse(Deployment.class, params.getDeployment()),
@@ -270,8 +286,8 @@ record ModeTraining(
   }
 
   private TrainingMethod gossip() {
-    GossipAlgorithm algorithm = GossipAlgorithms.byName(params.getGossipAlgorithm());
-    String topology = params.getTopology();
+    GossipAlgorithm algorithm = GossipAlgorithms.byName(gossipAlgorithm());
+    String topology = valueOr(params.topology(), "exponential");
     boolean namesMixing =
         params.isDefined(params.mixing()) && !MixingSequences.isName(topology); // Has its own.
     String mixing = namesMixing ? params.getMixing() : null;

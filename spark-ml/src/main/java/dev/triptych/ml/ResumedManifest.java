@@ -22,7 +22,11 @@ public final class ResumedManifest {
       return Map.of();
     }
     Map<String, String> own =
-        of(params.getResumeFrom(), params.getMode(), params.getGossipAlgorithm(), spark);
+        of(
+            params.getResumeFrom(),
+            params.getMode(),
+            new ModeTraining(params).gossipAlgorithm(),
+            spark);
     if (!own.isEmpty() || params.isSet(params.gossipAlgorithm())) {
       return own;
     }

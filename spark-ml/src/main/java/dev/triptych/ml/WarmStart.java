@@ -32,7 +32,7 @@ public final class WarmStart {
 
   /** Returns true if the optimizer computes the weights from its own state, which starts at 0. */
   public static boolean startsAtZero(ModeParams<?> params) {
-    boolean isLbfgs = params.getMode().equals("sync") && params.getSyncAlgorithm().equals("lbfgs");
+    boolean isLbfgs = params.allowsLbfgs();
     return !isLbfgs
         && params.isSet(params.optimizer())
         && Optimizers.byName(params.getOptimizer()).orElseThrow().ownsWeights();

@@ -129,6 +129,6 @@ class MllibWordsIT {
     assertThat(copy.getMode()).isEqualTo("gossip");
     assertThat(copy.getRegParam()).isEqualTo(0.5);
     assertThat(copy.getEpochs()).isEqualTo(3);
-    assertThat(original.getEpochs()).isEqualTo(10);
+    assertThat(original.isDefined(original.epochs())).isFalse();
   }
 }

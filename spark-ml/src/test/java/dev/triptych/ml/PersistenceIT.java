@@ -3,14 +3,17 @@ package dev.triptych.ml;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.ml.classification.LogisticRegression;
+import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.testing.JavaProcess;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.apache.commons.lang3.SerializationUtils;
 import org.apache.spark.ml.Pipeline;
 import org.apache.spark.ml.PipelineModel;
 import org.apache.spark.ml.PipelineStage;
 import org.apache.spark.ml.feature.StandardScaler;
+import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.junit.jupiter.api.Tag;
@@ -29,6 +32,24 @@ class PersistenceIT {
     assertThat(last).isInstanceOf(LogisticRegression.class);
     assertThat(((LogisticRegression) last).getMode()).isEqualTo("async");
     assertThat(((LogisticRegression) last).getRegParam()).isEqualTo(0.01);
+  }
+
+  @Test
+  void plannedValuesAreNoDefaultsButMllibsGettersWork() {
+    SparkSessions.local();
+    ALS als = SerializationUtils.clone(new ALS().copy(ParamMap.empty()));
+    LogisticRegression released =
+        LogisticRegression.load("src/test/resources/validators-1/estimator/estimator");
+
+    assertThat(als.getRegParam()).isEqualTo(0.1);
+    assertThat(als.getMaxIter()).isEqualTo(10);
+    assertThat(als.extractParamMap().toString())
+        .contains("rank: 10")
+        .doesNotContain("regParam", "maxIter", "epochs", "topology", "gossipAlgorithm");
+    assertThat(released.getTol()).isEqualTo(1e-6);
+    assertThat(released.extractParamMap().toString())
+        .contains("maxIter: 100")
+        .doesNotContain("tol:", "epochs", "topology", "gossipAlgorithm");
   }
 
   @Test

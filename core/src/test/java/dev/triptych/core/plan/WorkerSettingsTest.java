@@ -19,6 +19,14 @@ class WorkerSettingsTest {
     "async, --shards, 2, false",
     "sync, --partition, iid, false",
     "sync, --topology, ring, false",
+    "async, --wire, int8, false",
+    "async, --wire, float32, true",
+    "gossip, --wire, float32, false",
+    "gossip, --wire, float64, true",
+    "sync, --aggregation, all-reduce, false",
+    "sync, aggregation, tree, true",
+    "gossip, --gossip-algorithm, dpsgd-atc, false",
+    "gossip, topology, one-peer-exponential, false",
     "gossip, topology, ring, true",
     "gossip, gossipAlgorithm, gradient-tracking, true"
   })

@@ -52,7 +52,7 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
 
   public FMClassifier(String uid) {
     super(uid);
-    ModeParams.setDefaults(this);
+    ModeParams.setDefaults(this, "maxIter", "regParam");
   }
 
   @Override

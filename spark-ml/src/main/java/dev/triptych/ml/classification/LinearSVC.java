@@ -104,7 +104,7 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
    * comes nearer to the minimum of the hinge than on the hinge itself, in fewer passes.
    */
   private Loss loss() {
-    return getMode().equals("sync") && getSyncAlgorithm().equals("lbfgs")
+    return allowsLbfgs()
         ? new RoundedHingeLoss(Math.max(1e-5, Math.min(1e-3, Math.sqrt(getTol()))))
         : new HingeLoss();
   }

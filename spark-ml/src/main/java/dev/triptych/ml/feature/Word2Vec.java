@@ -37,7 +37,7 @@ public class Word2Vec extends Estimator<Word2VecModel>
 
   public Word2Vec(String uid) {
     mllib = new org.apache.spark.ml.feature.Word2Vec(uid);
-    ModeParams.setDefaults(this);
+    ModeParams.setDefaults(this, "maxIter");
     mllib.copyValues(this, ParamMap.empty());
   }
 

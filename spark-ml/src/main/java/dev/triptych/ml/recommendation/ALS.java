@@ -45,7 +45,7 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
 
   public ALS(String uid) {
     super(uid);
-    ModeParams.setDefaults(this);
+    ModeParams.setDefaults(this, "maxIter", "regParam");
   }
 
   @Override
@@ -69,11 +69,6 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
     return fits.startingFrom(initialModel)
         .solver(super::fit)
         .map(model -> copyValues(model.setParent(this), ParamMap.empty()));
-  }
-
-  @Override
-  public double getEpochs() {
-    return isSet(epochs()) ? ModeParams.super.getEpochs() : getMaxIter();
   }
 
   /**

@@ -51,7 +51,7 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
 
   public FMRegressor(String uid) {
     super(uid);
-    ModeParams.setDefaults(this);
+    ModeParams.setDefaults(this, "maxIter", "regParam");
   }
 
   @Override

@@ -91,11 +91,7 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
       requireModeSync("loss huber");
       return Solver.mllib(this, "the loss is huber", () -> byMllib(dataset, rows));
     }
-    boolean isDirect =
-        getMode().equals("sync")
-            && getSyncAlgorithm().equals("lbfgs")
-            && !isModelParallel()
-            && !getSolver().equals("l-bfgs");
+    boolean isDirect = allowsLbfgs() && !isModelParallel() && !getSolver().equals("l-bfgs");
     int numFeatures = isDirect ? DatasetStatistics.numFeatures(dataset, getFeaturesCol()) : 0;
     Decision direct = Fallback.ofLeastSquares(isDirect, false, () -> numFeatures);
     if (direct != null && numFeatures > 0) {

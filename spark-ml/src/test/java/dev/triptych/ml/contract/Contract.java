@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.within;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RunSummary;
 import dev.triptych.ml.Solver;
+import dev.triptych.ml.Trainable;
 import dev.triptych.testing.Breakpoint;
 import dev.triptych.testing.SparkSessions;
 import dev.triptych.testing.TemporarySetting;
@@ -23,11 +24,13 @@ import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.Model;
 import org.apache.spark.ml.param.Param;
 import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.ml.param.ParamPair;
 import org.apache.spark.ml.param.Params;
 import org.apache.spark.ml.util.MLWritable;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.junit.jupiter.api.function.Executable;
+import scala.jdk.javaapi.CollectionConverters;
 
 /** What every estimator promises, checked for one combination. */
 final class Contract {
@@ -153,7 +156,7 @@ final class Contract {
   }
 
   private void resumes() {
-    ModeParams<?> estimator = combination.newEstimator();
+    ModeParams<?> estimator = replayed(combination.newEstimator()); // It trains the same model.
     if (!combination.has(Exemption.FULL_PASSES)) { // The checkpoint has the layout.
       estimator.clear(estimator.numReplicas());
       estimator.clear(estimator.numWorkers());
@@ -172,6 +175,15 @@ final class Contract {
     assertThatThrownBy(() -> fit(estimator, rows.where("id > 9")))
         .hasMessageStartingWith("resumeFrom: ")
         .hasMessageContaining("is from a run with ");
+  }
+
+  /** Returns a new estimator with every logged param set. */
+  static ModeParams<?> replayed(ModeParams<?> logged) {
+    Params replay = Trainable.named(logged.getClass().getName());
+    for (ParamPair<?> pair : CollectionConverters.asJava(logged.extractParamMap().toSeq())) {
+      replay.set(pair.param().name(), pair.value());
+    }
+    return (ModeParams<?>) replay;
   }
 
   private void assertNearReference(double[] actual) {

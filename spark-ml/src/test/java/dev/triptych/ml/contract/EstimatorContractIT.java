@@ -7,6 +7,7 @@ import static dev.triptych.ml.contract.Exemption.ONLY_REPLICAS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.Trainable;
 import dev.triptych.ml.classification.FMClassifier;
 import dev.triptych.ml.classification.LinearSVC;
 import dev.triptych.ml.classification.LogisticRegression;
@@ -21,6 +22,8 @@ import java.util.List;
 import java.util.ServiceLoader;
 import java.util.stream.Stream;
 import org.apache.spark.ml.Estimator;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -84,6 +87,37 @@ class EstimatorContractIT {
                 .filter(type -> ModeParams.class.isAssignableFrom(type) && !type.isMemberClass())
                 .map(Class::getName)
                 .toList());
+  }
+
+  @ParameterizedTest
+  @MethodSource("planned")
+  @Tag("slow")
+  void loggedParamsAndStatedChoicesGiveTheSamePlan(Combination combination) {
+    ModeParams<?> estimator = combination.newEstimator();
+    if (estimator instanceof ALS als) {
+      als.clear(als.regParam());
+    }
+    ModeParams<?> replay = Contract.replayed(estimator);
+    Dataset<Row> rows = combination.subject().task().training();
+    String plan = ((Trainable<?>) estimator).explain(rows);
+    if (plan.contains("Aggregation: all-reduce")) {
+      replay.setAggregation("all-reduce");
+    }
+    if (plan.contains("dpsgd-atc on one-peer-exponential")) {
+      replay.setGossipAlgorithm("dpsgd-atc");
+      replay.setTopology("one-peer-exponential");
+    }
+
+    assertThat(withoutReasons(((Trainable<?>) replay).explain(rows)))
+        .isEqualTo(withoutReasons(plan));
+  }
+
+  static Stream<Combination> planned() {
+    return ALL.stream().filter(each -> each.layout() == Layout.PLANNED);
+  }
+
+  private static String withoutReasons(String plan) {
+    return plan.replaceAll(" \\(.*", "");
   }
 
   @ParameterizedTest
