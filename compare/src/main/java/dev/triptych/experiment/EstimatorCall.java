@@ -105,8 +105,7 @@ record EstimatorCall(
     } else if (run.description().algorithm().equals(SyncSettings.Algorithm.LBFGS.optionName())) {
       addModeParams(params);
       int localPasses =
-          Objects.requireNonNullElse(
-              experiment.sync().localPasses, Request.FrontEnd.COMPARE.localPasses);
+          Objects.requireNonNullElse(experiment.sync().localPasses, Request.USUAL_LOCAL_PASSES);
       params.put(
           "localPasses", run.plan().phases().containsValue(Phase.WARM_START) ? localPasses : null);
     } else {

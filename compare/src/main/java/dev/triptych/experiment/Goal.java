@@ -86,7 +86,7 @@ record Goal(double start, double optimum, boolean isApproximate) {
     boolean isLarge = CostModel.isLongPass(loaded.data().numStored());
     boolean isWide = isWide(experiment, loaded);
     // The warm start and its preconditioner gain early and lose only at high precision.
-    int localPasses = isLarge ? Request.FrontEnd.COMPARE.localPasses : 0;
+    int localPasses = isLarge ? Request.USUAL_LOCAL_PASSES : 0;
     Request request =
         new Requests(experiment, loaded.training().generalization())
             .ofOptimum(

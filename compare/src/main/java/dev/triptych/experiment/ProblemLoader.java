@@ -150,7 +150,7 @@ record ProblemLoader(
   /** Returns the workers of data that is assigned before the planner sees its size. */
   static Choice<Integer> workers(
       Experiment experiment, @Nullable Choice<Integer> fixed, int numSlots) {
-    int minimum = new Requests(experiment).ofLayout(null).layoutNeeds().minWorkers();
+    int minimum = new Requests(experiment).ofLayout(null).requiredWorkers();
     return fixed != null
         ? fixed
         : numSlots < minimum

@@ -5,10 +5,12 @@ import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Request.Option;
 import dev.triptych.core.training.Budget;
 import dev.triptych.ml.training.Methods;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -40,8 +42,8 @@ record Requests(Experiment experiment, Generalization ofProblem) {
             ? variant.aggregation()
             : sync.aggregation;
     return new Request(
-        variant.isExtra() ? Request.FrontEnd.SAME_OPTIMIZER : frontEnd(),
-        method.withPinnedRows(experiment.async().pinRows),
+        options(variant.isExtra()),
+        method,
         workers,
         steps(variant),
         limits(
@@ -134,7 +136,7 @@ record Requests(Experiment experiment, Generalization ofProblem) {
         ofProblem.hasValidationRows()
             || Objects.requireNonNullElse(ofProblem.validationFraction(), 0.0) > 0;
     return new Request(
-        frontEnd(),
+        options(false),
         Methods.sync(SyncSettings.Algorithm.LBFGS, isModelParallel),
         null,
         experiment.run().steps(),
@@ -158,10 +160,20 @@ record Requests(Experiment experiment, Generalization ofProblem) {
         target);
   }
 
-  private Request.FrontEnd frontEnd() {
-    if (experiment.simulated() != null) {
-      return Request.FrontEnd.SIMULATE;
+  private Set<Option> options(boolean takesServerSteps) {
+    Set<Option> options = EnumSet.of(Option.STREAMED_WEIGHTS, Option.ROUNDED_MESSAGES);
+    if (experiment.compares() || experiment.simulated() != null || takesServerSteps) {
+      options.add(Option.TIMED);
     }
-    return experiment.compares() ? Request.FrontEnd.COMPARE : Request.FrontEnd.TRAIN;
+    if (experiment.simulated() != null) {
+      options.add(Option.SIMULATED);
+    }
+    if (takesServerSteps) {
+      options.add(Option.SERVER_STEPS);
+    }
+    if (experiment.async().pinRows) {
+      options.add(Option.PINNED_ROWS);
+    }
+    return options;
   }
 }

@@ -6,12 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.InstanceofCheck;
 import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.ModelFamily;
-import dev.triptych.core.plan.Replicas;
-import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.RowKind;
-import dev.triptych.core.plan.ServerPlan;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -76,16 +72,6 @@ class FamiliesTest {
             "dev.triptych.ml.classification",
             "dev.triptych.ml.regression",
             "dev.triptych.ml.recommendation")
-        .check(ProjectClasses.MAIN);
-  }
-
-  @Test
-  void theLayoutDoesNotReadTheFrontEnd() {
-    noClasses()
-        .that()
-        .belongToAnyOf(Layout.class, Replicas.class, ServerPlan.class)
-        .should()
-        .callMethod(Request.class, "frontEnd")
         .check(ProjectClasses.MAIN);
   }
 }

@@ -24,6 +24,7 @@ import dev.triptych.core.plan.IncrementalPlan;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Request.Option;
 import dev.triptych.core.plan.Sharding;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Phase;
@@ -57,6 +58,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.spark.SparkContext;
@@ -159,8 +161,10 @@ record ModeTraining(
           default -> Methods.async(consistency(), Transport.SOCKET, 1);
         };
     return new Request(
-        Request.FrontEnd.ESTIMATOR,
-        method.withPinnedRows(params.getPinRows()),
+        params.getPinRows()
+            ? Set.of(Option.MLLIB_PARAMS, Option.PINNED_ROWS)
+            : Set.of(Option.MLLIB_PARAMS),
+        method,
         ReplicaParams.workers(params, SparkContext.getOrCreate()),
         steps(),
         new Request.Limits(

@@ -53,8 +53,7 @@ public record AlternatingPlan(
       return new AlternatingPlan(
           new Choice<>(both, "regParam is not set"), safeguards.heldOut(), true, maxIterations);
     }
-    Request.FrontEnd frontEnd = request.frontEnd();
-    if (frontEnd == Request.FrontEnd.ESTIMATOR
+    if (request.has(Request.Option.MLLIB_PARAMS)
         && !safeguards.heldOut().reason().equals(Choice.SET)) {
       return new AlternatingPlan(
           new Choice<>(List.of(mllib), "MLlib's params"),
@@ -66,7 +65,7 @@ public record AlternatingPlan(
     boolean hasBiases =
         !mllib.loss.isImplicit()
             && !mllib.loss.isNonnegative()
-            && (frontEnd == Request.FrontEnd.TRAIN || (frontEnd.isTimed() && !isValidated));
+            && (request.isTimed() ? !isValidated : !request.has(Request.Option.MLLIB_PARAMS));
     Choice<List<Candidate>> only =
         hasBiases
             ? new Choice<>(

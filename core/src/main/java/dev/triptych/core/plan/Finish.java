@@ -92,7 +92,7 @@ public record Finish(
             && work.isConvex()
             && work.objective().regularizer().l1() > 0
             && (isCheap || !request.method().isModelParallel())
-            && (request.frontEnd() == Request.FrontEnd.ESTIMATOR
+            && (!request.has(Request.Option.STREAMED_WEIGHTS)
                 || work.numWeights() <= CostModel.MAX_COLLECTED_WEIGHTS);
     return new Finish(
         refinement,
@@ -138,7 +138,7 @@ public record Finish(
   private static @Nullable String obstacle(Request request, Workload work, Optimizer optimizer) {
     if (request.method().isLbfgs()) {
       return "the main run is L-BFGS";
-    } else if (request.frontEnd().isTimed()) {
+    } else if (request.isTimed()) {
       return "comparisons time each mode alone";
     } else if (!work.isConvex()) {
       return "the model is not convex";

@@ -116,11 +116,11 @@ public class FlexibleSteps {
     return new Choice<>(work.tunedStepSize(), work.trials());
   }
 
-  /** An estimator's {@code stepSize} may be tuned for MLlib, and tracked gradients are noisier. */
+  /** A {@code stepSize} may be tuned for MLlib, and tracked gradients are noisier. */
   Choice<Double> adjusted(Choice<Double> stepSize, Request request, Workload work) {
     return request.steps().stepSize() != null
             && request.method().family() == Method.Family.GRADIENT_TRACKING
-            && request.frontEnd() == Request.FrontEnd.ESTIMATOR
+            && request.has(Request.Option.MLLIB_PARAMS)
             && 2 * stepSize.value() <= stepSize(work).value()
         ? new Choice<>(
             2 * stepSize.value(), "a small stepSize, doubled because tracking shortens the steps")

@@ -153,7 +153,7 @@ public record Layout(
 
   private static Choice<Integer> workers(
       Request request, Input input, Resources resources, boolean isShuffled) {
-    int minimum = isShuffled ? request.layoutNeeds().minWorkers() : 0;
+    int minimum = isShuffled ? request.requiredWorkers() : 0;
     int slots = (int) Math.min(resources.numSlots(), input.numRows());
     if (request.workers() != null) {
       return request.workers();
@@ -180,7 +180,7 @@ public record Layout(
   }
 
   private static @Nullable String reasonToShuffle(Request request, Input input, int numWorkers) {
-    if (request.layoutNeeds().isShared()) {
+    if (request.isTimed()) {
       return "all modes get the same rows";
     } else if (request.method().family().drawsMiniBatches()) {
       return "mini-batches need a random sample on each worker";

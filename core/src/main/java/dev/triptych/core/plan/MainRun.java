@@ -32,19 +32,18 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
     int maxIterations = limits.lbfgs().maxIterations();
     if (limits.epochs() != null) {
       return new Choice<>(
-          limits.epochs(), request.frontEnd().isTimed() ? "limits of the comparison" : Choice.SET);
+          limits.epochs(), request.isTimed() ? "limits of the comparison" : Choice.SET);
     } else if (safeguards.isActive() && !request.method().isLbfgs() && maxPasses != null) {
       return new Choice<>((double) maxPasses, "MLlib's params");
     } else if (safeguards.isActive()
         && isValidated
-        && (!request.method().isLbfgs() || request.frontEnd() != Request.FrontEnd.ESTIMATOR)) {
+        && (!request.method().isLbfgs() || !request.has(Request.Option.MLLIB_PARAMS))) {
       return new Choice<>((double) MAX_VALIDATED_EPOCHS, "default with early stopping");
     } else if (!request.method().isLbfgs()) {
       return saved != null
           ? new Choice<>(saved, Planner.RESUMED)
           : work.family().defaultEpochs(request, work.data());
-    } else if (maxIterations < Integer.MAX_VALUE
-        || request.frontEnd() == Request.FrontEnd.ESTIMATOR) {
+    } else if (maxIterations < Integer.MAX_VALUE || request.has(Request.Option.MLLIB_PARAMS)) {
       return new Choice<>(1 + PASSES_PER_ITERATION * maxIterations, "MLlib's params");
     }
     return work.isConvex() || limits.isToleranceSet()
@@ -71,7 +70,7 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
     return new MainRun(
         epochs,
         mayPlateau ? rules.plateauTolerance : 0,
-        request.frontEnd().isTimed() ? limits.lbfgs() : rules.lbfgs);
+        request.isTimed() ? limits.lbfgs() : rules.lbfgs);
   }
 
   /**

@@ -104,9 +104,8 @@ public final class Messages {
   static void checkGossip(
       Request request, boolean hasReplicas, int numWeights, Resources resources) {
     Method.Family family = request.method().family();
-    // The command line can round the messages of any node.
     int bytesEach =
-        hasReplicas || request.frontEnd() != Request.FrontEnd.ESTIMATOR
+        hasReplicas || request.has(Request.Option.ROUNDED_MESSAGES)
             ? Float.BYTES
             : Double.BYTES * (family == Method.Family.GRADIENT_TRACKING ? 2 : 1);
     require(
@@ -133,8 +132,7 @@ public final class Messages {
     if (request.method().isSharded()) {
       return new Choice<>("all-reduce", "the workers exchange their ranges of the weights");
     } else if (validation == null || validation.isOnDriver()) {
-      boolean hasShortSteps =
-          safeguards.smoothsSteps() || request.frontEnd() == Request.FrontEnd.SAME_OPTIMIZER;
+      boolean hasShortSteps = safeguards.smoothsSteps() || request.has(Request.Option.SERVER_STEPS);
       return aggregation(request, hasShortSteps, isLbfgs, work, resources);
     }
     String asked = Objects.requireNonNullElse(request.aggregation(), "tree");
@@ -154,8 +152,7 @@ public final class Messages {
       return new Choice<>("all-reduce", "model parallelism sums scores");
     } else if (request.aggregation() != null
         && !(isLbfgs && request.aggregation().equals("reduce-scatter"))) {
-      return new Choice<>(
-          request.aggregation(), request.frontEnd().isTimed() ? "compared" : Choice.SET);
+      return new Choice<>(request.aggregation(), request.isTimed() ? "compared" : Choice.SET);
     } else if (!isLbfgs) {
       return hasShortSteps
           ? new Choice<>("all-reduce", "a step takes less time than a Spark job")

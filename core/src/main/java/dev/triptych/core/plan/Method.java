@@ -5,20 +5,8 @@ package dev.triptych.core.plan;
  *
  * @param name for the user, such as {@code async, asp}
  * @param pushEvery mini-batches behind each message
- * @param pinsRows whether the user has ruled out work stealing
  */
-public record Method(
-    Family family, String name, boolean isModelParallel, int pushEvery, boolean pinsRows) {
-  /** Creates a method that may steal work. */
-  public Method(Family family, String name, boolean isModelParallel, int pushEvery) {
-    this(family, name, isModelParallel, pushEvery, false);
-  }
-
-  /** Returns the same method with or without work stealing. */
-  public Method withPinnedRows(boolean arePinned) {
-    return new Method(family, name, isModelParallel, pushEvery, arePinned);
-  }
-
+public record Method(Family family, String name, boolean isModelParallel, int pushEvery) {
   /** Algorithms that are planned alike. */
   public enum Family {
     /** L-BFGS, and OWL-QN with an L1 penalty. */

@@ -78,7 +78,7 @@ public record Plan(
         || (method.family() != Method.Family.SERVER
             && method.family() != Method.Family.PAIRWISE_GOSSIP)) {
       return null;
-    } else if (method.pinsRows()) {
+    } else if (request().has(Request.Option.PINNED_ROWS)) {
       return new Choice<>(false, Choice.SET);
     }
     return WorkScheduler.fills(steps.steps(), data.numRows() / count)

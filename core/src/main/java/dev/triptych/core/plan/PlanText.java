@@ -214,7 +214,7 @@ record PlanText(Plan plan) {
               ""));
     } else if (!refines
         && lbfgs == null
-        && !plan.request().frontEnd().isTimed()
+        && !plan.request().isTimed()
         && !plan.safeguards().skipsValidation()) {
       boolean isUnchecked = plan.hasConvexReplicas() && !finish.checksByLbfgs();
       lines.add(

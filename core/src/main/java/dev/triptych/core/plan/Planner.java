@@ -117,7 +117,7 @@ public final class Planner {
     }
     boolean isAsync =
         method.family().usesServers() || method.family() == Method.Family.SHARED_MEMORY;
-    if (!isAsync && !method.family().isSync() && request.frontEnd() != Request.FrontEnd.SIMULATE) {
+    if (!isAsync && !method.family().isSync() && !request.has(Request.Option.SIMULATED)) {
       Messages.checkGossip(request, replicas != null, work.numWeights(), resources);
     }
     return new Plan(

@@ -30,7 +30,7 @@ public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
     Objective objective = transform.value().objective();
     if (request.method().isLbfgs()
         && !request.method().isModelParallel()
-        && request.frontEnd() != Request.FrontEnd.SIMULATE
+        && !request.has(Request.Option.SIMULATED)
         && !MainRun.endsEarly(request.limits(), objective, data) // Too few passes to repay it.
         && LbfgsPlan.obstacleToWarmStart(
                 objective, data.layout().inPlace().value(), request.maxLocalPasses())
@@ -86,7 +86,7 @@ public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
     if (obstacle == null
         && request.method().isLbfgs()
         && request.maxLocalPasses() == 0
-        && !request.frontEnd().isTimed()
+        && !request.isTimed()
         && ModelFamily.of(model).has(ModelFamily.Trait.CONVEX)
         && !hasExtremeColumn(model, data.features(), scalesValues ? factors : null)) {
       obstacle = "L-BFGS needs no more";

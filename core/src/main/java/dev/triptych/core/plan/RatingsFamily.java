@@ -74,7 +74,7 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
   /** A comparison ranks by the objective. */
   @Override
   public boolean estimatesTrace(Request request, DataSummary data) {
-    return !request.frontEnd().isTimed()
+    return !request.isTimed()
         && CostModel.isLongPass(data.numStored() * model.parametersPerFeature());
   }
 

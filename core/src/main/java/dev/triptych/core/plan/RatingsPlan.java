@@ -161,7 +161,7 @@ public final class RatingsPlan {
           Solver.BY_RATING,
           "%s refers to single ratings",
           Objects.requireNonNullElse(setting, "the target"));
-    } else if (first.frontEnd() == Request.FrontEnd.SIMULATE) {
+    } else if (first.has(Request.Option.SIMULATED)) {
       return new Choice<>(Solver.BY_RATING, "the simulator has no other");
     }
     return runs.stream()

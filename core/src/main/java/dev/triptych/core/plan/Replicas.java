@@ -66,7 +66,7 @@ public record Replicas(
     return new Replicas(
         count,
         cores,
-        request.layoutNeeds().isShared() && slots > cores.value()
+        request.isTimed() && slots > cores.value()
             ? new Choice<>(count.value() * (int) slots, "full passes use every task slot")
             : new Choice<>(count.value() * cores.value(), "the cores of the replicas"),
         costs);
@@ -101,7 +101,7 @@ public record Replicas(
     return suit(request)
         && (Objects.requireNonNull(request.replicas()).count() != null
             || !resources.isLocal()
-            || !request.layoutNeeds().isShared());
+            || !request.isTimed());
   }
 
   /** Returns null, or why the default has no replicas. */
@@ -114,7 +114,7 @@ public record Replicas(
     } else if (costs.gradientsInHeap(count(request, costs).value()) == 0) {
       return "a replica would not fit the heap";
     }
-    return request.layoutNeeds().keepsUnusedFeatures()
+    return request.has(Request.Option.STREAMED_WEIGHTS)
             && costs.family().usesServers()
             && (costs.numFeatures() > costs.numStored()
                 || costs.numWeights() > CostModel.MAX_COLLECTED_WEIGHTS)
@@ -128,7 +128,7 @@ public record Replicas(
     Method.Family family = costs.family();
     if (asked != null) {
       return asked;
-    } else if (request.layoutNeeds().isShared()) {
+    } else if (request.isTimed()) {
       return new Choice<>(
           (int) Math.min(costs.numRows(), Math.max(2, resources.numExecutors())),
           "a comparison uses every executor");

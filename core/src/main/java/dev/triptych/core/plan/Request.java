@@ -4,6 +4,7 @@ import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.StepSize;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param minWorkers that the settings need where there is a worker per task slot; 0 for any number
  */
 public record Request(
-    FrontEnd frontEnd,
+    Set<Option> options,
     Method method,
     @Nullable Choice<Integer> workers,
     StepSettings steps,
@@ -30,27 +31,31 @@ public record Request(
     @Nullable ReplicaRequest replicas,
     int minWorkers) {
 
-  /** Who asks. Front ends differ only in their defaults, and in whether runs are timed. */
-  public enum FrontEnd {
-    /** Has no warm start, so that {@code maxIter} means what it does in MLlib. */
-    ESTIMATOR(0),
-    TRAIN(3),
-    COMPARE(3),
-    /** A comparison in which all modes take the steps of an asynchronous parameter server. */
-    SAME_OPTIMIZER(3),
-    SIMULATE(3);
+  /** After three passes, L-BFGS progresses faster than local AdaGrad. */
+  public static final int USUAL_LOCAL_PASSES = 3;
 
-    /** After three passes, L-BFGS progresses faster than local AdaGrad. */
-    public final int localPasses;
-
-    FrontEnd(int localPasses) {
-      this.localPasses = localPasses;
-    }
-
-    /** Returns true if runs share their data and start, and end where the comparison says. */
-    public boolean isTimed() {
-      return this != ESTIMATOR && this != TRAIN;
-    }
+  /** The settings of a request that are either on or off. */
+  public enum Option {
+    /** Several runs share their rows, machines and start, and end where their comparison says. */
+    TIMED,
+    /** The run takes the steps of an asynchronous parameter server, whatever its mode. */
+    SERVER_STEPS,
+    /** The workers are simulated. */
+    SIMULATED,
+    /**
+     * The settings mean what MLlib's params do: L-BFGS has no warm start and counts iterations
+     * instead of epochs, and a step size may be tuned for MLlib's solver.
+     */
+    MLLIB_PARAMS,
+    /**
+     * Every feature has a weight, even if no row stores it, and a model that is too wide for the
+     * driver is saved from where it was trained.
+     */
+    STREAMED_WEIGHTS,
+    /** Gossip nodes may send float32 values. */
+    ROUNDED_MESSAGES,
+    /** Fast workers do not take over the rows of slow ones. */
+    PINNED_ROWS
   }
 
   /** How to step; a batch size of 0 stands for all rows. */
@@ -79,7 +84,7 @@ public record Request(
   /** Returns the same request with another algorithm and other safeguards. */
   public Request with(Method other, Generalization asked) {
     return new Request(
-        frontEnd,
+        options,
         other,
         workers,
         steps,
@@ -94,7 +99,7 @@ public record Request(
 
   Request with(StepSettings otherSteps, Limits otherLimits) {
     return new Request(
-        frontEnd,
+        options,
         method,
         workers,
         otherSteps,
@@ -107,23 +112,28 @@ public record Request(
         minWorkers);
   }
 
-  /** Default fits need no number of workers, whoever asks for them. */
-  public LayoutNeeds layoutNeeds() {
-    boolean refersToWorkers = replicas == null || replicas.conflict() != null;
-    return new LayoutNeeds(
-        frontEnd.isTimed() || refersToWorkers ? minWorkers : 0,
-        frontEnd.isTimed(),
-        frontEnd != FrontEnd.ESTIMATOR);
+  public boolean has(Option option) {
+    return options.contains(option);
+  }
+
+  public boolean isTimed() {
+    return has(Option.TIMED);
+  }
+
+  /** Returns the workers that a layout needs, or 0. A fit that may have replicas needs none. */
+  public int requiredWorkers() {
+    return isTimed() || replicas == null || replicas.conflict() != null ? minWorkers : 0;
   }
 
   /** Returns the explicit or the default passes of the warm start. */
   int wantedLocalPasses() {
-    return Objects.requireNonNullElse(localPasses, frontEnd.localPasses);
+    return Objects.requireNonNullElse(
+        localPasses, has(Option.MLLIB_PARAMS) ? 0 : USUAL_LOCAL_PASSES);
   }
 
   /** Returns the algorithm for which optimizer, batch size and step size are chosen. */
   Method stepMethod() {
-    return frontEnd == FrontEnd.SAME_OPTIMIZER
+    return has(Option.SERVER_STEPS)
         ? new Method(Method.Family.SERVER, method.name(), false, 1)
         : method;
   }
@@ -145,7 +155,7 @@ public record Request(
   public DataSummary.Statistics statistics(long numWeights) {
     if (numWeights > CostModel.MAX_COLLECTED_WEIGHTS) {
       return DataSummary.Statistics.LABELS;
-    } else if (method.isLbfgs() && !method.isModelParallel() && !frontEnd.isTimed()) {
+    } else if (method.isLbfgs() && !method.isModelParallel() && !isTimed()) {
       return DataSummary.Statistics.ALL;
     }
     boolean mayStandardize = steps.stepSize() == null && steps.optimizer() == null;
@@ -153,13 +163,4 @@ public record Request(
         ? DataSummary.Statistics.SCALES
         : DataSummary.Statistics.LABELS;
   }
-
-  /**
-   * What a layout must allow for, besides the data, the resources and the settings.
-   *
-   * @param minWorkers that settings such as a graph or a straggler can refer to; 0 for any number
-   * @param isShared whether the training steps of several modes are timed on the same machines
-   * @param keepsUnusedFeatures whether features that never occur have weights
-   */
-  public record LayoutNeeds(int minWorkers, boolean isShared, boolean keepsUnusedFeatures) {}
 }

@@ -46,7 +46,7 @@ public record Safeguards(
             ? new Method(Method.Family.SGD, "sync, sgd", false, 1)
             : given.method();
     Request request = given.with(method, asked);
-    if (given.frontEnd() == Request.FrontEnd.ESTIMATOR && given.method().isLbfgs()) {
+    if (given.has(Request.Option.MLLIB_PARAMS) && given.method().isLbfgs()) {
       request = withoutUnusedParams(request);
     }
     return new Safeguards(
@@ -54,8 +54,8 @@ public record Safeguards(
   }
 
   /**
-   * An estimator's L-BFGS uses {@code maxIter} and {@code tol} instead of epochs and steps. Where
-   * it is replaced, a step size without an optimizer was meant for MLlib's solver.
+   * MLlib's L-BFGS uses {@code maxIter} and {@code tol} instead of epochs and steps. Where it is
+   * replaced, a step size without an optimizer was meant for MLlib's solver.
    */
   private static Request withoutUnusedParams(Request request) {
     Request.StepSettings set = request.steps();
@@ -80,7 +80,7 @@ public record Safeguards(
       Request request, boolean isActive, long numRows, long numStored, double shareOfLargeData) {
     Generalization asked = request.generalization();
     Double fraction = asked.validationFraction();
-    boolean hasFixedEpochs = request.limits().epochs() != null && !request.frontEnd().isTimed();
+    boolean hasFixedEpochs = request.limits().epochs() != null && !request.isTimed();
     if (asked.hasValidationRows()) {
       return new Choice<>(0L, Choice.SET);
     } else if (fraction != null) {

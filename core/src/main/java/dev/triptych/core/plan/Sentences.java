@@ -41,9 +41,7 @@ public record Sentences(SkipGram model) implements RowKind {
     Request request = withReplicas(given);
     Generalization asked = request.generalization();
     boolean validates =
-        request.frontEnd().isTimed()
-            || asked.hasValidationRows()
-            || asked.validationFraction() != null;
+        request.isTimed() || asked.hasValidationRows() || asked.validationFraction() != null;
     // The pairs of a sentence store about twice as much as its tokens.
     return new Safeguards(
         request,

@@ -56,7 +56,7 @@ public record StepPlan(
       double epochs,
       boolean takesSteps) {
     StepPlan plan = choose(safeguards, saved, work, epochs, takesSteps);
-    return safeguards.request().frontEnd() != Request.FrontEnd.SAME_OPTIMIZER
+    return !safeguards.request().has(Request.Option.SERVER_STEPS)
         ? plan
         : new StepPlan(
             shared(plan.optimizer), shared(plan.batchSize), shared(plan.stepSize), plan.schedule);

@@ -111,9 +111,8 @@ record TrainerMemory(Plan plan, Resources resources) {
             || (plan.finish().checksByLbfgs() && plan.validation() == null));
   }
 
-  /** The command line saves a very wide linear model straight from the servers. */
   private boolean collectsWeights() {
-    return plan.request().frontEnd() == Request.FrontEnd.ESTIMATOR
+    return !plan.request().has(Request.Option.STREAMED_WEIGHTS)
         || !plan.family().has(ModelFamily.Trait.LINEAR)
         || model().numParameters() <= CostModel.MAX_COLLECTED_WEIGHTS;
   }

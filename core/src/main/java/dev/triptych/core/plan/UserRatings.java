@@ -38,7 +38,7 @@ public record UserRatings(ItemFactors model) implements RowKind {
   static Safeguards safeguards(
       Request given, long numRatings, long numWeights, boolean isImplicit) {
     if (isImplicit
-        && given.frontEnd().isTimed()
+        && given.isTimed()
         && given.limits().target() == null
         && given.generalization().validationFraction() == null
         && numRatings >= Safeguards.MIN_ROWS) {

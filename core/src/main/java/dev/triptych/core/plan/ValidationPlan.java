@@ -53,7 +53,7 @@ public record ValidationPlan(
     boolean hasOtherEnd =
         !request.generalization().isFlexible()
             && !ModelFamily.metricOf(work.objective().model()).isRanking()
-            && (request.frontEnd().isTimed() || request.generalization().target() != null);
+            && (request.isTimed() || request.generalization().target() != null);
     return new ValidationPlan(
         size.numRows,
         size.fitsDriver(),

@@ -1,5 +1,7 @@
 package dev.triptych.core.plan;
 
+import static dev.triptych.core.plan.FrontEnd.COMPARE;
+import static dev.triptych.core.plan.FrontEnd.TRAIN;
 import static dev.triptych.core.plan.Method.Family.BSP_SERVER;
 import static dev.triptych.core.plan.Method.Family.GOSSIP;
 import static dev.triptych.core.plan.Method.Family.GRADIENT_TRACKING;
@@ -8,8 +10,6 @@ import static dev.triptych.core.plan.Method.Family.PAIRWISE_GOSSIP;
 import static dev.triptych.core.plan.Method.Family.SERVER;
 import static dev.triptych.core.plan.Method.Family.SGD;
 import static dev.triptych.core.plan.Method.Family.SHARED_MEMORY;
-import static dev.triptych.core.plan.Request.FrontEnd.COMPARE;
-import static dev.triptych.core.plan.Request.FrontEnd.TRAIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.loss.LogisticLoss;

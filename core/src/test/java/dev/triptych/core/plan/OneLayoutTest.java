@@ -21,10 +21,10 @@ class OneLayoutTest {
   }
 
   private static Layout layout(
-      Request.FrontEnd who, Method.Family family, int width, long numRows, Resources resources) {
+      FrontEnd who, Method.Family family, int width, long numRows, Resources resources) {
     Request request =
         new Request(
-            who,
+            who.options,
             new Method(family, "", false, 1),
             null,
             Request.StepSettings.NONE,
@@ -34,7 +34,7 @@ class OneLayoutTest {
             null,
             new Generalization(width > 1, false, null, null, false, false, null, null),
             new ReplicaRequest(null, null),
-            who == Request.FrontEnd.ESTIMATOR ? 0 : 2);
+            who == FrontEnd.ESTIMATOR ? 0 : 2);
     long[] rows = new long[400];
     Arrays.fill(rows, numRows / rows.length);
     return Planner.layout(
@@ -48,8 +48,8 @@ class OneLayoutTest {
         List.of(Method.Family.LBFGS, Method.Family.SERVER, Method.Family.GRADIENT_TRACKING)) {
       for (int width : new int[] {1, 9}) {
         for (long numRows : new long[] {4000, 4_000_000}) {
-          Layout fit = layout(Request.FrontEnd.ESTIMATOR, family, width, numRows, resources);
-          Layout train = layout(Request.FrontEnd.TRAIN, family, width, numRows, resources);
+          Layout fit = layout(FrontEnd.ESTIMATOR, family, width, numRows, resources);
+          Layout train = layout(FrontEnd.TRAIN, family, width, numRows, resources);
 
           assertThat(train.workers()).isEqualTo(fit.workers());
           assertThat(train.replicas()).isEqualTo(fit.replicas());

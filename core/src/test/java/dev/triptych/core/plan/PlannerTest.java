@@ -1,9 +1,9 @@
 package dev.triptych.core.plan;
 
+import static dev.triptych.core.plan.FrontEnd.TRAIN;
 import static dev.triptych.core.plan.Method.Family.GOSSIP;
 import static dev.triptych.core.plan.Method.Family.LBFGS;
 import static dev.triptych.core.plan.Method.Family.SERVER;
-import static dev.triptych.core.plan.Request.FrontEnd.TRAIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.conditioning.FeatureTransform;

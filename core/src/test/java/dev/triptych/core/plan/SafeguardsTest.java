@@ -80,8 +80,8 @@ class SafeguardsTest {
   void aTargetAndAComparisonKeepTheGivenObjective() {
     for (Scenario scenario :
         List.of(
-            machine(LBFGS, 20_000, 400).by(Request.FrontEnd.TRAIN).with(s -> s.target = 0.5),
-            machine(LBFGS, 20_000, 400).by(Request.FrontEnd.COMPARE))) {
+            machine(LBFGS, 20_000, 400).by(FrontEnd.TRAIN).with(s -> s.target = 0.5),
+            machine(LBFGS, 20_000, 400).by(FrontEnd.COMPARE))) {
       Plan plan = scenario.plan();
 
       assertThat(plan.validation()).isNull();

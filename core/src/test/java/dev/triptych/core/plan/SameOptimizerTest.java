@@ -24,10 +24,9 @@ class SameOptimizerTest {
     List<Function<Method.Family, Scenario>> problems =
         List.of(Scenario::census, Scenario::clicks, SameOptimizerTest::machine);
     for (Function<Method.Family, Scenario> problem : problems) {
-      Steps served = problem.apply(SERVER).by(Request.FrontEnd.COMPARE).plan().steps().steps();
+      Steps served = problem.apply(SERVER).by(FrontEnd.COMPARE).plan().steps().steps();
       for (Method.Family family : List.of(SGD, SERVER, GRADIENT_TRACKING)) {
-        Steps steps =
-            problem.apply(family).by(Request.FrontEnd.SAME_OPTIMIZER).plan().steps().steps();
+        Steps steps = problem.apply(family).by(FrontEnd.SAME_OPTIMIZER).plan().steps().steps();
 
         assertThat(steps.optimizer().name()).isEqualTo(served.optimizer().name());
         assertThat(steps.batchSize()).isEqualTo(served.batchSize());
@@ -38,8 +37,7 @@ class SameOptimizerTest {
 
   @Test
   void synchronousStepsAreNotSparkJobs() {
-    assertThat(
-            Scenario.census(SGD).by(Request.FrontEnd.SAME_OPTIMIZER).plan().aggregation().value())
+    assertThat(Scenario.census(SGD).by(FrontEnd.SAME_OPTIMIZER).plan().aggregation().value())
         .isEqualTo("all-reduce");
   }
 }

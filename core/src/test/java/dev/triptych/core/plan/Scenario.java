@@ -19,7 +19,6 @@ import dev.triptych.core.model.Prior;
 import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Method.Family;
-import dev.triptych.core.plan.Request.FrontEnd;
 import dev.triptych.core.training.Decision;
 import java.util.Arrays;
 import java.util.List;
@@ -331,7 +330,7 @@ final class Scenario {
     String name = family.name().toLowerCase(Locale.ROOT).replace('_', ' ');
     int maxIterations = frontEnd == FrontEnd.ESTIMATOR ? maxIter : Integer.MAX_VALUE;
     return new Request(
-        frontEnd,
+        frontEnd.options,
         new Method(family, name, isModelParallel, 1),
         workers == null ? null : new Choice<>(workers, Choice.SET),
         steps,
@@ -344,7 +343,7 @@ final class Scenario {
         localPasses,
         aggregation,
         refinement == null ? null : new Choice<>(refinement, Choice.SET),
-        (frontEnd.isTimed() && !isRace)
+        (frontEnd.options.contains(Request.Option.TIMED) && !isRace)
                 || (model instanceof ItemFactors items && items.loss().isImplicit())
             ? Generalization.NONE
             : new Generalization(

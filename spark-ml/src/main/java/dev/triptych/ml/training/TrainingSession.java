@@ -39,6 +39,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.SparkContext;
@@ -235,7 +236,7 @@ public final class TrainingSession implements AutoCloseable {
   private PartitionLabels labels(Request request) {
     if (labels == null) {
       SummarizedData source = input;
-      input = request.frontEnd().isTimed() ? source : source.cachingShuffle();
+      input = request.isTimed() ? source : source.cachingShuffle();
       ownsInput = input.uncachedBytes() < source.uncachedBytes();
       labels =
           ReadFailure.unwrapped(
@@ -299,7 +300,7 @@ public final class TrainingSession implements AutoCloseable {
 
   private Prepared prepare(Request request, SummarizedData rows, Preparation preparation) {
     FeatureTransform transform = preparation.transform().value();
-    boolean isTimed = request.frontEnd().isTimed();
+    boolean isTimed = request.isTimed();
     boolean withSample =
         isTimed
             || (request.needsSample() && !(request.method().isLbfgs() && rows.data().isInPlace()));
@@ -324,7 +325,7 @@ public final class TrainingSession implements AutoCloseable {
   public Objective objective(Request.StepSettings steps) {
     Request request =
         new Request(
-            Request.FrontEnd.COMPARE,
+            Set.of(Request.Option.TIMED),
             Methods.sync(SyncSettings.Algorithm.SGD, false),
             null,
             steps,
