@@ -2,9 +2,9 @@ package dev.triptych.experiment;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.family.ratings.FeedbackPlan;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.plan.FeedbackPlan;
 import dev.triptych.ml.RatingProblem;
 import dev.triptych.spark.data.RatingSource;
 import dev.triptych.spark.data.RatingTable;

@@ -4,9 +4,9 @@ import static org.apache.spark.sql.functions.col;
 import static org.apache.spark.sql.functions.lit;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.family.words.SkipGram;
 import dev.triptych.core.kernel.PairKernel;
 import dev.triptych.core.metrics.Metric;
-import dev.triptych.core.model.SkipGram;
 import dev.triptych.ml.RunSummary;
 import dev.triptych.ml.WordFits;
 import dev.triptych.ml.feature.Word2Vec;

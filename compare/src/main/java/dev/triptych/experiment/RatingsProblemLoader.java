@@ -3,15 +3,15 @@ package dev.triptych.experiment;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.family.ratings.DefaultLambda;
+import dev.triptych.core.family.ratings.FeedbackPlan;
+import dev.triptych.core.family.ratings.RatingsPlan;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Choice;
-import dev.triptych.core.plan.DefaultLambda;
-import dev.triptych.core.plan.FeedbackPlan;
 import dev.triptych.core.plan.Generalization;
-import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.ml.RatingProblem;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.spark.data.LoadedInput;

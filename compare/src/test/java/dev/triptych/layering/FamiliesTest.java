@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 /** A model's rules belong to its {@link ModelFamily}. */
 @Tag("slow")
 class FamiliesTest {
+  private static final String FAMILIES = "dev.triptych.core.family..";
   private static final List<String> SHARED =
       List.of(
           "dev.triptych.core.plan",
@@ -57,6 +58,23 @@ class FamiliesTest {
         .doNotBelongToAnyOf(ModelFamily.class, RowKind.class)
         .should()
         .accessField(RowKind.class, "VECTORS")
+        .check(ProjectClasses.MAIN);
+  }
+
+  @Test
+  void onlyItsLoadersAndEstimatorsKnowAFamilysPackage() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(
+            "dev.triptych.core..",
+            "dev.triptych.ml.training..",
+            "dev.triptych.async..",
+            "dev.triptych.gossip..")
+        .and()
+        .resideOutsideOfPackage(FAMILIES)
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage(FAMILIES)
         .check(ProjectClasses.MAIN);
   }
 

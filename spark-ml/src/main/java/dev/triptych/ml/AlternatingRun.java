@@ -2,15 +2,15 @@ package dev.triptych.ml;
 
 import dev.triptych.core.SettingMessage;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.family.ratings.AlternatingPlan;
+import dev.triptych.core.family.ratings.ItemFactors;
+import dev.triptych.core.family.ratings.RatingsPlan;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.core.metrics.Validation;
-import dev.triptych.core.model.ItemFactors;
-import dev.triptych.core.plan.AlternatingPlan;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Planner;
-import dev.triptych.core.plan.RatingsPlan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Decision;

@@ -2,7 +2,7 @@ package dev.triptych.ml;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.core.model.RatingLoss;
+import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.spark.rdd.UnboundedCollect;
 import dev.triptych.spark.read.InternalRows;
 import java.util.Arrays;

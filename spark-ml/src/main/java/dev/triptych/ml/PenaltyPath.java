@@ -1,9 +1,9 @@
 package dev.triptych.ml;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.model.HeldOutRanking;
-import dev.triptych.core.model.ItemFactors;
-import dev.triptych.core.model.RatingLoss;
+import dev.triptych.core.family.ratings.HeldOutRanking;
+import dev.triptych.core.family.ratings.ItemFactors;
+import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.rdd.Broadcasts;

@@ -3,8 +3,8 @@ package dev.triptych.ml;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.family.words.SkipGram;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.model.SkipGram;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.feature.Word2Vec;
 import dev.triptych.spark.data.Corpus;

@@ -1,8 +1,8 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.Setting;
-import dev.triptych.core.model.ItemFactors;
-import dev.triptych.core.plan.AlternatingPlan;
+import dev.triptych.core.family.ratings.AlternatingPlan;
+import dev.triptych.core.family.ratings.ItemFactors;
 import dev.triptych.spark.HadoopConf;
 import dev.triptych.spark.UrlPasswords;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;

@@ -4,11 +4,11 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Setting;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.family.ratings.ItemFactors;
+import dev.triptych.core.family.ratings.RatingLoss;
+import dev.triptych.core.family.ratings.RatingSolver;
+import dev.triptych.core.family.ratings.RatingSolverSetup;
 import dev.triptych.core.metrics.Validation;
-import dev.triptych.core.model.ItemFactors;
-import dev.triptych.core.model.RatingLoss;
-import dev.triptych.core.model.RatingSolver;
-import dev.triptych.core.model.RatingSolverSetup;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;

@@ -1,10 +1,10 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.family.ratings.AlternatingPlan;
+import dev.triptych.core.family.ratings.RatingSolver;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.metrics.Validation;
-import dev.triptych.core.model.RatingSolver;
-import dev.triptych.core.plan.AlternatingPlan;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.EarlyStopping;

@@ -1,8 +1,8 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.model.ItemEquations;
-import dev.triptych.core.model.RatingSolver;
+import dev.triptych.core.family.ratings.ItemEquations;
+import dev.triptych.core.family.ratings.RatingSolver;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.data.EvenRanges;

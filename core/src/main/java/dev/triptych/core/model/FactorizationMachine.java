@@ -45,7 +45,7 @@ public record FactorizationMachine(
     if (!(initialScale > 0 && initialScale <= Double.MAX_VALUE)) {
       throw new IllegalArgumentException("factors must not start at 0, scale " + initialScale);
     }
-    Layout.requireArray((numFeatures + 1L) * (numFactors + 1L));
+    Model.requireArray((numFeatures + 1L) * (numFactors + 1L));
   }
 
   /** With linear terms and an intercept. */

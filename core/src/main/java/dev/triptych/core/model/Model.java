@@ -113,4 +113,12 @@ public interface Model extends Serializable {
 
   /** The same model over another number of features; used for compact mini-batches. */
   Model withNumFeatures(int numFeatures);
+
+  /** Throws an {@code IllegalArgumentException} if no array holds so many weights. */
+  static void requireArray(long numParameters) {
+    if (numParameters > Integer.MAX_VALUE - 8) {
+      throw new IllegalArgumentException(
+          "a model of " + numParameters + " weights is larger than an array can be");
+    }
+  }
 }

@@ -48,7 +48,7 @@ public record MultilayerPerceptron(int... layers) implements Model {
     for (int l = 0; l < layers.length; l++) {
       check(layers[l] >= 1, "a layer cannot have %s units", layers[l]);
       numParameters += l == 0 ? 0 : (layers[l - 1] + 1L) * layers[l];
-      Layout.requireArray(numParameters);
+      Model.requireArray(numParameters);
     }
     check(layers[layers.length - 1] >= 2, "at least 2 classes, got %s", layers[layers.length - 1]);
   }

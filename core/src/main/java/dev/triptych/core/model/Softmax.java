@@ -21,7 +21,7 @@ public record Softmax(int numClasses, int numFeatures, boolean hasIntercepts) im
    */
   public Softmax {
     check(numClasses >= 2, "softmax needs at least 2 classes, got %s", numClasses);
-    Layout.requireArray((long) numClasses * (numFeatures + 1L));
+    Model.requireArray((long) numClasses * (numFeatures + 1L));
   }
 
   @Override

@@ -37,7 +37,7 @@ final class ConvexLocalSteps extends FlexibleSteps {
    * further, so the gain grows until a step on one row would overshoot. Counts have no such bound.
    */
   @Override
-  double localGain(Workload work, double stepSize, Method.Family mode, int numReplicas) {
+  protected double localGain(Workload work, double stepSize, Method.Family mode, int numReplicas) {
     Model model = work.objective().model();
     double stable =
         model.labelKind() == LabelKind.COUNT
@@ -50,7 +50,7 @@ final class ConvexLocalSteps extends FlexibleSteps {
   }
 
   @Override
-  double commonSquares(Workload work, double stepSize) {
+  protected double commonSquares(Workload work, double stepSize) {
     return COMMON_ROWS * Math.pow(rowGradient(work, stepSize), 2);
   }
 

@@ -37,11 +37,11 @@ public record DataSummary(
     return Math.max(1, (int) rows / numWorkers);
   }
 
-  int numWorkers() {
+  public int numWorkers() {
     return layout.workers().value();
   }
 
-  double valuesPerRow() {
+  public double valuesPerRow() {
     return (double) numStored / (double) numRows;
   }
 

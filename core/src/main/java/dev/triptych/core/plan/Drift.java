@@ -46,7 +46,7 @@ public final class Drift {
         ? new Decision(
             "Drift",
             "standard deviation %s; frequent features forget earlier batches"
-                .formatted(PlanText.number(Math.sqrt(variance() * dispersion))),
+                .formatted(Choice.number(Math.sqrt(variance() * dispersion))),
             "weights changed more than noise explains")
         : new Decision("Drift", "none", "noise explains the changes of the weights");
   }

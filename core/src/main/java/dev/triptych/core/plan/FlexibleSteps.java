@@ -54,7 +54,7 @@ public class FlexibleSteps {
   }
 
   /** The same for rules that depend on the data or the mode. */
-  double localGain(Workload work, double stepSize, Method.Family mode, int numReplicas) {
+  protected double localGain(Workload work, double stepSize, Method.Family mode, int numReplicas) {
     return localGain(numReplicas);
   }
 
@@ -68,7 +68,7 @@ public class FlexibleSteps {
    * up for four replicas, and momentum μ for 1/(1 − μ) times as many. Late changes get a little
    * more, for their shorter step.
    */
-  double outerMomentum(Method.Family mode, int numReplicas) {
+  protected double outerMomentum(Method.Family mode, int numReplicas) {
     double shortfall =
         mode.isSync() ? numReplicas / MAX_AVERAGED : (numReplicas - 1) / (MAX_AVERAGED - 1);
     return Math.min(MAX_MOMENTUM, 1 - 1 / Math.max(1, shortfall));
@@ -83,7 +83,7 @@ public class FlexibleSteps {
   }
 
   /** Returns that rule's common term for an epoch, as a sum of squared gradients of single rows. */
-  double commonSquares(Workload work, double stepSize) {
+  protected double commonSquares(Workload work, double stepSize) {
     return 0;
   }
 
@@ -103,7 +103,7 @@ public class FlexibleSteps {
   }
 
   /** Returns the time of an exchange, relative to the estimate of {@link ReplicaCosts}. */
-  double relativeExchangeCost() {
+  protected double relativeExchangeCost() {
     return 1;
   }
 
@@ -117,7 +117,7 @@ public class FlexibleSteps {
   }
 
   /** A {@code stepSize} may be tuned for MLlib, and tracked gradients are noisier. */
-  Choice<Double> adjusted(Choice<Double> stepSize, Request request, Workload work) {
+  protected Choice<Double> adjusted(Choice<Double> stepSize, Request request, Workload work) {
     return request.steps().stepSize() != null
             && request.method().family() == Method.Family.GRADIENT_TRACKING
             && request.has(Request.Option.MLLIB_PARAMS)

@@ -27,6 +27,9 @@ public final class IncrementalPlan {
   /** Initial factors of ratings, in units of their deviation. Smaller ones need more epochs. */
   public static final double RATING_FACTOR_SCALE = 0.1;
 
+  /** The weight decay of ratings, in units of their deviation; also that of a single fit. */
+  public static final double DECAY_OF_RATINGS = 0.07;
+
   /** The full Hessian costs up to the square of this number for each row. */
   private static final int MAX_COUPLED_WEIGHTS = 256;
 
@@ -94,7 +97,7 @@ public final class IncrementalPlan {
   public static WeightDecay weightDecay(
       Model model, int numFeatures, double valuesPerRow, double labelDeviation) {
     if (numFeatures == 0) {
-      return new WeightDecay(RatingsFamily.DECAY * labelDeviation, 0);
+      return new WeightDecay(DECAY_OF_RATINGS * labelDeviation, 0);
     } else if (valuesPerRow > MachineFamily.MAX_EMBEDDING_DENSITY * numFeatures) {
       return WeightDecay.NONE;
     }
@@ -175,7 +178,7 @@ public final class IncrementalPlan {
     lines.add(
         Double.isFinite(halfLife)
             ? new Decision(
-                "Fading", "half-life of " + PlanText.number(halfLife) + " batches", Choice.SET)
+                "Fading", "half-life of " + Choice.number(halfLife) + " batches", Choice.SET)
             : new Decision("Fading", "none", "no half-life is set"));
     if (drift != null) {
       lines.add(drift.decision());
@@ -185,7 +188,7 @@ public final class IncrementalPlan {
             ? new Decision("Penalty", "as in a fit of all batches", "MLlib's params")
             : new Decision(
                 "Penalty",
-                "Gaussian prior of precision " + PlanText.number(precision),
+                "Gaussian prior of precision " + Choice.number(precision),
                 "estimated, because an unpenalized batch would overfit"));
     lines.addAll(ModelFamily.of(objective.model()).priorLines(factorPrecision));
     return lines;

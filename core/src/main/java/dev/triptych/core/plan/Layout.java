@@ -80,7 +80,7 @@ public record Layout(
           counted);
     }
 
-    long numRows() {
+    public long numRows() {
       return Arrays.stream(rowsPerPartition).sum();
     }
   }

@@ -81,7 +81,7 @@ record MachineFamily(FactorizationMachine model) implements ModelFamily {
             new Decision(
                 "Penalty",
                 "weight decay "
-                    + PlanText.number(decay.ofFactors())
+                    + Choice.number(decay.ofFactors())
                     + " on the factors that each row uses, instead of L2",
                 decay.equals(request.generalization().weightDecay())
                     ? "MLlib's params"
@@ -95,7 +95,7 @@ record MachineFamily(FactorizationMachine model) implements ModelFamily {
             "Factors",
             text(
                 "Gaussian prior of precision %s, weight decay %s",
-                PlanText.number(factorPrecision), PlanText.number(model.weightDecay().ofFactors())),
+                Choice.number(factorPrecision), Choice.number(model.weightDecay().ofFactors())),
             "no rows are held out for early stopping"));
   }
 

@@ -16,10 +16,10 @@ public record MemoryPlan(
   static final double SPARK_BYTES = 5e8;
 
   /** Spark caches in 60% of the heap, part of which the input takes until it is shuffled. */
-  static final double CACHE_SHARE = 0.4;
+  public static final double CACHE_SHARE = 0.4;
 
   /** An index and a double, which is the most that a cached value takes. */
-  static final int BYTES_PER_VALUE = Integer.BYTES + Double.BYTES;
+  public static final int BYTES_PER_VALUE = Integer.BYTES + Double.BYTES;
 
   /** Large arrays fragment the heap, and some collectors keep a third of it for new objects. */
   private static final double HEAP_PER_LIVE_BYTE = 1.5;
@@ -38,7 +38,8 @@ public record MemoryPlan(
   }
 
   /** Sizes the heaps for the peak live bytes of each process, and for one executor's cache. */
-  static MemoryPlan of(double onDriver, double onExecutor, double cache, Resources resources) {
+  public static MemoryPlan of(
+      double onDriver, double onExecutor, double cache, Resources resources) {
     double both = onDriver + onExecutor;
     return new MemoryPlan(
         SPARK_BYTES + HEAP_PER_LIVE_BYTE * (resources.isLocal() ? both : onDriver),
@@ -48,7 +49,7 @@ public record MemoryPlan(
   }
 
   /** Raises the heaps to these sizes, below which the planner would decide otherwise. */
-  MemoryPlan atLeast(double driver, double executor) {
+  public MemoryPlan atLeast(double driver, double executor) {
     double both = Math.max(driver, executor);
     return new MemoryPlan(
         Math.max(driverBytes, resources.isLocal() ? both : driver),

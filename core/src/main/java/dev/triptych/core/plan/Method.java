@@ -30,15 +30,15 @@ public record Method(Family family, String name, boolean isModelParallel, int pu
     /** Gossip that is defined with plain gradient steps. */
     PLAIN_GOSSIP;
 
-    boolean isSync() {
+    public boolean isSync() {
       return compareTo(SVRG) <= 0;
     }
 
-    boolean usesServers() {
+    public boolean usesServers() {
       return this == SERVER || this == BSP_SERVER;
     }
 
-    boolean isAdaptiveGossip() {
+    public boolean isAdaptiveGossip() {
       return this == GOSSIP || this == GRADIENT_TRACKING || this == PAIRWISE_GOSSIP;
     }
 
@@ -55,7 +55,7 @@ public record Method(Family family, String name, boolean isModelParallel, int pu
       return !searchesLines() && this != GRADIENT_DESCENT;
     }
 
-    boolean takesPlainSteps() {
+    public boolean takesPlainSteps() {
       return !drawsMiniBatches() || this == SVRG || this == PLAIN_GOSSIP;
     }
   }

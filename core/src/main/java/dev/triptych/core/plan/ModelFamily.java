@@ -8,12 +8,10 @@ import dev.triptych.core.metrics.LabelSums;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.ValidationSums;
 import dev.triptych.core.model.FactorizationMachine;
-import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.model.SkipGram;
 import dev.triptych.core.model.Softmax;
 import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.Decision;
@@ -58,12 +56,8 @@ public interface ModelFamily {
       return new LinearFamily(model, null);
     } else if (model instanceof FactorizationMachine machine) {
       return new MachineFamily(machine);
-    } else if (model instanceof MultilayerPerceptron network) {
-      return new NetworkFamily(network);
-    } else if (model instanceof SkipGram words) {
-      return new SkipGramFamily(words);
     }
-    return model instanceof ItemFactors items ? new RatingsFamily(items) : Set::of;
+    return model instanceof MultilayerPerceptron network ? new NetworkFamily(network) : Set::of;
   }
 
   /** Returns the {@link #metric} of a model. */
@@ -123,7 +117,7 @@ public interface ModelFamily {
   /** Creates a replica of the objective, whose own mini-batches these are. */
   default LocalTrainer replica(
       Objective objective, LocalSteps local, BatchStream batches, Cores cores) {
-    return new ModelReplica(objective, local, cores);
+    return new ModelReplica(objective, local, cores, null);
   }
 
   /** Returns false if a {@link #replica} needs no squared gradients. */

@@ -88,7 +88,8 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
      * Long local steps with momentum start fast but level off too high, so momentum replaces them.
      */
     @Override
-    double localGain(Workload work, double stepSize, Method.Family mode, int numReplicas) {
+    protected double localGain(
+        Workload work, double stepSize, Method.Family mode, int numReplicas) {
       return numReplicas <= MAX_AVERAGED ? localGain(numReplicas) : mode.isSync() ? 0.6 : 1.3;
     }
 
@@ -98,7 +99,7 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
     }
 
     @Override
-    double outerMomentum(Method.Family mode, int numReplicas) {
+    protected double outerMomentum(Method.Family mode, int numReplicas) {
       return numReplicas <= MAX_AVERAGED ? 0 : momentum(numReplicas);
     }
 

@@ -116,7 +116,7 @@ public final class PenaltySearch {
       lines.add(
           new Decision(
               "Threshold",
-              PlanText.number(HuberLoss.DELTA * scale),
+              Choice.number(HuberLoss.DELTA * scale),
               "1.35 robust standard deviations of the errors"));
     }
     if (set != null) {
@@ -136,9 +136,8 @@ public final class PenaltySearch {
         new Decision(
             "Lambda",
             l1Share == 0
-                ? PlanText.number(penalty.l2())
-                : text(
-                    "L1 %s, L2 %s", PlanText.number(penalty.l1()), PlanText.number(penalty.l2())),
+                ? Choice.number(penalty.l2())
+                : text("L1 %s, L2 %s", Choice.number(penalty.l1()), Choice.number(penalty.l2())),
             validates
                 ? text("the lowest loss on %,d validation rows", numValidated)
                 : "too few rows to validate"));

@@ -1,13 +1,12 @@
 package dev.triptych.core.plan;
 
+import static dev.triptych.core.plan.Choice.number;
 import static dev.triptych.core.plan.Choice.text;
 
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.EarlyStopping;
-import java.math.BigDecimal;
-import java.math.MathContext;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -244,16 +243,5 @@ record PlanText(Plan plan) {
         stop.maxIterations() < maxPasses
             ? stop.maxIterations() + " iterations"
             : number(maxPasses) + " passes");
-  }
-
-  /** Keeps four significant digits. */
-  static String number(double value) {
-    BigDecimal rounded = BigDecimal.valueOf(value).round(new MathContext(4)).stripTrailingZeros();
-    return value != 0 && Math.abs(value) < 1e-4
-        ? text(
-            "%se%d",
-            rounded.movePointRight(rounded.scale() - rounded.precision() + 1).toPlainString(),
-            rounded.precision() - rounded.scale() - 1)
-        : rounded.toPlainString();
   }
 }

@@ -26,7 +26,7 @@ public record ReplicaCosts(
     boolean hasSparseGradients,
     @Nullable TouchedFeatures touched) {
   /** Waking a core twice, and the imbalance between the cores. */
-  static final double BARRIERS = 1.5e5;
+  public static final double BARRIERS = 1.5e5;
 
   /** Rounding, summing or copying one weight. */
   private static final double PER_WEIGHT = 1.5;
@@ -100,7 +100,7 @@ public record ReplicaCosts(
         touched);
   }
 
-  static boolean isSparse(long numRows, long numStored, int numFeatures) {
+  public static boolean isSparse(long numRows, long numStored, int numFeatures) {
     return (double) numStored
         <= MachineFamily.MAX_EMBEDDING_DENSITY * (double) numRows * numFeatures;
   }

@@ -165,8 +165,8 @@ public record ReplicaPlan(
     return merge.line(
         "Merge",
         "the mean change"
-            + (rule.stepSize() == 1 ? "" : " times " + PlanText.number(rule.stepSize()))
-            + (rule.momentum() == 0 ? "" : ", momentum " + PlanText.number(rule.momentum()))
+            + (rule.stepSize() == 1 ? "" : " times " + Choice.number(rule.stepSize()))
+            + (rule.momentum() == 0 ? "" : ", momentum " + Choice.number(rule.momentum()))
             + (rule.commonSquares() == 0 ? "" : ", equalized steps on rare features"));
   }
 
@@ -186,7 +186,7 @@ public record ReplicaPlan(
                     costs.family().usesServers() ? "int8 pushes and float32 pulls" : "float32",
                     Math.ceil(100 * sentShare),
                     costs.resources().isLinkMeasured() ? "measured " : "",
-                    PlanText.number(8e-9 * costs.resources().linkBytesPerSecond()))));
+                    Choice.number(8e-9 * costs.resources().linkBytesPerSecond()))));
   }
 
   static String megabytes(double bytes) {

@@ -38,7 +38,7 @@ public record Replicas(
   }
 
   /** Returns null if the run keeps one worker per task slot. */
-  static @Nullable Replicas of(Request request, ReplicaCosts costs) {
+  public static @Nullable Replicas of(Request request, ReplicaCosts costs) {
     ReplicaRequest asked = request.replicas();
     Resources resources = costs.resources();
     if (asked == null || !areWanted(request, resources) || obstacle(request, costs) != null) {
@@ -48,7 +48,7 @@ public record Replicas(
   }
 
   /** Returns the replicas of a request that has no conflict with them. */
-  static Replicas required(Request request, ReplicaCosts costs) {
+  public static Replicas required(Request request, ReplicaCosts costs) {
     ReplicaRequest asked = Objects.requireNonNull(request.replicas());
     Resources resources = costs.resources();
     Choice<Integer> count = count(request, costs);

@@ -132,7 +132,7 @@ public record Request(
   }
 
   /** Returns the algorithm for which optimizer, batch size and step size are chosen. */
-  Method stepMethod() {
+  public Method stepMethod() {
     return has(Option.SERVER_STEPS)
         ? new Method(Method.Family.SERVER, method.name(), false, 1)
         : method;

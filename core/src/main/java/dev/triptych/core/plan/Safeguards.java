@@ -18,7 +18,7 @@ import dev.triptych.core.model.Objective;
 public record Safeguards(
     Request request, Choice<Long> heldOut, boolean isActive, boolean isStratified) {
   /** Fewer rows are too few mini-batches, and too precious unless the model can memorize them. */
-  static final int MIN_ROWS = 1000;
+  public static final int MIN_ROWS = 1000;
 
   private static final int MIN_VALIDATION_ROWS = 100;
 
@@ -31,7 +31,7 @@ public record Safeguards(
     return of(given, numRows, numStored, numWeights, 1.0 / 50);
   }
 
-  static Safeguards of(
+  public static Safeguards of(
       Request given, long numRows, long numStored, long numWeights, double shareOfLargeData) {
     Generalization asked =
         given.limits().target() == null
@@ -76,7 +76,7 @@ public record Safeguards(
             new Request.StepSettings(null, null, set.schedule(), set.batchSize()), limits);
   }
 
-  static Choice<Long> heldOut(
+  public static Choice<Long> heldOut(
       Request request, boolean isActive, long numRows, long numStored, double shareOfLargeData) {
     Generalization asked = request.generalization();
     Double fraction = asked.validationFraction();

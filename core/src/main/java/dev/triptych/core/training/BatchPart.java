@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** One core's rows of a mini-batch, which may lie in several blocks. */
-final class BatchPart {
+public final class BatchPart {
   /** The work on a row besides its values, in values. */
   private static final int ROW_OVERHEAD = 4;
 
@@ -34,7 +34,7 @@ final class BatchPart {
   private BatchPart() {}
 
   /** Splits a mini-batch into parts of about equal work. Some may be empty. */
-  static List<BatchPart> split(BatchStream batches, long step, int numParts) {
+  public static List<BatchPart> split(BatchStream batches, long step, int numParts) {
     BatchPart whole = new BatchPart();
     batches.forEach(
         step, (block, rows, from, to) -> whole.pieces.add(new Piece(block, rows, from, to)));
@@ -97,7 +97,7 @@ final class BatchPart {
     return pieces.stream().mapToInt(piece -> piece.to - piece.from).sum();
   }
 
-  void forEach(BatchStream.RowsConsumer consumer) {
+  public void forEach(BatchStream.RowsConsumer consumer) {
     for (Piece piece : pieces) {
       consumer.accept(piece.block, piece.rows, piece.from, piece.to);
     }

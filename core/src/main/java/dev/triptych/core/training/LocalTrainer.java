@@ -2,6 +2,7 @@ package dev.triptych.core.training;
 
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.kernel.Kernels;
+import org.jspecify.annotations.Nullable;
 
 /** Takes the local steps of one replica. Internal; public for the trainers. */
 public interface LocalTrainer {
@@ -27,5 +28,16 @@ public interface LocalTrainer {
     double[] change = new double[weights.length];
     train(batches, round, weights, sums, numRounds, change);
     Kernels.axpy(-1, change, 0, weights, 0, weights.length);
+  }
+
+  /** Returns the ascending parameters that a round can change, or null for all of them. */
+  default int @Nullable [] parametersOf(BatchStream batches, long round) {
+    return null;
+  }
+
+  /** Takes the same steps on the weights themselves. Only those of {@link #parametersOf} matter. */
+  default void trainInPlace(
+      BatchStream batches, long round, double[] weights, double[] sums, long numRounds) {
+    advance(batches, round, weights, sums, numRounds);
   }
 }

@@ -1,7 +1,6 @@
 package dev.triptych.core.training;
 
 import dev.triptych.core.data.BatchStream;
-import dev.triptych.core.model.ImplicitGradient;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
@@ -33,18 +32,20 @@ public final class ModelReplica implements LocalTrainer {
   private final Model model;
   private final LocalSteps local;
   private final Cores cores;
-  private final @Nullable ImplicitGradient implicit;
+  private final @Nullable SharedGradient shared;
   private final PartGradient[] parts;
   // The sum of the parts, which is zero between steps.
   private final double[] gradient;
   private final long[] touched;
 
-  public ModelReplica(Objective objective, LocalSteps local, Cores cores) {
+  /** Creates a replica, which uses the model's own gradient if {@code shared} is null. */
+  public ModelReplica(
+      Objective objective, LocalSteps local, Cores cores, @Nullable SharedGradient shared) {
     this.objective = objective;
     this.model = objective.model();
     this.local = local;
     this.cores = cores;
-    this.implicit = ImplicitGradient.of(model, local.cores());
+    this.shared = shared;
     this.gradient = new double[model.numParameters()];
     this.touched = new long[FeatureBits.numWords(model.numFeatures())];
     this.parts =
@@ -65,18 +66,18 @@ public final class ModelReplica implements LocalTrainer {
       return new CompactGradient(objective);
     }
     double[] own = part == 0 ? gradient : new double[gradient.length];
-    ImplicitGradient shared = implicit;
-    return shared == null
+    SharedGradient split = shared;
+    return split == null
         ? new FullGradient(model, objective::addLossGradient, own, local.isSparse())
         : new FullGradient(
             model,
             (block, rows, from, to, weights, scale, into) ->
-                shared.addObserved(part, block, rows, from, to, weights, scale, into),
+                split.addObserved(part, block, rows, from, to, weights, scale, into),
             own,
             true);
   }
 
-  /** Returns the ascending parameters that a round can change, or null for all of them. */
+  @Override
   public int @Nullable [] parametersOf(BatchStream batches, long round) {
     if (changesAll()) {
       return null;
@@ -111,7 +112,7 @@ public final class ModelReplica implements LocalTrainer {
     forAllWeights((from, to) -> subtractFrom(start, change, from, to));
   }
 
-  /** Takes the same steps on the weights themselves. Only those of {@link #parametersOf} matter. */
+  @Override
   public void trainInPlace(
       BatchStream batches, long round, double[] weights, double[] sums, long numRounds) {
     // Trainers average across rounds, so the optimizer's own average goes to the gradient that it
@@ -153,8 +154,8 @@ public final class ModelReplica implements LocalTrainer {
     double[] weights = slice.weights();
     double scale = 1.0 / (double) batches.batchSize();
     List<BatchPart> rows = split(batches, step);
-    if (implicit != null) {
-      implicit.begin(weights).forEach(this::runAll);
+    if (shared != null) {
+      shared.begin(weights).forEach(this::runAll);
     }
     cores.run(parts.length, part -> parts[part].compute(rows.get(part), weights, scale));
     if (objective.prior() != null) {
@@ -180,7 +181,7 @@ public final class ModelReplica implements LocalTrainer {
   /** Updates a core's ranges of the features, and one of the parameters that no feature owns. */
   private void update(int core, double scale, Slice slice, long update) {
     int width = model.parametersPerFeature();
-    ImplicitGradient.AllPairs allPairs = implicit == null ? null : implicit.allPairs(scale);
+    SharedGradient.AllPairs allPairs = shared == null ? null : shared.allPairs(scale);
     int numTurns = tracksFeatures() ? RANGES_PER_CORE : 1;
     for (int turn = 0; turn < numTurns; turn++) {
       int range = turn * parts.length + (core + turn) % parts.length;
@@ -209,7 +210,7 @@ public final class ModelReplica implements LocalTrainer {
   }
 
   private boolean tracksFeatures() {
-    return local.isSparse() || implicit != null;
+    return local.isSparse() || shared != null;
   }
 
   private boolean changesAll() {

@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
-import dev.triptych.core.model.ItemFactors;
-import dev.triptych.core.model.RatingLoss;
+import dev.triptych.core.family.ratings.ItemFactors;
+import dev.triptych.core.family.ratings.ItemMemory;
+import dev.triptych.core.family.ratings.RatingLoss;
 import org.junit.jupiter.api.Test;
 
 class ItemMemoryTest {

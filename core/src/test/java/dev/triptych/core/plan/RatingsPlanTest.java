@@ -2,6 +2,7 @@ package dev.triptych.core.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.core.family.ratings.RatingsPlan;
 import dev.triptych.core.training.Decision;
 import org.junit.jupiter.api.Test;
 

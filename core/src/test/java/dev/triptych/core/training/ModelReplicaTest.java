@@ -7,19 +7,20 @@ import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.BlockSource;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.family.ratings.ItemFactors;
+import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.model.FactorizationMachine;
-import dev.triptych.core.model.ItemFactors;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Prior;
-import dev.triptych.core.model.RatingLoss;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.OptimizerState;
 import dev.triptych.core.optimizer.SmoothedAdaGrad;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.ModelFamily;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -85,7 +86,8 @@ class ModelReplicaTest {
   private static double[] change(Objective objective, LocalSteps local, Cores cores) {
     double[] start = start(objective);
     double[] change = new double[start.length];
-    new ModelReplica(objective, local, cores)
+    ModelFamily.of(objective.model())
+        .replica(objective, local, null, cores)
         .train(batches(objective), 1, start, new double[start.length], 0, change);
     return change;
   }
@@ -152,6 +154,8 @@ class ModelReplicaTest {
 
   private static int[] announced(Objective objective, LocalSteps local) {
     BatchStream batches = batches(objective);
-    return new ModelReplica(objective, local, REVERSED).parametersOf(batches, 1);
+    return ModelFamily.of(objective.model())
+        .replica(objective, local, batches, REVERSED)
+        .parametersOf(batches, 1);
   }
 }

@@ -7,7 +7,6 @@ import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.stealing.LeasedSteps;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.LocalTrainer;
-import dev.triptych.core.training.ModelReplica;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.spark.worker.LentCores;
@@ -19,7 +18,7 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rounds of a {@link ModelReplica} as the mini-batches of an asynchronous worker: it pulls the
+ * The rounds of a {@link LocalTrainer} as the mini-batches of an asynchronous worker: it pulls the
  * weights that a round touches, takes local steps, and pushes their change (Downpour SGD; Dean et
  * al. 2012). Not thread-safe.
  */
@@ -72,8 +71,7 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
 
   @Override
   public MiniBatch make(BatchStream batches, long position, long round) {
-    int[] keys =
-        replica instanceof ModelReplica sparse ? sparse.parametersOf(batches, position) : null;
+    int[] keys = replica.parametersOf(batches, position);
     nextKeys = keys;
     if (keys == null && allPulled.length == 0) {
       allPulled = new double[weights.length];
@@ -98,7 +96,7 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
     for (int k = 0; k < keys.length; k++) {
       weights[keys[k]] = pulled[k];
     }
-    ((ModelReplica) replica).trainInPlace(batches, position, weights, sums, numSeen);
+    replica.trainInPlace(batches, position, weights, sums, numSeen);
     double[] change = pulled; // No later round uses this array.
     Arrays.setAll(change, k -> pulled[k] - weights[keys[k]]);
     local.merge().accelerate(keys, change, velocity);

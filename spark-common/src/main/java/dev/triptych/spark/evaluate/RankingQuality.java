@@ -1,7 +1,7 @@
 package dev.triptych.spark.evaluate;
 
+import dev.triptych.core.family.ratings.TopItems;
 import dev.triptych.core.metrics.Metric;
-import dev.triptych.core.model.TopItems;
 import dev.triptych.spark.model.TopLists;
 import dev.triptych.spark.read.InternalRows;
 import java.util.ArrayList;

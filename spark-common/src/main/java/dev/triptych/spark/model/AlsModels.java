@@ -1,6 +1,6 @@
 package dev.triptych.spark.model;
 
-import dev.triptych.core.model.RatingLoss;
+import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.read.InternalRows;
 import java.util.Arrays;

@@ -1,6 +1,6 @@
 package dev.triptych.spark.model;
 
-import dev.triptych.core.model.TopItems;
+import dev.triptych.core.family.ratings.TopItems;
 import dev.triptych.spark.rdd.UnboundedCollect;
 import dev.triptych.spark.read.InternalRows;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package dev.triptych.spark.table;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.core.plan.FeedbackPlan;
+import dev.triptych.core.family.ratings.FeedbackPlan;
 import dev.triptych.spark.read.FileFormat;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.table.TableProfile.Shape;

@@ -1,0 +1,232 @@
+package dev.triptych.core.family.ratings;
+
+import static dev.triptych.core.plan.Choice.text;
+
+import dev.triptych.core.data.BatchStream;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.loss.Loss;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.loss.SquaredLoss;
+import dev.triptych.core.metrics.LabelSums;
+import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.metrics.ValidationSums;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.WeightDecay;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.plan.DataSummary;
+import dev.triptych.core.plan.FlexibleSteps;
+import dev.triptych.core.plan.IncrementalPlan;
+import dev.triptych.core.plan.MemoryPlan;
+import dev.triptych.core.plan.ModelFamily;
+import dev.triptych.core.plan.Plan;
+import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Resources;
+import dev.triptych.core.plan.RowKind;
+import dev.triptych.core.plan.Safeguards;
+import dev.triptych.core.training.Cores;
+import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.LocalTrainer;
+import dev.triptych.core.training.ModelReplica;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Matrix factorizations of explicit ratings and of implicit feedback. */
+record RatingsFamily(ItemFactors model) implements ModelFamily {
+  /** In standard deviations of the ratings. */
+  private static final double DECAY = IncrementalPlan.DECAY_OF_RATINGS;
+
+  /** Users are solved exactly, so early stopping does not protect those with few ratings. */
+  private static final double PRIOR_RATINGS = 50;
+
+  @Override
+  public Set<Trait> traits() {
+    return model.loss().isImplicit() ? Set.of() : Set.of(Trait.OVERFITS);
+  }
+
+  @Override
+  public RowKind rows() {
+    return new UserRatings(model);
+  }
+
+  /** Implicit feedback has no loss on single examples, so its top items judge it. */
+  @Override
+  public Metric metric(LabelKind labels) {
+    return model.loss().isImplicit() ? Metric.NDCG : Metric.usualFor(labels);
+  }
+
+  @Override
+  public void validate(Model same, ExampleBlock rows, double[] weights, ValidationSums sums) {
+    if (model.loss().isImplicit()) {
+      sums.addLists(HeldOutRanking.ndcg(model, rows, weights));
+    } else {
+      ModelFamily.super.validate(model, rows, weights, sums);
+    }
+  }
+
+  /** With the items' popularity as the only factor, every user's own factor is positive. */
+  @Override
+  public @Nullable Model popularity() {
+    return model.loss().isImplicit()
+        ? new ItemFactors(model.loss(), model.numFeatures(), 1, 1)
+        : null;
+  }
+
+  /** Nonnegative factors of explicit ratings start at full length. */
+  @Override
+  public boolean improvesAtOnce() {
+    return model.loss().isNonnegative() && !model.loss().isImplicit();
+  }
+
+  /** A comparison ranks by the objective. */
+  @Override
+  public boolean estimatesTrace(Request request, DataSummary data) {
+    return !request.isTimed()
+        && CostModel.isLongPass(data.numStored() * model.parametersPerFeature());
+  }
+
+  /** The simulator steps on single ratings. */
+  @Override
+  public boolean isSimulated() {
+    return false;
+  }
+
+  @Override
+  public Loss scoreLoss() {
+    return new SquaredLoss();
+  }
+
+  @Override
+  public double @Nullable [] constantWeights(LabelSums labels) {
+    // Without biases, zeros do not predict the mean rating.
+    return model.loss().isNonnegative() && !model.loss().isImplicit()
+        ? null
+        : new double[model.numParameters()];
+  }
+
+  @Override
+  public Objective penalized(Objective given, Safeguards safeguards, DataSummary data) {
+    return given.withModel(
+        ItemSteps.withStart(
+            model.with(penalized(model.loss(), safeguards)), data.meanSquaredNorm()));
+  }
+
+  /** Returns the loss of ratings with biases, with the default penalty unless one is set. */
+  static RatingLoss penalized(RatingLoss loss, Safeguards safeguards) {
+    return safeguards.isActive()
+            && !loss.isNonnegative()
+            && !safeguards.request().generalization().isPenaltySet()
+        ? loss.withPenalty(new WeightDecay(DECAY * loss.unit(), DECAY), PRIOR_RATINGS)
+        : loss;
+  }
+
+  @Override
+  public List<Decision> penaltyLines(Request request) {
+    double prior = model.loss().priorRatings();
+    return withRowSolver(
+        model.loss(),
+        model.rank(),
+        new Decision(
+            "Penalty",
+            Choice.number(model.loss().decay().ofFactors())
+                + " on the factors for each rating"
+                + (prior > 0 ? ", and " + Choice.number(prior) + " times more for each user" : ""),
+            prior > 0 ? "few ratings say little about a user" : "MLlib's params"));
+  }
+
+  /** Returns the lines, followed by how a user's factors are found unless by elimination. */
+  static List<Decision> withRowSolver(RatingLoss loss, int rank, Decision... lines) {
+    List<Decision> all = new ArrayList<>(List.of(lines));
+    if (loss.isSolvedIteratively(rank)) {
+      all.add(
+          new Decision(
+              "Equations",
+              "conjugate gradients, exact where they converge slowly",
+              "an exact solution takes time cubic in the rank"));
+    }
+    if (loss.isNonnegative()) {
+      all.add(new Decision("Constraint", "nonnegative factors, without biases", Choice.SET));
+    }
+    return all;
+  }
+
+  @Override
+  public @Nullable FlexibleSteps steps(Safeguards safeguards) {
+    Request request = safeguards.request();
+    return request.steps().optimizer() == null && !request.stepMethod().family().takesPlainSteps()
+        ? new ItemSteps(model)
+        : null;
+  }
+
+  @Override
+  public @Nullable String obstacleToSparse() {
+    return model.loss().isImplicit() ? "implicit feedback touches all items" : null;
+  }
+
+  @Override
+  public LocalTrainer replica(
+      Objective objective, LocalSteps local, BatchStream batches, Cores cores) {
+    return new ModelReplica(
+        objective,
+        local,
+        cores,
+        model.loss().isImplicit() ? new ImplicitGradient(model, local.cores()) : null);
+  }
+
+  @Override
+  public int numFactors() {
+    return model.rank();
+  }
+
+  /** Nonnegative factors cannot be rotated. */
+  @Override
+  public boolean canDropFactors() {
+    return !model.loss().isNonnegative();
+  }
+
+  @Override
+  public IntFunction<double[]> truncation(double[] weights) {
+    return new PrincipalFactors(model, weights)::keeping;
+  }
+
+  @Override
+  public String storedName() {
+    return ItemFactors.NAME;
+  }
+
+  @Override
+  public Map<String, String> fingerprint() {
+    return Map.of("rating-loss", key(model.loss()));
+  }
+
+  static String key(RatingLoss loss) {
+    return text(
+        "%s, penalty %.6g, prior %.6g%s",
+        loss.isImplicit() ? "implicit, alpha " + loss.alpha() : "explicit",
+        loss.decay().ofFactors(),
+        loss.priorRatings(),
+        loss.isNonnegative() ? ", nonnegative" : "");
+  }
+
+  /** A fit ends by solving for all users. */
+  @Override
+  public MemoryPlan memory(Plan plan, MemoryPlan training) {
+    Resources resources = training.resources();
+    int numUsers = Math.toIntExact(plan.data().numRows());
+    int numItems = model.numFeatures();
+    boolean keepsUsers =
+        RatingsPlan.keepsUsers(
+                numUsers, numItems, model.rank(), plan.transform().hasTrainedStart(), resources)
+            .value();
+    MemoryPlan last =
+        RatingsPlan.memory(
+            plan.data().numStored(), numUsers, numItems, model.rank(), keepsUsers, resources);
+    return training.atLeast(last.driverBytes(), last.executorBytes());
+  }
+}

@@ -1,0 +1,202 @@
+package dev.triptych.core.family.ratings;
+
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.MemoryPlan;
+import dev.triptych.core.plan.Method;
+import dev.triptych.core.plan.Planner;
+import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Resources;
+import dev.triptych.core.training.Decision;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Chooses how {@code ALS} and the command line factorize ratings. */
+public final class RatingsPlan {
+  /** A weight is held as a float, as a double, and serialized. */
+  private static final double BYTES_PER_WEIGHT = 24;
+
+  /** An item's weight on an executor: a float, a double, and serialized. */
+  private static final double EXECUTOR_BYTES = 16;
+
+  /** An ID with its index, and serialized. */
+  private static final double BYTES_PER_ID = 32;
+
+  /** A way to train. */
+  public enum Solver {
+    MLLIB,
+    /** Alternating least squares with broadcast factors. */
+    ALTERNATING,
+    /** Stochastic gradients of {@link dev.triptych.core.family.ratings.ItemFactors}. */
+    BY_USER,
+    /** Stochastic gradients of the factors of users and items. */
+    BY_RATING
+  }
+
+  private RatingsPlan() {}
+
+  /** Chooses the solver of sync mode, before the ratings are read. */
+  public static Choice<Solver> ofSync() {
+    return new Choice<>(Solver.ALTERNATING, "exact steps need no tuning");
+  }
+
+  /**
+   * Chooses it for a fit in which the factors of both sides are broadcast.
+   *
+   * @param heapBytes the smaller of the driver's and an executor's heap
+   */
+  public static Choice<Solver> ofSync(long numUsersAndItems, int rank, long heapBytes) {
+    double numWeights = (double) numUsersAndItems * rank;
+    // Spark collects at most 1 GB by default.
+    return BYTES_PER_WEIGHT * numWeights > (double) heapBytes / 2 || numWeights > 1 << 27
+        ? Choice.of(Solver.MLLIB, "%,.0f factors are too many to broadcast", numWeights)
+        : ofSync();
+  }
+
+  /** Chooses the solver of sync mode once the size is known. The driver holds an initial model. */
+  public static Choice<Solver> ofSync(
+      int numUsers, int numItems, int rank, boolean hasInitialModel, Resources resources) {
+    if (!keepsUsers(numUsers, numItems, rank, hasInitialModel, resources).value()) {
+      return ofSync((long) numUsers + numItems, rank, smallestHeap(resources));
+    }
+    double numWeights = (double) numItems * rank;
+    double onDriver = BYTES_PER_WEIGHT + (resources.isLocal() ? EXECUTOR_BYTES : 0);
+    return onDriver * numWeights > 0.75 * (double) resources.driverHeapBytes()
+            || EXECUTOR_BYTES * numWeights > (double) resources.executorHeapBytes() / 2
+            || numWeights > 1 << 30
+        ? Choice.of(Solver.MLLIB, "%,.0f item factors are too many to broadcast", numWeights)
+        : ofSync();
+  }
+
+  /** Decides in every mode whether the user factors stay on the executors. */
+  public static Choice<Boolean> keepsUsers(
+      int numUsers, int numItems, int rank, boolean hasInitialModel, Resources resources) {
+    boolean fit =
+        ofSync((long) numUsers + numItems, rank, smallestHeap(resources)).value() != Solver.MLLIB
+            && (double) Float.BYTES * Math.max(numUsers, numItems) * rank
+                < (double) resources.maxResultBytes() / 2;
+    return fit || hasInitialModel
+        ? new Choice<>(false, "")
+        : Choice.of(
+            true, "%,d factors are too many to collect", ((long) numUsers + numItems) * rank);
+  }
+
+  /** Returns a line of the plan if the user factors stay on the executors. */
+  public static List<Decision> userLines(Choice<Boolean> keepsUsers) {
+    return keepsUsers.value()
+        ? List.of(keepsUsers.line("Users", "solved and kept on the executors"))
+        : List.of();
+  }
+
+  /** Estimates the memory of alternating least squares. Every mode ends with one of its steps. */
+  public static MemoryPlan memory(
+      long numRatings,
+      int numUsers,
+      int numItems,
+      int rank,
+      boolean keepsUsers,
+      Resources resources) {
+    double broadcast = (numItems + (keepsUsers ? 0.0 : numUsers)) * rank;
+    double ids = BYTES_PER_ID * ((double) numUsers + numItems);
+    double onDriver = BYTES_PER_WEIGHT * broadcast;
+    double onExecutor = EXECUTOR_BYTES * broadcast;
+    // Besides the table, the ratings are cached by user, and either by item or as user factors.
+    double rows = MemoryPlan.BYTES_PER_VALUE * (double) numRatings;
+    double cache = rows + (keepsUsers ? (double) Float.BYTES * numUsers * rank : rows);
+    return MemoryPlan.of(
+            onDriver + ids, onExecutor + ids, cache / resources.numExecutors(), resources)
+        .atLeast(keepsUsers ? 0 : 2 * onDriver, 2 * (keepsUsers ? onExecutor : onDriver));
+  }
+
+  private static long smallestHeap(Resources resources) {
+    return Math.min(resources.driverHeapBytes(), resources.executorHeapBytes());
+  }
+
+  /**
+   * Chooses the solver of async and gossip modes.
+   *
+   * @param resumesByRating whether the fit resumes a checkpoint that has user factors
+   */
+  public static Choice<Solver> ofStochastic(
+      Request request, boolean isImplicit, boolean resumesByRating) {
+    Method.Family family = request.method().family();
+    if (isImplicit) {
+      return byUser(true);
+    } else if (resumesByRating) {
+      return new Choice<>(Solver.BY_RATING, Planner.RESUMED);
+    } else if (!request.steps().equals(Request.StepSettings.NONE)) {
+      return new Choice<>(Solver.BY_RATING, "explicit steps refer to single ratings");
+    }
+    return family.usesServers() || family.isAdaptiveGossip()
+        ? byUser(false)
+        : new Choice<>(Solver.BY_RATING, "this algorithm takes plain steps");
+  }
+
+  /** Returns true for the manifest of a run on single ratings, and false for an empty one. */
+  public static boolean hasUserFactors(Map<String, String> manifest) {
+    return !manifest.isEmpty() && !ItemFactors.NAME.equals(manifest.get("model"));
+  }
+
+  /** Returns the solver of async and gossip modes for nonnegative factors, whatever the steps. */
+  public static Choice<Solver> ofNonnegative() {
+    return new Choice<>(Solver.BY_USER, "single ratings cannot keep the factors nonnegative");
+  }
+
+  /** Returns the usual solver of async and gossip modes. */
+  public static Choice<Solver> byUser(boolean isImplicit) {
+    return new Choice<>(
+        Solver.BY_USER,
+        isImplicit
+            ? "implicit feedback needs all ratings of a user"
+            : "user factors then never travel");
+  }
+
+  /**
+   * Chooses for all runs of a command, which share their rows. Unless single ratings are needed,
+   * sync mode alternates.
+   *
+   * @param setting null, or an explicit one that refers to single ratings
+   */
+  public static Choice<Solver> ofCommand(
+      List<Request> runs, @Nullable String setting, boolean resumesByRating) {
+    Request first = runs.get(0);
+    if (setting != null || first.limits().target() != null) {
+      return Choice.of(
+          Solver.BY_RATING,
+          "%s refers to single ratings",
+          Objects.requireNonNullElse(setting, "the target"));
+    } else if (first.has(Request.Option.SIMULATED)) {
+      return new Choice<>(Solver.BY_RATING, "the simulator has no other");
+    }
+    return runs.stream()
+        .filter(
+            run ->
+                resumesByRating
+                    || !run.method().isLbfgs()
+                    || !run.steps().equals(Request.StepSettings.NONE))
+        .map(run -> ofStochastic(run, false, resumesByRating))
+        .filter(choice -> choice.value() == Solver.BY_RATING)
+        .findFirst()
+        .orElse(byUser(false));
+  }
+
+  /** Returns the number of workers that share the users. */
+  public static Choice<Integer> workers(
+      @Nullable Choice<Integer> asked, int numSlots, int numUsers) {
+    Choice<Integer> workers = asked != null ? asked : new Choice<>(numSlots, "one per task slot");
+    return workers.value() > numUsers ? new Choice<>(numUsers, "one per user") : workers;
+  }
+
+  /** Returns the first line of the plan. */
+  public static Decision line(Choice<Solver> solver) {
+    return solver.line(
+        "Solver",
+        switch (solver.value()) {
+          case MLLIB -> "MLlib";
+          case ALTERNATING -> "alternating least squares";
+          case BY_USER -> "gradients of the item factors, with each user's factors solved exactly";
+          case BY_RATING -> "gradients of single ratings";
+        });
+  }
+}
