@@ -75,4 +75,15 @@ class SavedPipelineTest {
     assertThat(schema.features().get(0).keepsSpelling()).isTrue();
     assertThat(schema.features().get(1).unit()).isEqualTo("ms");
   }
+
+  @Test
+  void theSixthVersionHasRulesLevelsAndTheNotation() {
+    InputSchema schema = fixture("6");
+    assertThat(schema.features().get(0).unit()).isEqualTo("yyyyMMdd");
+    assertThat(schema.features().get(1).rules().ignoresCase()).isTrue();
+    assertThat(schema.features().get(3).rules().markers()).containsExactly(-999.0);
+    assertThat(schema.features().get(4).rules().readsRanges()).isTrue();
+    assertThat(schema.features().get(5).kind()).isEqualTo(FeatureColumn.Kind.LEVELS);
+    assertThat(schema.notation().separator()).isEqualTo(";");
+  }
 }
