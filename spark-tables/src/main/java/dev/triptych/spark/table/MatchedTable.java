@@ -136,12 +136,9 @@ record MatchedTable(
                 || (table.shape(c) == Shape.NUMBER && table.column(c).numPresent == 0),
             "dates");
         if (table.raw().type(c) instanceof TimestampType) {
-          table.requireType(c, !feature.refusesInstants(), CleaningSql.AS_WRITTEN);
-          if (!feature.inUtc()) {
-            notes.warn(
-                "%s: column %s has instants, but the training data had local times; reading them in UTC. Cast the column to timestamp_ntz for another zone"
-                    .formatted(table.raw().name(), table.raw().shownName(c)));
-          }
+          // Nothing tells in which zone the training data's local times were written.
+          table.requireType(
+              c, feature.inUtc() && !feature.refusesInstants(), CleaningSql.AS_WRITTEN);
         }
         table.checkDates(c, table.dateOrder(c, feature.date().trainedOrder()), notes);
       }

@@ -123,11 +123,9 @@ class TimeZonesIT {
   }
 
   @Test
-  void predictWarnsOfInstantsForAModelOfLocalTimes() throws IOException {
+  void predictRefusesInstantsForAModelOfLocalTimes() throws IOException {
     InputSchema schema = tables.fit(csv("", ""));
-
-    assertThat(tables.predict(schema, RawTable.of("typed", at("TIMESTAMP'2026-01-05 10:00:00Z'"))))
-        .containsExactly(11.0);
-    assertThat(tables.notes().warnings()).singleElement().asString().contains("timestamp_ntz");
+    RawTable typed = RawTable.of("typed", at("TIMESTAMP'2026-01-05 10:00:00Z'"));
+    assertThatThrownBy(() -> tables.predict(schema, typed)).hasMessageContaining(COMPLAINT);
   }
 }
