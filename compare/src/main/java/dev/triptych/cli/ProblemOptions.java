@@ -158,7 +158,7 @@ final class ProblemOptions {
               + " label proportions, closer to IID for larger ALPHA) (default: ${DEFAULT-VALUE}).")
   DataDistribution partition = DataDistribution.IID;
 
-  /** False if the run resumes a checkpoint whose objective has fixed defaults. */
+  /** False if the run resumes a checkpoint whose objective and encoding have fixed defaults. */
   boolean fitsDefaults = true;
 
   /** Refuses what can be refused before Spark starts; a user's class is found here. */
@@ -254,9 +254,11 @@ final class ProblemOptions {
         validationShare(),
         model(),
         reader.values(),
-        table.columns(labelColumn).withLabelsAsIndices(classes != null),
+        table
+            .columns(labelColumn, !fitsDefaults && !model().isRatings())
+            .withLabelsAsIndices(classes != null),
         table.holdoutShare,
-        table.isHoldoutRandom,
+        table.isHoldoutRandom || !fitsDefaults,
         table.feedback == null ? null : (Boolean) table.feedback.equals("implicit"),
         classWeights,
         scale,

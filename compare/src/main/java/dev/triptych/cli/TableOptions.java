@@ -125,7 +125,7 @@ final class TableOptions {
     require(!isRatings || times.isEmpty(), "--unix-time-columns: not supported for --problem mf");
     require(!isRatings || numeric.isEmpty(), "--numeric-columns: not supported for --problem mf");
     require(!isHoldoutRandom || holdoutShare != null, "--random-holdout: needs --holdout");
-    ColumnOptions unusedColumns = columns(null);
+    ColumnOptions unusedColumns = columns(null, false);
     if (feedback != null) {
       require(isRatings, "--feedback: applies only to --problem mf");
       Suggestion.requireOneOf("--feedback", feedback, List.of("explicit", "implicit"));
@@ -133,7 +133,7 @@ final class TableOptions {
     Holdout unusedHoldout = isRatings && Double.valueOf(0).equals(holdoutShare) ? null : holdout(0);
   }
 
-  ColumnOptions columns(@Nullable String label) {
+  ColumnOptions columns(@Nullable String label, boolean keepsNumbers) {
     return new ColumnOptions(
         label,
         positiveClass,
@@ -146,7 +146,7 @@ final class TableOptions {
         text,
         exposure,
         times,
-        numeric,
+        keepsNumbers ? List.of(ColumnOptions.ALL) : numeric,
         false);
   }
 

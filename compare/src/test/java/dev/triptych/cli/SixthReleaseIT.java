@@ -137,6 +137,23 @@ class SixthReleaseIT {
         .isCloseTo(0.28497624212041367, within(1e-9));
   }
 
+  /** Today's defaults would drop the counter, hold out the latest rows and add features. */
+  @Test
+  @Tag("slow")
+  void aCheckpointOfATableResumesWithItsFeaturesAndObjective() throws IOException {
+    FileUtil.unZip(
+        new File("src/test/resources/released/9427e89a/table-checkpoint.zip"), folder.toFile());
+    run(
+        "train --data @sales.csv --problem huber --holdout 0.2 --mode gossip --workers 2 --epochs 6 --resume @saved --no-weights --out @out"
+            .replace("@", folder + "/")
+            .split(" "));
+
+    JsonNode resumed = CommandLineRun.run(folder.resolve("out"), "gossip");
+    assertThat(resumed.at("/trace/1/seconds").asDouble()).isEqualTo(0.008974265);
+    assertThat(resumed.get("finalObjective").asDouble())
+        .isCloseTo(46.748104912970796, within(1e-9));
+  }
+
   private static Dataset<Row> rows() {
     return SparkSessions.local()
         .range(0, 200, 1, 2)

@@ -34,7 +34,7 @@ public record ColumnOptions(
     List<String> times,
     List<String> numeric,
     boolean labelsAreIndices) {
-  static final String ALL = "*";
+  public static final String ALL = "*";
 
   private static final int MAX_HASHED = 1 << 22;
 
