@@ -25,7 +25,7 @@ import dev.triptych.report.Runs;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.RunsJson;
 import dev.triptych.report.Verdict;
-import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.files.UrlPasswords;
 import dev.triptych.spark.read.SessionSettings;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -10,7 +10,7 @@ import dev.triptych.report.LearnerReport;
 import dev.triptych.report.LearnerReport.Learner;
 import dev.triptych.report.ReportFiles;
 import dev.triptych.report.RunsFile;
-import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.files.UrlPasswords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.triptych.cli;
 
-import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.files.UrlPasswords;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.hadoop.conf.ConfigRedactor;

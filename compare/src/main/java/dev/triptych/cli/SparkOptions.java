@@ -3,7 +3,7 @@ package dev.triptych.cli;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.spark.HadoopConf;
+import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.spark.rdd.LocalClasses;
 import dev.triptych.spark.read.SessionSettings;
 import java.time.Duration;

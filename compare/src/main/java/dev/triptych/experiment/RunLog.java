@@ -17,7 +17,7 @@ import dev.triptych.report.Runs;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.Slowdown;
 import dev.triptych.report.Verdict;
-import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.spark.cluster.TaskSlots;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.time.Duration;

@@ -16,7 +16,7 @@ import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
-import dev.triptych.spark.worker.Timeouts;
+import dev.triptych.spark.cluster.Timeouts;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;

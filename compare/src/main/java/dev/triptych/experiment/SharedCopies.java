@@ -3,7 +3,7 @@ package dev.triptych.experiment;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.files.UrlPasswords;
 import java.io.File;
 import java.io.IOException;
 import java.util.Collections;

@@ -1,6 +1,6 @@
 package dev.triptych.experiment;
 
-import dev.triptych.spark.worker.JobContext;
+import dev.triptych.spark.cluster.JobContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.PrivilegedAction;

@@ -5,7 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.history.Version;
 import dev.triptych.ml.history.Version.LearnedBatch;
-import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.files.UrlPasswords;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

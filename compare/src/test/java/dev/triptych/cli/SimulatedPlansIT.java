@@ -10,7 +10,7 @@ import dev.triptych.cli.measure.Measurement;
 import dev.triptych.core.training.LinkBytes;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.virtual.Costs;
-import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.triptych.core.training.LinkBytes;
-import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Path;

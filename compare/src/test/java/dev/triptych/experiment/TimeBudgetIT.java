@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.testing.ProblemLog;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;

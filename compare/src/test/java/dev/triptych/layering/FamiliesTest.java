@@ -88,6 +88,7 @@ class FamiliesTest {
         .dependOnClassesThat()
         .resideInAnyPackage(
             "dev.triptych.ml.classification",
+            "dev.triptych.ml.feature",
             "dev.triptych.ml.regression",
             "dev.triptych.ml.recommendation")
         .check(ProjectClasses.MAIN);

@@ -1,14 +1,17 @@
 package dev.triptych.layering;
 
+import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -16,8 +19,13 @@ import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.properties.HasName;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.triptych.async.api.ServerFunction;
+import dev.triptych.async.api.ServerFunctions;
+import dev.triptych.async.api.Slice;
 import dev.triptych.core.kernel.Lapack;
 import dev.triptych.spark.read.InternalRows;
+import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.SyncSettings;
 import java.time.Clock;
 import java.time.InstantSource;
 import org.junit.jupiter.api.Test;
@@ -101,6 +109,24 @@ class LayeringTest {
                 "org.netlib.util..",
                 "org.slf4j..",
                 "org.jspecify.."))
+        .check(ProjectClasses.MAIN);
+  }
+
+  /** The exceptions are API types, which share their package with the entry point above them. */
+  @Test
+  void packagesHaveNoCycles() {
+    slices()
+        .matching("dev.triptych.(**)")
+        .should()
+        .beFreeOfCycles()
+        .ignoreDependency(
+            alwaysTrue(),
+            belongToAnyOf(
+                SyncSettings.class,
+                Aggregation.class,
+                ServerFunction.class,
+                ServerFunctions.class,
+                Slice.class))
         .check(ProjectClasses.MAIN);
   }
 

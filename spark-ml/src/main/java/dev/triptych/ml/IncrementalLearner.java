@@ -8,7 +8,7 @@ import dev.triptych.core.training.Decision;
 import dev.triptych.ml.history.LearnerFolder;
 import dev.triptych.ml.history.Version;
 import dev.triptych.ml.history.Version.LearnedBatch;
-import dev.triptych.spark.HadoopConf;
+import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.rdd.LocalClasses;
 import java.util.Arrays;

@@ -3,7 +3,7 @@ package dev.triptych.ml;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.family.ratings.RatingLoss;
-import dev.triptych.spark.rdd.UnboundedCollect;
+import dev.triptych.spark.cluster.UnboundedCollect;
 import dev.triptych.spark.read.InternalRows;
 import java.util.Arrays;
 import java.util.Comparator;

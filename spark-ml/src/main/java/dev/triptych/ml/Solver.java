@@ -2,9 +2,9 @@ package dev.triptych.ml;
 
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.training.FitClock;
+import dev.triptych.spark.cluster.ReplicaPlacement;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.read.SessionSettings;
-import dev.triptych.spark.worker.ReplicaPlacement;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;

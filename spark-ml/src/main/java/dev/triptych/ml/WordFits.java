@@ -6,12 +6,12 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.family.words.SkipGram;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.ml.feature.Word2Vec;
 import dev.triptych.spark.data.Corpus;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.ml.feature.Word2Vec;
 import org.apache.spark.ml.feature.Word2VecModel;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.sql.Dataset;
@@ -22,19 +22,21 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /** The solver of one {@link Word2Vec} fit, and its cache. Internal; public for the subpackage. */
 public final class WordFits implements AutoCloseable {
-  private final Word2Vec params;
+  private final ModeParams<?> params;
+  private final Word2Vec mllib;
   private final Dataset<?> dataset;
   private @Nullable Corpus corpus;
 
-  /** Runs no job. */
-  public WordFits(Word2Vec params, Dataset<?> dataset) {
+  /** Takes an estimator with the params of MLlib's {@code Word2Vec}. Runs no job. */
+  public WordFits(ModeParams<?> params, Dataset<?> dataset) {
     this.params = params;
+    this.mllib = params.copyValues(new Word2Vec(params.uid()), ParamMap.empty());
     this.dataset = dataset;
   }
 
   /** Reads the sentences, and returns their solver. */
   public Solver<Word2VecModel> solver() {
-    params.transformSchema(dataset.schema());
+    mllib.transformSchema(dataset.schema());
     if (params.getMaxIter() == 0 && !params.isSet(params.epochs())) {
       return Solver.mllib(params, "maxIter is 0, so the vectors stay random", this::untrained);
     }
@@ -55,13 +57,11 @@ public final class WordFits implements AutoCloseable {
   }
 
   private Word2VecModel untrained() {
-    String name = params.getInputCol();
-    return params
-        .copyValues(new org.apache.spark.ml.feature.Word2Vec(params.uid()), ParamMap.empty())
-        .fit(
-            ValidationColumn.training(params, dataset)
-                .filter(functions.col(name).isNotNull())
-                .select(functions.array_compact(functions.col(name)).as(name)));
+    String name = mllib.getInputCol();
+    return mllib.fit(
+        ValidationColumn.training(params, dataset)
+            .filter(functions.col(name).isNotNull())
+            .select(functions.array_compact(functions.col(name)).as(name)));
   }
 
   private Corpus corpus() {
@@ -69,15 +69,15 @@ public final class WordFits implements AutoCloseable {
       corpus =
           new Corpus(
               sentences(ValidationColumn.training(params, dataset)),
-              params.getMinCount(),
-              params.getMaxSentenceLength(),
-              params.getVectorSize());
+              mllib.getMinCount(),
+              mllib.getMaxSentenceLength(),
+              mllib.getVectorSize());
     }
     return corpus;
   }
 
   private Dataset<Row> sentences(Dataset<?> rows) {
-    return rows.select(functions.col(params.getInputCol()));
+    return rows.select(functions.col(mllib.getInputCol()));
   }
 
   private @Nullable JavaRDD<ExampleBlock> validation() {
@@ -102,17 +102,17 @@ public final class WordFits implements AutoCloseable {
         numWords > 0,
         "%s: the vocabulary is empty, because no word of %s occurs at least %d times; lower minCount",
         params.uid(),
-        params.getInputCol(),
-        Math.max(1, params.getMinCount()));
+        mllib.getInputCol(),
+        Math.max(1, mllib.getMinCount()));
     require(
         sentences.numSentences() > 0,
         "%s: expected a sentence with two words of the vocabulary in %s, got none; split the text into words, or lower minCount",
         params.uid(),
-        params.getInputCol());
+        mllib.getInputCol());
     return new SkipGram(
         sentences.vocabulary().counts(),
-        params.getVectorSize(),
-        params.getWindowSize(),
+        mllib.getVectorSize(),
+        mllib.getWindowSize(),
         (double) sentences.numTokens() / (double) sentences.numSentences());
   }
 

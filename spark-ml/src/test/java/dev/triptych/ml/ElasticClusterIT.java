@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.triptych.ml.classification.LogisticRegression;
-import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.testing.Breakpoint;
 import dev.triptych.testing.Decommissions;
 import dev.triptych.testing.ExecutorProcesses;

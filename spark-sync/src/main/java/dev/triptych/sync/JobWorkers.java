@@ -2,14 +2,14 @@ package dev.triptych.sync;
 
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Stragglers;
+import dev.triptych.spark.cluster.TaskSlots;
+import dev.triptych.spark.cluster.TreeReduction;
+import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Broadcasts;
-import dev.triptych.spark.rdd.TreeReduction;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.NetworkMeasurement;
 import dev.triptych.spark.worker.TaskBody;
-import dev.triptych.spark.worker.TaskSlots;
-import dev.triptych.spark.worker.WatchedJob;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
 import dev.triptych.sync.algorithm.TrainingPlan;

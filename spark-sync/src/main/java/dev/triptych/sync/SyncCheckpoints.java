@@ -1,13 +1,13 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.Setting;
-import dev.triptych.spark.HadoopConf;
-import dev.triptych.spark.UrlPasswords;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.checkpoint.Fingerprint;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.Validator;
+import dev.triptych.spark.files.HadoopConf;
+import dev.triptych.spark.files.UrlPasswords;
 import dev.triptych.sync.algorithm.RecoveryPoint;
 import dev.triptych.sync.algorithm.TrainingPlan;
 import java.io.IOException;

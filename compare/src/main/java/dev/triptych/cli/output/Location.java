@@ -3,8 +3,8 @@ package dev.triptych.cli.output;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.spark.HadoopConf;
-import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.files.HadoopConf;
+import dev.triptych.spark.files.UrlPasswords;
 import dev.triptych.spark.read.DataFiles;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,7 +3,7 @@ package dev.triptych.cli.output;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.files.UrlPasswords;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

@@ -3,8 +3,8 @@ package dev.triptych.cli.output;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.spark.HadoopConf;
-import dev.triptych.spark.worker.WatchedJob;
+import dev.triptych.spark.cluster.WatchedJob;
+import dev.triptych.spark.files.HadoopConf;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

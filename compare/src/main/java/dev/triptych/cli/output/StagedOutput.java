@@ -2,7 +2,7 @@ package dev.triptych.cli.output;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.spark.HadoopConf;
+import dev.triptych.spark.files.HadoopConf;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,10 +1,10 @@
 package dev.triptych.async.plugin;
 
 import dev.triptych.async.server.ParameterServer;
+import dev.triptych.spark.cluster.TaskSlots;
+import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.rdd.Placement;
 import dev.triptych.spark.transport.Address;
-import dev.triptych.spark.worker.TaskSlots;
-import dev.triptych.spark.worker.WatchedJob;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;

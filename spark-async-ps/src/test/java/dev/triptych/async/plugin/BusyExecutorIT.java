@@ -15,7 +15,7 @@ import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
-import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.testing.JobCounter;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;

@@ -14,7 +14,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Adam;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.ProgressListener;
-import dev.triptych.spark.worker.TaskSlots;
+import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.io.UncheckedIOException;

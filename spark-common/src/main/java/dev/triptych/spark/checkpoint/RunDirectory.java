@@ -4,8 +4,8 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
-import dev.triptych.spark.HadoopConf;
-import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.files.HadoopConf;
+import dev.triptych.spark.files.UrlPasswords;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.triptych.spark.checkpoint;
 
-import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.files.UrlPasswords;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Serializable;

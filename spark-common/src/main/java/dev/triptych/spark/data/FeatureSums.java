@@ -3,7 +3,7 @@ package dev.triptych.spark.data;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureStatistics;
-import dev.triptych.spark.rdd.TreeReduction;
+import dev.triptych.spark.cluster.TreeReduction;
 import java.util.Iterator;
 import org.apache.spark.api.java.JavaRDD;
 import org.roaringbitmap.RoaringBitmap;

@@ -7,7 +7,7 @@ import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.plan.DataSummary;
-import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.files.UrlPasswords;
 import dev.triptych.spark.input.Input;
 import dev.triptych.spark.input.LibsvmInput;
 import dev.triptych.spark.input.TableRows;

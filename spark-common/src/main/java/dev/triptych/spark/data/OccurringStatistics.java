@@ -4,7 +4,7 @@ import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureIndex;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.data.OccurringFeatures;
-import dev.triptych.spark.rdd.TreeReduction;
+import dev.triptych.spark.cluster.TreeReduction;
 import java.util.Arrays;
 
 /** Computes the statistics of the features that occur in a data set. */

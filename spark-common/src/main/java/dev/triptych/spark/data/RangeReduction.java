@@ -1,7 +1,7 @@
 package dev.triptych.spark.data;
 
-import dev.triptych.spark.rdd.PiecewiseCollect;
-import dev.triptych.spark.rdd.TreeReduction;
+import dev.triptych.spark.cluster.PiecewiseCollect;
+import dev.triptych.spark.cluster.TreeReduction;
 import java.io.Serializable;
 import java.util.Comparator;
 import java.util.List;

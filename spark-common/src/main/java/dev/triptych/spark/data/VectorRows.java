@@ -6,6 +6,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelReader;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.spark.input.BlockSummarizer;
 import dev.triptych.spark.input.InputBlock;
 import dev.triptych.spark.input.InputBlocks;
 import dev.triptych.spark.input.InputIndex;

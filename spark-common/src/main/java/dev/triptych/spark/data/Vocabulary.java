@@ -1,7 +1,7 @@
 package dev.triptych.spark.data;
 
+import dev.triptych.spark.cluster.UnboundedCollect;
 import dev.triptych.spark.rdd.PlainCollect;
-import dev.triptych.spark.rdd.UnboundedCollect;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -5,7 +5,6 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelReader;
-import dev.triptych.spark.data.BlockSummarizer;
 import dev.triptych.spark.input.InputBlock.Summary;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.PlainCollect;

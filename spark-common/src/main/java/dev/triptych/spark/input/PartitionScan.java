@@ -1,7 +1,6 @@
 package dev.triptych.spark.input;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.spark.data.BlockSummarizer;
 import dev.triptych.spark.input.InputBlock.Summary;
 import java.io.Serializable;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.triptych.spark.model;
 
 import dev.triptych.core.family.ratings.TopItems;
-import dev.triptych.spark.rdd.UnboundedCollect;
+import dev.triptych.spark.cluster.UnboundedCollect;
 import dev.triptych.spark.read.InternalRows;
 import java.util.ArrayList;
 import java.util.Iterator;

@@ -1,4 +1,4 @@
-/** RDD building blocks that know nothing about training: grouping, placement and reduction. */
+/** RDD building blocks that know nothing about training: grouping, placement and sharing. */
 @NullMarked
 package dev.triptych.spark.rdd;
 

@@ -1,6 +1,8 @@
 package dev.triptych.spark.worker;
 
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.spark.cluster.TaskSlots;
+import dev.triptych.spark.cluster.Timeouts;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,8 @@
 package dev.triptych.spark.worker;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.cluster.TaskSlots;
+import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.rdd.Decommissioning;
 import dev.triptych.spark.rdd.Placement;
 import java.time.Duration;
@@ -89,16 +91,7 @@ public final class GangLaunch implements AutoCloseable {
     spark.setLocalProperties((Properties) callersProperties.clone());
     spark.addJobTag(tag);
     spark.setLocalProperty(LentCores.GANG, coresPerTask > 1 ? tag : null);
-    listen(spark, listener);
-  }
-
-  /**
-   * Adds a listener to the queue that Spark manages executors with. The application's listeners
-   * cannot delay it, and removing a listener never stops it, which an interrupted thread would
-   * leave half done in Spark 4.0.
-   */
-  public static void listen(SparkContext spark, SparkListener listener) {
-    spark.listenerBus().addToManagementQueue(listener);
+    WatchedJob.listen(spark, listener);
   }
 
   /** Returns true once Spark has cancelled or aborted a job, whose tasks then fail as a result. */
@@ -119,7 +112,7 @@ public final class GangLaunch implements AutoCloseable {
   /** Names the running tasks with their executors and hosts. */
   public synchronized List<String> runningTasks() {
     return running.values().stream()
-        .map(task -> name(task.partitionId(), task.executorId(), task.host()))
+        .map(task -> WatchedJob.name(task.partitionId(), task.executorId(), task.host()))
         .toList();
   }
 
@@ -195,10 +188,6 @@ public final class GangLaunch implements AutoCloseable {
     cancelLenders(LENDERS_END_MILLIS);
     spark.setLocalProperties(callersProperties);
     spark.removeSparkListener(listener);
-  }
-
-  static String name(int task, String executor, String host) {
-    return "task %d on executor %s (%s)".formatted(task, executor, host);
   }
 
   private final class Listener extends SparkListener {
@@ -277,7 +266,7 @@ public final class GangLaunch implements AutoCloseable {
             lostTask =
                 "%s was lost: %s"
                     .formatted(
-                        name(task.partitionId(), task.executorId(), task.host()),
+                        WatchedJob.name(task.partitionId(), task.executorId(), task.host()),
                         reason.toErrorString().lines().findFirst().orElse(""));
           }
         }

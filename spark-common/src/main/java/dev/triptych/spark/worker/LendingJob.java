@@ -1,5 +1,6 @@
 package dev.triptych.spark.worker;
 
+import dev.triptych.spark.cluster.JobContext;
 import dev.triptych.spark.rdd.Placement;
 import java.util.Collections;
 import java.util.List;

@@ -74,7 +74,8 @@ public final class WorkerGroup {
   }
 
   /**
-   * @param maxTasks task slots that run at the same time, see {@link TaskSlots}
+   * @param maxTasks task slots that run at the same time, see {@link
+   *     dev.triptych.spark.cluster.TaskSlots}
    */
   public static WorkerGroup of(TrainingData data, int maxTasks) {
     return new WorkerGroup(workersOf(data), maxTasks);

@@ -6,7 +6,7 @@ import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.data.OccurringFeatures;
-import dev.triptych.spark.rdd.TreeReduction;
+import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.testing.SparkSessions;
 import java.util.List;
 import java.util.SplittableRandom;

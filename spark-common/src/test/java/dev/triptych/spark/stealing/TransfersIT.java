@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.triptych.core.stealing.WorkScheduler.Chunk;
+import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.Placement;
-import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.testing.Decommissions;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;

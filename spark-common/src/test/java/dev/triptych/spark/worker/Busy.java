@@ -6,14 +6,14 @@ import org.apache.spark.api.java.JavaFutureAction;
 import org.apache.spark.api.java.JavaSparkContext;
 
 /** Another job, which takes some task slots until this is closed. */
-final class Busy implements AutoCloseable {
+public final class Busy implements AutoCloseable {
   // In local mode tasks share the process with the test.
   private static volatile CountDownLatch started = new CountDownLatch(0);
   private static volatile CountDownLatch end = new CountDownLatch(0);
   private final JavaFutureAction<Long> job;
 
   @SuppressWarnings("StaticAssignmentInConstructor") // Only one exists at a time.
-  Busy(JavaSparkContext spark, int numTasks) throws InterruptedException {
+  public Busy(JavaSparkContext spark, int numTasks) throws InterruptedException {
     started = new CountDownLatch(numTasks);
     end = new CountDownLatch(1);
     job =

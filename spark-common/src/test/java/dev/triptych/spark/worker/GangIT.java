@@ -3,6 +3,7 @@ package dev.triptych.spark.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.LoggedWarnings;

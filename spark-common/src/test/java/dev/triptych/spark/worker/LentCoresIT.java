@@ -2,7 +2,6 @@ package dev.triptych.spark.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
@@ -13,6 +12,7 @@ import dev.triptych.core.training.MergeRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
+import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.TrainingData;
@@ -104,7 +104,7 @@ class LentCoresIT {
             });
 
     assertThat(numTasks).isEqualTo(2);
-    await().atMost(WAIT).until(() -> SlotCount.of(SparkSessions.local2Context().sc()).free() == 2);
+    assertThat(TaskSlots.awaitFree(SparkSessions.local2Context().sc(), 2, WAIT)).isEqualTo(2);
   }
 
   private static int classLoaderId() {
@@ -137,7 +137,7 @@ class LentCoresIT {
           return assertThat(Failable.call(() -> inReplica(loadersOfBothCores)))
               .containsExactly(expected, expected);
         });
-    await().atMost(WAIT).until(() -> SlotCount.of(spark.sc()).free() == 2);
+    assertThat(TaskSlots.awaitFree(spark.sc(), 2, WAIT)).isEqualTo(2);
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.triptych.spark.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.testing.Decommissions;
 import dev.triptych.testing.GeneratedData;

@@ -8,9 +8,9 @@ import dev.triptych.gossip.algorithm.TrainingConditions;
 import dev.triptych.gossip.rounds.Epoch.StatesLostException;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
+import dev.triptych.spark.cluster.Timeouts;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.stealing.WorkStealing;
-import dev.triptych.spark.worker.Timeouts;
 
 /**
  * Decentralized training: every worker is a node with weights of its own and averages them with its

@@ -1,7 +1,7 @@
 package dev.triptych.gossip.train;
 
+import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.rdd.BlockStore;
-import dev.triptych.spark.worker.WatchedJob;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

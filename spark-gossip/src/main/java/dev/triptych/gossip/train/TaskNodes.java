@@ -12,6 +12,8 @@ import dev.triptych.gossip.rounds.Epoch.StatesLostException;
 import dev.triptych.gossip.rounds.EpochSettings;
 import dev.triptych.gossip.rounds.MembershipEpochs;
 import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.cluster.Timeouts;
+import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.stealing.StealingClient;
@@ -20,7 +22,6 @@ import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.GangLaunch;
-import dev.triptych.spark.worker.Timeouts;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.util.ArrayList;
 import java.util.List;
@@ -319,7 +320,7 @@ final class TaskNodes implements Nodes {
     TaskLosses(SparkContext spark, EpochControl control) {
       this.spark = spark;
       this.control = control;
-      GangLaunch.listen(spark, this);
+      WatchedJob.listen(spark, this);
     }
 
     @Override

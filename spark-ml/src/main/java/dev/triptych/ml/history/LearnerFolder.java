@@ -5,7 +5,7 @@ import dev.triptych.core.incremental.FeatureRows;
 import dev.triptych.core.incremental.KeptRows;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.ml.history.Version.LearnedBatch;
-import dev.triptych.spark.UrlPasswords;
+import dev.triptych.spark.files.UrlPasswords;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;

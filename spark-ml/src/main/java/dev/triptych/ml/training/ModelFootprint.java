@@ -8,9 +8,9 @@ import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.training.ModelReplica;
+import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.spark.worker.TaskSlots;
 import dev.triptych.sync.Aggregation;
 import org.apache.spark.SparkContext;
 

@@ -2,8 +2,8 @@ package dev.triptych.ml.training;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.rdd.Shared;
-import dev.triptych.spark.rdd.TreeReduction;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;

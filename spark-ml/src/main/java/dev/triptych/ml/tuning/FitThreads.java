@@ -1,7 +1,7 @@
 package dev.triptych.ml.tuning;
 
+import dev.triptych.spark.cluster.JobContext;
 import dev.triptych.spark.read.SessionSettings;
-import dev.triptych.spark.worker.JobContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CancellationException;

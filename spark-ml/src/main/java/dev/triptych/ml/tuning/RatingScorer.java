@@ -1,6 +1,6 @@
 package dev.triptych.ml.tuning;
 
-import dev.triptych.spark.rdd.TreeReduction;
+import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.read.InternalRows;
 import java.io.Serializable;
 import java.util.ArrayList;

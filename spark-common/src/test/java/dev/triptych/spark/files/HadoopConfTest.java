@@ -1,4 +1,4 @@
-package dev.triptych.spark;
+package dev.triptych.spark.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.triptych.spark.worker;
+package dev.triptych.spark.cluster;
 
 import java.time.Duration;
 import org.apache.spark.SparkConf;
@@ -6,7 +6,7 @@ import org.apache.spark.SparkConf;
 /** Default timeouts, derived from Spark's own. */
 public final class Timeouts {
   /** The bound on waiting in a queue, for which Spark's own jobs have none. */
-  static final Duration QUEUE = Duration.ofDays(1);
+  public static final Duration QUEUE = Duration.ofDays(1);
 
   /**
    * Spark notices a silent executor within 1.5 network timeouts by default, and the trainers begin

@@ -1,4 +1,4 @@
-package dev.triptych.spark.data;
+package dev.triptych.spark.input;
 
 import dev.triptych.core.data.ExampleBlock;
 import java.io.Serializable;

@@ -1,5 +1,8 @@
-package dev.triptych.spark.rdd;
+package dev.triptych.spark.cluster;
 
+import dev.triptych.spark.rdd.BlockStore;
+import dev.triptych.spark.rdd.GroupedRdd;
+import dev.triptych.spark.rdd.PlainCollect;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

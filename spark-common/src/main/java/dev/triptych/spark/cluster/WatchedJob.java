@@ -1,4 +1,4 @@
-package dev.triptych.spark.worker;
+package dev.triptych.spark.cluster;
 
 import java.time.Duration;
 import java.util.List;
@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.scheduler.SparkListener;
 
 /**
  * Runs Spark jobs that may not hang: when their running tasks neither finish nor read input for too
@@ -136,5 +137,19 @@ public final class WatchedJob {
           ? Timeouts.QUEUE
           : Timeouts.forExecutors(spark.conf(), maxSilence);
     }
+  }
+
+  /**
+   * Adds a listener to the queue that Spark manages executors with. The application's listeners
+   * cannot delay it, and removing a listener never stops it, which an interrupted thread would
+   * leave half done in Spark 4.0.
+   */
+  public static void listen(SparkContext spark, SparkListener listener) {
+    spark.listenerBus().addToManagementQueue(listener);
+  }
+
+  /** Names a task in a message. */
+  public static String name(int task, String executor, String host) {
+    return "task %d on executor %s (%s)".formatted(task, executor, host);
   }
 }

@@ -1,5 +1,7 @@
-package dev.triptych.spark.rdd;
+package dev.triptych.spark.cluster;
 
+import dev.triptych.spark.rdd.GroupedRdd;
+import dev.triptych.spark.rdd.PlainCollect;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,7 +1,8 @@
-package dev.triptych.spark.worker;
+package dev.triptych.spark.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.spark.worker.Busy;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

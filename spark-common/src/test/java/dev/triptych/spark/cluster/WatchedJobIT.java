@@ -1,8 +1,9 @@
-package dev.triptych.spark.worker;
+package dev.triptych.spark.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.triptych.spark.worker.Busy;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
 import java.util.Collections;

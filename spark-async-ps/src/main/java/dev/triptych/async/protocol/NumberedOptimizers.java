@@ -1,4 +1,4 @@
-package dev.triptych.async.stored;
+package dev.triptych.async.protocol;
 
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.Optimizers;
@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /** Reads the optimizer of a shard state that identifies it by a number instead of its name. */
-public final class NumberedOptimizers {
+final class NumberedOptimizers {
   private NumberedOptimizers() {}
 
   /**
@@ -14,7 +14,7 @@ public final class NumberedOptimizers {
    *
    * @throws IllegalArgumentException if there is no such optimizer
    */
-  public static Optimizer read(int number, ByteBuffer in) {
+  static Optimizer read(int number, ByteBuffer in) {
     return switch (number) {
       case 0 -> of("sgd");
       case 1 -> {

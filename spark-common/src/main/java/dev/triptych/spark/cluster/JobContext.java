@@ -1,4 +1,4 @@
-package dev.triptych.spark.worker;
+package dev.triptych.spark.cluster;
 
 import java.util.Properties;
 import java.util.concurrent.Callable;

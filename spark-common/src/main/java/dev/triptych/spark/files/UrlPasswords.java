@@ -1,4 +1,4 @@
-package dev.triptych.spark;
+package dev.triptych.spark.files;
 
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

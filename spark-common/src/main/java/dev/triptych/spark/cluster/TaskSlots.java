@@ -1,10 +1,9 @@
-package dev.triptych.spark.worker;
+package dev.triptych.spark.cluster;
 
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Resources;
-import dev.triptych.spark.rdd.PiecewiseCollect;
 import dev.triptych.spark.rdd.Placement;
 import java.time.Duration;
 import java.util.List;
@@ -74,9 +73,10 @@ public final class TaskSlots {
   }
 
   /**
-   * Waits for slots that other jobs leave free, and returns their number; {@link Gang} makes sure
-   * that they can be used. Settles for half of {@code enough} after a second, and for fewer, with a
-   * warning, after 30 s. While there is none it waits, as any job in Spark's queue does.
+   * Waits for slots that other jobs leave free, and returns their number; {@link
+   * dev.triptych.spark.worker.Gang} makes sure that they can be used. Settles for half of {@code
+   * enough} after a second, and for fewer, with a warning, after 30 s. While there is none it
+   * waits, as any job in Spark's queue does.
    *
    * @param enough more are not needed
    * @param maxWait bound of the wait for executors, not for other jobs

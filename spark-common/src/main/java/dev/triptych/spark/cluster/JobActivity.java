@@ -1,4 +1,4 @@
-package dev.triptych.spark.worker;
+package dev.triptych.spark.cluster;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -58,7 +58,7 @@ record JobActivity(SparkContext spark, List<StageData> stages) {
         .flatMap(stage -> tasks(stage).stream())
         .filter(task -> task.status().equals("RUNNING"))
         .limit(MAX_NAMED)
-        .map(task -> GangLaunch.name(task.partitionId(), task.executorId(), task.host()))
+        .map(task -> WatchedJob.name(task.partitionId(), task.executorId(), task.host()))
         .toList();
   }
 

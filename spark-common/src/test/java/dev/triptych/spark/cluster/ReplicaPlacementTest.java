@@ -1,4 +1,4 @@
-package dev.triptych.spark.worker;
+package dev.triptych.spark.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

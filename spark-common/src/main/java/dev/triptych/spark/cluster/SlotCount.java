@@ -1,4 +1,4 @@
-package dev.triptych.spark.worker;
+package dev.triptych.spark.cluster;
 
 import dev.triptych.spark.rdd.Placement;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
-package dev.triptych.spark.rdd;
+package dev.triptych.spark.cluster;
 
-import dev.triptych.spark.worker.WatchedJob;
+import dev.triptych.spark.rdd.GroupedRdd;
 import java.util.List;
 import java.util.function.Consumer;
 import org.apache.spark.SparkContext;

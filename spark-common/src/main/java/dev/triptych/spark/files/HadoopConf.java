@@ -1,4 +1,4 @@
-package dev.triptych.spark;
+package dev.triptych.spark.files;
 
 import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.SparkContext;

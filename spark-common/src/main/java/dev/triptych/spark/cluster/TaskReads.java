@@ -1,4 +1,4 @@
-package dev.triptych.spark.worker;
+package dev.triptych.spark.cluster;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,7 +28,7 @@ final class TaskReads extends SparkListener implements AutoCloseable {
   /** Counts the heartbeats in which a task of the stage had read more, since the first call. */
   synchronized long advances(int stage) {
     if (!isListening) {
-      GangLaunch.listen(spark, this); // Short jobs never get here.
+      WatchedJob.listen(spark, this); // Short jobs never get here.
       isListening = true;
     }
     return advancesByStage.getOrDefault(stage, 0L);

@@ -1,4 +1,4 @@
-package dev.triptych.async.stored;
+package dev.triptych.async.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
