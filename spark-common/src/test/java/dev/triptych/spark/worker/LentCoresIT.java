@@ -2,6 +2,7 @@ package dev.triptych.spark.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
@@ -104,7 +105,9 @@ class LentCoresIT {
             });
 
     assertThat(numTasks).isEqualTo(2);
-    assertThat(TaskSlots.awaitFree(SparkSessions.local2Context().sc(), 2, WAIT)).isEqualTo(2);
+    await()
+        .atMost(WAIT)
+        .until(() -> TaskSlots.awaitFree(SparkSessions.local2Context().sc(), 2, WAIT) == 2);
   }
 
   private static int classLoaderId() {
@@ -137,7 +140,7 @@ class LentCoresIT {
           return assertThat(Failable.call(() -> inReplica(loadersOfBothCores)))
               .containsExactly(expected, expected);
         });
-    assertThat(TaskSlots.awaitFree(spark.sc(), 2, WAIT)).isEqualTo(2);
+    await().atMost(WAIT).until(() -> TaskSlots.awaitFree(spark.sc(), 2, WAIT) == 2);
   }
 
   @Test
