@@ -1,6 +1,7 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.DataSummary;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
@@ -45,22 +46,13 @@ record FitSetups(Experiment experiment, LoadedProblem problem, Resources resourc
     }
     Experiment training = experiment.training(variant, null);
     Request request = new Requests(training, problem.training().generalization()).ofLayout(null);
+    DataSummary sample = problem.input().summarized().summary();
     Replicas replicas =
-        Replicas.ofWhole(
-            request,
-            problem.objective().model(),
-            problem.input().summarized().summary(),
-            share,
-            resources);
-    if (replicas != null && replicas.dependOnNetwork()) {
-      replicas =
-          Replicas.ofWhole(
-              request,
-              problem.objective().model(),
-              problem.input().summarized().summary(),
-              share,
-              LinkProbe.measured(problem.data().blocks().context(), resources));
-    }
+        LinkProbe.plan(
+            problem.data().blocks().context(),
+            resources,
+            cluster ->
+                Replicas.ofWhole(request, problem.objective().model(), sample, share, cluster));
     return replicas == null ? null : new Choice<>(replicas.count().value(), "as for all rows");
   }
 

@@ -1,6 +1,5 @@
 package dev.triptych.ml;
 
-import dev.triptych.core.plan.Finish;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
 import java.util.ArrayList;
@@ -58,7 +57,7 @@ final class IgnoredParams {
     names.add(plan.replicas() == null ? "numReplicas" : "");
     if (request.method().isLbfgs()) {
       names.addAll(OF_STEPS);
-    } else if (plan.finish().refinement().value() == Finish.Refinement.NEVER) {
+    } else if (!plan.finish().refinement().value()) {
       boolean limitsEpochs =
           request.limits().epochs() == null
               && (plan.safeguards().isActive() || params instanceof ALS);

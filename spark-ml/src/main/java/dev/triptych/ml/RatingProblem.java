@@ -99,16 +99,12 @@ public final class RatingProblem implements AutoCloseable {
             resources);
     ItemFactors model = new ItemFactors(mllibLoss(als), table.numItems(), als.getRank(), 1);
     Replicas replicas =
-        new UserRatings(model).replicas(request, table.numUsers(), table.numRatings(), resources);
-    if (replicas != null && replicas.dependOnNetwork()) {
-      replicas =
-          new UserRatings(model)
-              .replicas(
-                  request,
-                  table.numUsers(),
-                  table.numRatings(),
-                  LinkProbe.measured(spark, resources));
-    }
+        LinkProbe.plan(
+            spark,
+            resources,
+            cluster ->
+                new UserRatings(model)
+                    .replicas(request, table.numUsers(), table.numRatings(), cluster));
     this.replicas = replicas;
     this.validation = validation;
     this.als = als;

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * What follows the main run: L-BFGS either refines its weights or only checks them. The decrease
  * that L-BFGS achieves is a lower bound on the suboptimality, so a converged run causes no warning.
  *
+ * @param refinement whether synchronous L-BFGS continues from the main run's weights
  * @param stop the rule of the refinement, which is that of a synchronous fit
  * @param aggregation of refinement and check
  * @param prunes whether the zeros of an L1 penalty are restored where no refinement has done so
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param isBadlyScaled whether the features need a standardization that the model is too wide for
  */
 public record Finish(
-    Choice<Refinement> refinement,
+    Choice<Boolean> refinement,
     StopRule stop,
     Choice<String> aggregation,
     boolean prunes,
@@ -31,12 +32,6 @@ public record Finish(
     boolean selectsRank,
     boolean checksByLbfgs,
     boolean isBadlyScaled) {
-
-  /** When synchronous L-BFGS continues from the main run's weights. */
-  public enum Refinement {
-    NEVER,
-    ALWAYS
-  }
 
   /** The relative decrease of the objective that the check of an unrefined run looks for. */
   public static final double MIN_GAIN = 0.005;
@@ -67,20 +62,19 @@ public record Finish(
     // Replicas can level off above the optimum, so their trace is no substitute for L-BFGS.
     boolean needsLbfgs = work.isConvex() && work.data().layout().replicasOf(request) != null;
 
-    Choice<Refinement> refinement;
+    Choice<Boolean> refinement;
     String obstacle = obstacle(request, work, optimizer);
     if (obstacle != null) {
-      refinement = new Choice<>(Refinement.NEVER, obstacle);
+      refinement = new Choice<>(false, obstacle);
     } else if (request.refinement() != null) {
-      refinement = new Choice<>(Refinement.ALWAYS, Choice.SET);
+      refinement = new Choice<>(true, Choice.SET);
     } else if (!fitsDriver || !fitsExecutors) {
       refinement =
-          Choice.of(
-              Refinement.NEVER, "too many weights for the %s", fitsDriver ? "executors" : "driver");
+          Choice.of(false, "too many weights for the %s", fitsDriver ? "executors" : "driver");
     } else {
       refinement =
           new Choice<>(
-              Refinement.ALWAYS,
+              true,
               validation != null
                   ? "kept only if it lowers the validation loss"
                   : "mini-batches end above the optimum");

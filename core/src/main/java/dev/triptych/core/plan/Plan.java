@@ -60,6 +60,11 @@ public record Plan(
     return replicas != null && family().has(ModelFamily.Trait.CONVEX);
   }
 
+  /** Returns the replicas, or without them the workers. */
+  public int numTrainers() {
+    return replicas == null ? data.numWorkers() : replicas.count();
+  }
+
   /** Returns the steps of the mode's trainer, which for replicas are their rounds. */
   public Steps trainerSteps() {
     Choice<Boolean> stealing = stealsWork();
@@ -73,7 +78,7 @@ public record Plan(
    */
   @Nullable Choice<Boolean> stealsWork() {
     Method method = request().method();
-    int count = replicas == null ? data.numWorkers() : replicas.count();
+    int count = numTrainers();
     if (count == 1
         || (method.family() != Method.Family.SERVER
             && method.family() != Method.Family.PAIRWISE_GOSSIP)) {
@@ -123,10 +128,7 @@ public record Plan(
   boolean isSinglePrecision() {
     FlexibleSteps own = family().steps(safeguards);
     return own != null
-        && own.roundsGradients(
-            data,
-            steps.batchSize().value()
-                / (replicas == null ? 1 : replicas.replicas().cores().value()));
+        && own.roundsGradients(data, steps.batchSize().value() / trainerSteps().cores());
   }
 
   public int warmStartPasses() {

@@ -188,7 +188,7 @@ record PlanText(Plan plan) {
               "the diagonal Hessian of earlier batches is less exact than that; so few passes need no column order"));
     }
     Finish finish = plan.finish();
-    boolean refines = finish.refinement().value() != Finish.Refinement.NEVER;
+    boolean refines = finish.refinement().value();
     if (lbfgs == null) {
       lines.add(finish.refinement().line("Refinement", refines ? refinement(finish) : "none"));
     }

@@ -28,12 +28,6 @@ public final class Planner {
   private Planner() {}
 
   /** Decides how to prevent overfitting. The later steps take its request. */
-  public static Safeguards safeguards(
-      Request request, long numRows, long numStored, long numWeights) {
-    return Safeguards.of(request, numRows, numStored, numWeights);
-  }
-
-  /** The same for a model, with the weights that the layout counted. */
   public static Safeguards safeguards(Request request, Model model, long numRows, long numStored) {
     return ModelFamily.of(model).rows().safeguards(request, model, numRows, numStored);
   }
@@ -42,7 +36,7 @@ public final class Planner {
   public static Layout layout(Request request, Layout.Input input, Resources resources) {
     long numWeights = (long) input.numFeatures() * input.weightsPerFeature();
     return Layout.of(
-        safeguards(request, input.numRows(), input.numStored(), numWeights), input, resources);
+        Safeguards.of(request, input.numRows(), input.numStored(), numWeights), input, resources);
   }
 
   /**

@@ -107,7 +107,7 @@ record TrainerMemory(Plan plan, Resources resources) {
 
   private boolean endsWithLbfgs() {
     return plan.lbfgs() == null
-        && (plan.finish().refinement().value() != Finish.Refinement.NEVER
+        && (plan.finish().refinement().value()
             || (plan.finish().checksByLbfgs() && plan.validation() == null));
   }
 
@@ -150,9 +150,7 @@ record TrainerMemory(Plan plan, Resources resources) {
 
   /** Returns the executors that train. */
   private int numExecutors() {
-    return Math.min(
-        resources.numExecutors(),
-        plan.replicas() == null ? plan.data().numWorkers() : plan.replicas().count());
+    return Math.min(resources.numExecutors(), plan.numTrainers());
   }
 
   private double perExecutor(int count) {

@@ -58,11 +58,6 @@ public record RunSettings(
     return steps.batchSize();
   }
 
-  /** Returns the task slots that each worker can use. */
-  public int coresPerWorker() {
-    return steps.local() == null ? 1 : steps.local().cores();
-  }
-
   public StepSize stepSize() {
     return steps.stepSize();
   }
@@ -176,9 +171,7 @@ public record RunSettings(
     words.put("step-size", String.valueOf(inner.stepSize().initial()));
     words.put("schedule", inner.stepSize().schedule().optionName());
     words.put("optimizer", inner.optimizer().name());
-    if (steps.local() != null) {
-      words.putAll(steps.local().inWords());
-    }
+    words.putAll(steps.localWords());
     if (target() != null) {
       words.put("target", String.valueOf(target()));
     }

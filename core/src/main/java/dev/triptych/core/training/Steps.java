@@ -7,6 +7,7 @@ import dev.triptych.core.Setting;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.StepSize;
 import java.io.Serializable;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,16 @@ public record Steps(
   /** Returns the steps on single mini-batches, which replicas take locally. */
   public Steps inner() {
     return local == null ? this : local.steps();
+  }
+
+  /** Returns the task slots that one step can use. */
+  public int cores() {
+    return local == null ? 1 : local.cores();
+  }
+
+  /** Returns the local steps, if any, by their keys in a manifest. */
+  public Map<String, String> localWords() {
+    return local == null ? Map.of() : local.inWords();
   }
 
   /**

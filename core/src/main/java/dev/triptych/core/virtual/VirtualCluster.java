@@ -82,7 +82,7 @@ public final class VirtualCluster {
         run.numWorkers(),
         numServers,
         run.seed(),
-        run.coresPerWorker());
+        run.steps().cores());
   }
 
   /** Returns the costs of the plan's messages. */

@@ -83,21 +83,21 @@ class PlannerTest {
   void aWideModelIsRefinedAsFarAsASyncFitUnlessTheHeapsLackRoom() {
     Scenario wide = new Scenario(SERVER, 100_000, 2_000_000, 20, Scenario.Values.ONE_HOT);
     Plan plan = wide.plan();
-    assertThat(plan.finish().refinement().value()).isEqualTo(Finish.Refinement.ALWAYS);
+    assertThat(plan.finish().refinement().value()).isTrue();
     assertThat(plan.finish().stop()).isEqualTo(plan.main().lbfgs());
 
     Resources crowded = Machines.cluster(false, false, 16, 4L << 30, 2, 8, 1L << 29, 1e9);
     assertThat(wide.on(crowded).plan().finish().refinement())
-        .isEqualTo(new Choice<>(Finish.Refinement.NEVER, "too many weights for the executors"));
+        .isEqualTo(new Choice<>(false, "too many weights for the executors"));
   }
 
   @Test
   void epochsTurnOffRefinementUnlessItIsRequested() {
     Scenario scenario = Scenario.census(SERVER).with(s -> s.epochs = 10.0);
 
-    assertThat(scenario.plan().finish().refinement().value()).isEqualTo(Finish.Refinement.NEVER);
+    assertThat(scenario.plan().finish().refinement().value()).isFalse();
     assertThat(scenario.with(s -> s.refinement = true).plan().finish().refinement().value())
-        .isEqualTo(Finish.Refinement.ALWAYS);
+        .isTrue();
   }
 
   @ParameterizedTest

@@ -1,5 +1,6 @@
 package dev.triptych.spark.cluster;
 
+import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.spark.rdd.Placement;
 import java.util.Collections;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.WeakHashMap;
+import java.util.function.Function;
 import org.apache.spark.SparkContext;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.api.java.JavaRDD;
@@ -15,6 +17,7 @@ import org.apache.spark.storage.BlockManager;
 import org.apache.spark.storage.RDDBlockId;
 import org.apache.spark.storage.StorageLevel;
 import org.apache.spark.util.io.ChunkedByteBuffer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import scala.Option;
@@ -37,6 +40,15 @@ public final class LinkProbe {
       Collections.synchronizedMap(new WeakHashMap<>());
 
   private LinkProbe() {}
+
+  /** Plans replicas, and again with a measured link if that can change them. */
+  public static @Nullable Replicas plan(
+      SparkContext spark, Resources resources, Function<Resources, @Nullable Replicas> planner) {
+    Replicas first = planner.apply(resources);
+    return first != null && first.dependOnNetwork()
+        ? planner.apply(measured(spark, resources))
+        : first;
+  }
 
   /**
    * Returns the resources with a measured link, or unchanged if it is set or cannot be measured.

@@ -111,14 +111,7 @@ public final class Corpus implements AutoCloseable {
 
   /** Assigns the sentences to the replicas that the planner chooses. */
   public SummarizedData assign(Request request, SkipGram model, long seed) {
-    Sentences sentences = new Sentences(model);
     Resources resources = resources();
-    Replicas replicas = sentences.replicas(request, numSentences(), numTokens(), resources);
-    if (replicas.dependOnNetwork()) {
-      replicas =
-          sentences.replicas(
-              request, numSentences(), numTokens(), LinkProbe.measured(spark, resources));
-    }
     Layout.Input input =
         new Layout.Input(
             rows.index.rowsPerPartition(),
@@ -128,7 +121,10 @@ public final class Corpus implements AutoCloseable {
             false,
             rows.numBytes(),
             TouchedFeatures.UNKNOWN);
-    Layout layout = rows.withCache(Layout.of(replicas), input, resources);
+    Replicas replicas =
+        LinkProbe.plan(
+            spark, resources, cluster -> new Sentences(model).replicas(request, input, cluster));
+    Layout layout = rows.withCache(Layout.of(Objects.requireNonNull(replicas)), input, resources);
     LoadOptions options = LoadOptions.of(layout.workers().value(), seed, LabelKind.REAL);
     PackedRows.Assignment assignment =
         rows.assign(layout, options, Corpus::withoutLabels, TokenRows.MAX_LENGTH, false, false);

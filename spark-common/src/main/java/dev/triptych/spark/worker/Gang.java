@@ -55,7 +55,7 @@ public final class Gang {
 
   /** The same for the workers of a run, which may use {@link LentCores}. */
   public Gang(SparkContext spark, RunSettings run, IntFunction<WorkerGroup> grouping) {
-    this(spark, run.numWorkers(), run.coresPerWorker(), run.maxWait(), grouping);
+    this(spark, run.numWorkers(), run.steps().cores(), run.maxWait(), grouping);
   }
 
   private Gang(

@@ -56,7 +56,7 @@ record FinalPhases(
   /** Returns the run with its final weights, and warns if they are far from a stationary point. */
   TrainingRun after(TrainingRun run) {
     boolean isLbfgs = plan.lbfgs() != null;
-    boolean refines = plan.finish().refinement().value() != Finish.Refinement.NEVER;
+    boolean refines = plan.finish().refinement().value();
     if (isLbfgs && hasConverged(run, settings.epochs())) {
       return finish(select(run));
     } else if (refines && run.weights() != null) {

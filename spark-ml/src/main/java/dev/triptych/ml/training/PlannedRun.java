@@ -7,7 +7,6 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.plan.Finish;
 import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Planner;
@@ -198,8 +197,7 @@ public final class PlannedRun implements Training {
                     given.snapshots(),
                     plan.main().plateauTolerance(),
                     validationRows == null ? Budget.Checks.NONE : Budget.Checks.EPOCHS)));
-    boolean resumes =
-        saved.isRefinement() && plan.finish().refinement().value() != Finish.Refinement.NEVER;
+    boolean resumes = saved.isRefinement() && plan.finish().refinement().value();
     Phases phases = new Phases(plan.tracedObjective(), data);
     ValidatedFit validated =
         validationRows == null

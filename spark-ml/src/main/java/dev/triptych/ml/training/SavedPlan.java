@@ -151,13 +151,8 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement, double @Nul
   static Map<String, String> words(Plan plan, TrainingData data) {
     Map<String, String> words =
         new LinkedHashMap<>(
-            Checkpoints.origin(
-                data.blocks().context().applicationId(),
-                plan.replicas() == null ? data.numWorkers() : plan.replicas().count()));
-    LocalSteps local = plan.trainerSteps().local();
-    if (local != null) {
-      words.putAll(local.inWords());
-    }
+            Checkpoints.origin(data.blocks().context().applicationId(), plan.numTrainers()));
+    words.putAll(plan.trainerSteps().localWords());
     if (plan.validation() != null || plan.safeguards().considersValidation()) {
       words.put(Checkpoints.VALIDATION, String.valueOf(plan.safeguards().heldOut().value()));
     }

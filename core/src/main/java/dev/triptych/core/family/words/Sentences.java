@@ -68,27 +68,23 @@ public record Sentences(SkipGram model) implements RowKind {
     return model.pairs(heldOut);
   }
 
-  @Override
-  public Replicas replicas(Request request, Layout.Input input, Resources resources) {
-    return replicas(request, input.numRows(), input.numStored(), resources);
-  }
-
   /** A token has several pairs, and a step a turn for each core. Messages hold all vectors. */
-  public Replicas replicas(Request given, long numRows, long numTokens, Resources resources) {
+  @Override
+  public Replicas replicas(Request given, Layout.Input input, Resources resources) {
     Request request = withReplicas(given);
     int width = model.parametersPerFeature();
     return Replicas.required(
         request,
         new ReplicaCosts(
             request.method().family(),
-            numRows,
-            numTokens,
+            input.numRows(),
+            input.numStored(),
             model.numFeatures(),
             width,
             model.pairsPerToken() * (40 + 1.2 * width),
             ReplicaCosts.BARRIERS * (1 + resources.slotsPerExecutor()) / 2,
             resources,
-            MemoryPlan.BYTES_PER_VALUE * numTokens,
+            MemoryPlan.BYTES_PER_VALUE * input.numStored(),
             true,
             null));
   }

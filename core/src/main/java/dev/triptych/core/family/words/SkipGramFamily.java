@@ -116,7 +116,7 @@ record SkipGramFamily(SkipGram model) implements ModelFamily {
   }
 
   private @Nullable Decision replacement(Plan plan, Decision line) {
-    int cores = Objects.requireNonNull(plan.replicas()).replicas().cores().value();
+    int cores = plan.trainerSteps().cores();
     int busy = SkipGramReplica.numGroups(model, cores);
     return switch (line.topic()) {
       case "Mode" -> new Decision("Mode", line.value(), "");

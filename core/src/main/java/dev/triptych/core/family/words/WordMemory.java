@@ -8,7 +8,6 @@ import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Resources;
-import java.util.Objects;
 
 /**
  * The peak live bytes of a Word2Vec fit. They size the heaps of its plan, and a fit that they leave
@@ -63,7 +62,7 @@ record WordMemory(long numWords, int vectorSize, Resources resources) {
   /** Returns the heaps for a plan, and refuses one that has no room. */
   MemoryPlan of(Plan plan, double rowBytes) {
     Method.Family mode = plan.request().method().family();
-    int count = Objects.requireNonNull(plan.replicas()).count();
+    int count = plan.numTrainers();
     boolean runsJobs = plan.aggregation() != null && plan.aggregation().value().equals("tree");
     double perReplica =
         mode.usesServers()
