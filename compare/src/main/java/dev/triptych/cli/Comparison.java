@@ -48,6 +48,7 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.types.StructType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -166,11 +167,13 @@ public final class Comparison {
       List<String> options,
       UnaryOperator<String> spelling) {
     ComparedEstimator compared = new ComparedEstimator(estimator, rows);
+    CommandSpec command = parse(options).spec;
     Set<String> given =
-        parse(options).spec.commandLine().getParseResult().matchedOptions().stream()
+        command.commandLine().getParseResult().matchedOptions().stream()
             .map(OptionSpec::longestName)
             .collect(Collectors.toSet());
-    TrainingOptions all = parse(ListUtils.union(compared.options(given), options));
+    TrainingOptions all =
+        parse(ListUtils.union(compared.options(given, CommandText.scopes(command)), options));
     all.estimator = compared;
     return run(rows.sparkSession(), all, spelling);
   }

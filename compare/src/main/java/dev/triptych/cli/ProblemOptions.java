@@ -10,6 +10,7 @@ import dev.triptych.core.loss.Losses;
 import dev.triptych.datasets.SyntheticSpec;
 import dev.triptych.experiment.ModelSpec;
 import dev.triptych.experiment.ProblemSpec;
+import dev.triptych.experiment.Scope;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.data.ClassWeights;
 import dev.triptych.spark.data.DataDistribution;
@@ -101,6 +102,7 @@ final class ProblemOptions {
               + " ${DEFAULT-VALUE}).")
   double elasticNet;
 
+  @Scope(commandLineOnly = true)
   @Option(
       names = "--class-weights",
       paramLabel = "HOW",
@@ -118,6 +120,7 @@ final class ProblemOptions {
   @Option(names = "--no-intercept", fallbackValue = "true", description = "Fit no intercept.")
   boolean noIntercept;
 
+  @Scope(commandLineOnly = true)
   @Option(
       names = "--scale",
       paramLabel = "HOW",
@@ -149,6 +152,7 @@ final class ProblemOptions {
   @Mixin final TableOptions table = new TableOptions();
   @Mixin final ReaderOptions reader = new ReaderOptions();
 
+  @Scope(commandLineOnly = true)
   @Option(
       names = "--partition",
       paramLabel = "HOW",

@@ -1,8 +1,10 @@
 package dev.triptych.cli;
 
-import dev.triptych.experiment.ComparedEstimator;
+import dev.triptych.experiment.Scope;
+import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** Rewrites the options in a message as the arguments of Python's {@code compare}. */
 record PythonNames(boolean hasEstimator) implements UnaryOperator<String> {
@@ -11,17 +13,21 @@ record PythonNames(boolean hasEstimator) implements UnaryOperator<String> {
       Pattern.compile(
           "(?<![^\\s(])--([a-z]+(?:-[a-z]+)*)(?: (\\d+(?:\\.\\d+)?)(ms|s|m|h)?(?![\\w%]|[:.,]\\d))?");
 
+  private static final Map<String, Scope> SCOPES =
+      CommandText.scopes(CommandSpec.forAnnotatedObject(new TrainingOptions(true)));
+
   @Override
   public String apply(String message) {
     return OPTION
         .matcher(message)
         .replaceAll(
             found -> {
-              String param = hasEstimator ? ComparedEstimator.paramOf("--" + found.group(1)) : null;
+              Scope scope = hasEstimator ? SCOPES.get("--" + found.group(1)) : null;
+              String param = scope == null || scope.role().suitsEstimator() ? "" : scope.param();
               boolean isRefused =
                   message.startsWith(": not supported with an estimator", found.end());
               String name =
-                  param != null && !isRefused
+                  !param.isEmpty() && !isRefused
                       ? param
                       : found.group(1).replace('-', '_').replace("lambda", "lambda_");
               if (found.group(2) == null) {

@@ -82,7 +82,7 @@ final class Results implements ResultSink {
   @Override
   public void keep(String label, int position, Model model, double @Nullable [] weights) {
     kept.put(label, position);
-    if (refit() == null) {
+    if (weights != null && refit() == null) {
       save(label, problem, model, weights);
     }
   }

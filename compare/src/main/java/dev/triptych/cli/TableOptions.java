@@ -4,6 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Suggestion;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.experiment.Scope;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.table.ColumnOptions;
 import java.util.LinkedHashMap;
@@ -59,6 +60,7 @@ final class TableOptions {
           "Columns of Unix times, in seconds to nanoseconds, to encode as dates (default: detected).")
   List<String> times = List.of();
 
+  @Scope(commandLineOnly = true)
   @Option(
       names = "--exposure-column",
       paramLabel = "NAME",

@@ -1,6 +1,7 @@
 package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
+import static dev.triptych.experiment.Scope.Role.FILES;
 
 import dev.triptych.async.plugin.TriptychPlugin;
 import dev.triptych.async.protocol.ValueFormat;
@@ -19,6 +20,7 @@ import dev.triptych.experiment.Mode;
 import dev.triptych.experiment.OptionValues;
 import dev.triptych.experiment.ProblemSpec;
 import dev.triptych.experiment.RunOptions;
+import dev.triptych.experiment.Scope;
 import dev.triptych.experiment.SyncOptions;
 import dev.triptych.ml.training.ReplicaTraining;
 import dev.triptych.peer.MllibTrainer;
@@ -61,6 +63,7 @@ final class TrainingOptions {
 
   @Mixin final SparkOptions spark = new SparkOptions();
 
+  @Scope(role = FILES)
   @Option(
       names = "--out",
       paramLabel = "DIR",
@@ -69,12 +72,14 @@ final class TrainingOptions {
               + " triptych-out, triptych-out-2, …).")
   @Nullable String out;
 
+  @Scope(role = FILES)
   @Option(
       names = "--no-weights",
       fallbackValue = "true",
       description = "Do not save the trained models.")
   boolean noWeights;
 
+  @Scope(role = FILES)
   @Option(
       names = "--config",
       paramLabel = "FILE",
@@ -176,7 +181,8 @@ final class TrainingOptions {
       run.workers = minWorkers();
     }
     CommandText text = new CommandText(spec, conf);
-    Arguments arguments = new Arguments(text.command(), text.options(data));
+    Arguments arguments =
+        new Arguments(text.command(), text.options(data), CommandText.scopes(spec));
     if (sweeps(Sweep.Axis.REPLICAS)) {
       run.modelReplicas = run.workers; // Each value of the sweep replaces it.
     }

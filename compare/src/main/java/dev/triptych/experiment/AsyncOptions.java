@@ -1,6 +1,10 @@
 package dev.triptych.experiment;
 
 import static dev.triptych.core.InvalidInputException.require;
+import static dev.triptych.experiment.Mode.ASYNC;
+import static dev.triptych.experiment.Mode.GOSSIP;
+import static dev.triptych.experiment.Scope.Role.FILES;
+import static dev.triptych.experiment.Scope.Role.VARIANTS;
 
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRule;
@@ -29,6 +33,7 @@ import picocli.CommandLine.Option;
 public final class AsyncOptions extends OptionGroup {
   private static final Pattern EPOCHS = Pattern.compile("(\\d+(?:\\.\\d+)?) ?epochs?");
 
+  @Scope(modes = ASYNC, param = "numServers")
   @Option(
       names = "--shards",
       paramLabel = "S",
@@ -37,12 +42,14 @@ public final class AsyncOptions extends OptionGroup {
               + " or leave (default: as planned; 1 with --deployment, or one per server in --servers).")
   @Nullable Integer shards;
 
+  @Scope(modes = ASYNC, commandLineOnly = true)
   @Option(
       names = "--servers",
       paramLabel = "HOST:PORT,...",
       description = "Addresses of standalone servers, started with the server command.")
   public @Nullable String servers;
 
+  @Scope(modes = ASYNC)
   @Option(
       names = "--spare-servers",
       paramLabel = "HOST:PORT,...",
@@ -51,6 +58,7 @@ public final class AsyncOptions extends OptionGroup {
               + " they join.")
   @Nullable String spareServers;
 
+  @Scope(modes = ASYNC, param = "deployment")
   @Option(
       names = "--deployment",
       paramLabel = "WHERE",
@@ -58,6 +66,7 @@ public final class AsyncOptions extends OptionGroup {
           "Where parameter servers run: driver, executors or standalone (default: standalone with --servers, driver with --shards, otherwise as planned).")
   public @Nullable Deployment deployment;
 
+  @Scope(modes = ASYNC, param = "consistency")
   @Option(
       names = "--consistency",
       paramLabel = "NAME",
@@ -66,12 +75,14 @@ public final class AsyncOptions extends OptionGroup {
           "Consistency model: bsp, ssp (with --staleness) or asp (default: ${DEFAULT-VALUE}).")
   Consistency.Kind consistency = Consistency.Kind.ASP;
 
+  @Scope(modes = ASYNC, param = "staleness")
   @Option(
       names = "--staleness",
       paramLabel = "S",
       description = "Maximum number of steps by which a worker may lead the slowest under ssp.")
   @Nullable Integer staleness;
 
+  @Scope(modes = ASYNC, commandLineOnly = true)
   @Option(
       names = "--delay-rule",
       paramLabel = "RULE",
@@ -81,6 +92,10 @@ public final class AsyncOptions extends OptionGroup {
               + " ringmaster:R, dc-asgd[:LAMBDA] or drop:BOUND (default: ${DEFAULT-VALUE}).")
   DelayRule delayRule = DelayRules.none();
 
+  @Scope(
+      modes = {ASYNC, GOSSIP},
+      algorithm = Scope.ROUNDS,
+      commandLineOnly = true)
   @Option(
       names = "--wire",
       paramLabel = "FORMAT",
@@ -90,11 +105,13 @@ public final class AsyncOptions extends OptionGroup {
               + " (async only) (default: float32 with int8 pushes for replicas, ${DEFAULT-VALUE} for workers).")
   public ValueFormat wire = ValueFormat.FLOAT64;
 
+  @Scope(modes = ASYNC, commandLineOnly = true)
   @Option(
       names = "--kkt-filter",
       description = "Withhold small gradients of weights that FTRL's L1 threshold keeps at zero.")
   boolean kktFilter;
 
+  @Scope(modes = ASYNC, commandLineOnly = true)
   @Option(
       names = "--push-every",
       paramLabel = "H",
@@ -103,6 +120,9 @@ public final class AsyncOptions extends OptionGroup {
               + " (default: ${DEFAULT-VALUE}).")
   int pushEvery = 1;
 
+  @Scope(
+      modes = {ASYNC, GOSSIP},
+      param = "pinRows")
   @Option(
       names = "--pin-rows",
       fallbackValue = "true",
@@ -110,6 +130,7 @@ public final class AsyncOptions extends OptionGroup {
           "Keep rows with their workers in async mode and ad-psgd, instead of letting fast workers take over those of stragglers.")
   boolean pinRows;
 
+  @Scope(modes = ASYNC, commandLineOnly = true)
   @Option(
       names = "--replicas",
       paramLabel = "R",
@@ -118,6 +139,7 @@ public final class AsyncOptions extends OptionGroup {
               + " (default: 2 with servers in several executors, otherwise 1).")
   @Nullable Integer replicas;
 
+  @Scope(role = FILES)
   @Option(
       names = "--checkpoint-dir",
       paramLabel = "DIR",
@@ -126,6 +148,7 @@ public final class AsyncOptions extends OptionGroup {
               + " gossip gossip-ALGORITHM. The latest two checkpoints are kept.")
   public @Nullable String checkpointDir;
 
+  @Scope(role = FILES)
   @Option(
       names = "--checkpoint-every",
       paramLabel = "D",
@@ -134,6 +157,7 @@ public final class AsyncOptions extends OptionGroup {
               + " 60s).")
   @Nullable String checkpointEvery;
 
+  @Scope(role = FILES)
   @Option(
       names = "--resume",
       paramLabel = "DIR",
@@ -142,6 +166,7 @@ public final class AsyncOptions extends OptionGroup {
               + " it is also --checkpoint-dir, it may be empty.")
   public @Nullable String resume;
 
+  @Scope(role = VARIANTS, modes = ASYNC)
   @Option(
       names = "--transport",
       split = ",",

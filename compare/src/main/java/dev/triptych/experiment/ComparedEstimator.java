@@ -36,7 +36,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.apache.commons.collections4.MapUtils;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.PipelineStage;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassifier;
@@ -48,53 +47,9 @@ import org.apache.spark.ml.regression.GeneralizedLinearRegression;
 import org.apache.spark.ml.regression.LinearRegression;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
-import org.jspecify.annotations.Nullable;
 
 /** An estimator whose modes are compared on a dataset. Not thread-safe. */
 public final class ComparedEstimator {
-  /** The params that set up a mode, with the options that mean the same. */
-  private static final Map<String, String> OPTIONS =
-      Map.ofEntries(
-          Map.entry("numWorkers", "--workers"),
-          Map.entry("numReplicas", "--model-replicas"),
-          Map.entry("epochs", "--epochs"),
-          Map.entry("batchSize", "--batch"),
-          Map.entry("stepSize", "--step-size"),
-          Map.entry("schedule", "--schedule"),
-          Map.entry("optimizer", "--optimizer"),
-          Map.entry("syncAlgorithm", "--sync-algorithm"),
-          Map.entry("syncParallelism", "--parallelism"),
-          Map.entry("aggregation", "--aggregation"),
-          Map.entry("localPasses", "--local-passes"),
-          Map.entry("consistency", "--consistency"),
-          Map.entry("staleness", "--staleness"),
-          Map.entry("pinRows", "--pin-rows"),
-          Map.entry("numServers", "--shards"),
-          Map.entry("deployment", "--deployment"),
-          Map.entry("topology", "--topology"),
-          Map.entry("mixing", "--mixing"),
-          Map.entry("gossipAlgorithm", "--gossip-algorithm"));
-
-  /** The options that describe the comparison, and not what is trained. */
-  private static final List<String> OF_COMPARISON =
-      List.of(
-          "--modes",
-          "--workers",
-          "--model-replicas",
-          "--epochs",
-          "--seed",
-          "--seeds",
-          "--budget",
-          "--target",
-          "--slow-worker",
-          "--pace",
-          "--compute-delay",
-          "--no-control",
-          "--best-effort-only",
-          "--no-whole-fits",
-          "--snapshots",
-          "--max-wait");
-
   private final ModeParams<?> given;
   private final Dataset<Row> table;
   private final Map<String, String> refusals = new LinkedHashMap<>();
@@ -121,18 +76,23 @@ public final class ComparedEstimator {
   }
 
   /** Returns the options that follow from the params, except those that the user has given. */
-  public List<String> options(Set<String> userOptions) {
+  public List<String> options(Set<String> userOptions, Map<String, Scope> scopes) {
+    List<String> allowed =
+        scopes.entrySet().stream()
+            .filter(each -> each.getValue().role().suitsEstimator())
+            .map(Map.Entry::getKey)
+            .toList();
     for (String option : userOptions) {
       require(
-          OF_COMPARISON.contains(option),
+          allowed.contains(option),
           "%s: not supported with an estimator; set its params, or use %s",
           option,
-          String.join(", ", OF_COMPARISON));
+          String.join(", ", allowed));
     }
     Map<String, Object> options =
         new TreeMap<>(Map.of("--data", "DataFrame", "--seed", given.getSeed()));
     Map<String, Object> set = setParams();
-    OPTIONS.forEach((param, option) -> options.put(option, set.get(param)));
+    scopes.forEach((option, scope) -> options.putIfAbsent(option, set.get(scope.param())));
     options.put(
         "--max-wait",
         set.containsKey("maxWait") ? (long) Math.ceil(1000 * given.getMaxWait()) + "ms" : null);
@@ -215,11 +175,6 @@ public final class ComparedEstimator {
   /** Returns the plan of a mode that fits without a trainer, or no lines. */
   List<Decision> directPlan(Mode mode) {
     return directPlans.getOrDefault(mode, List.of());
-  }
-
-  /** Returns the param that stands for an option, or null if comparisons take the option itself. */
-  public static @Nullable String paramOf(String option) {
-    return OF_COMPARISON.contains(option) ? null : MapUtils.invertMap(OPTIONS).get(option);
   }
 
   /** Factors and hidden units make a value more expensive, as in {@link ModelSpec}. */

@@ -1,10 +1,13 @@
 package dev.triptych.experiment;
 
+import static dev.triptych.experiment.Scope.Role.COMPARISON;
+
 import java.util.List;
 import picocli.CommandLine.Option;
 
 /** Which runs to make. */
 public final class ComparisonOptions extends OptionGroup {
+  @Scope(role = COMPARISON)
   @Option(
       names = {"--modes", "--mode"},
       split = ",",
@@ -13,6 +16,7 @@ public final class ComparisonOptions extends OptionGroup {
           "sync, async, gossip or mllib (default: compare sync,async,gossip; train sync).")
   public List<Mode> modes;
 
+  @Scope(role = COMPARISON)
   @Option(
       names = "--no-control",
       fallbackValue = "true",
@@ -20,6 +24,7 @@ public final class ComparisonOptions extends OptionGroup {
           "Compare on one kind of workers: with the stragglers of --slow-worker, or else without any.")
   boolean noControl;
 
+  @Scope(role = COMPARISON)
   @Option(
       names = "--best-effort-only",
       fallbackValue = "true",
@@ -27,6 +32,7 @@ public final class ComparisonOptions extends OptionGroup {
           "Compare only the modes' default plans, without the runs that share one optimizer.")
   boolean bestEffortOnly;
 
+  @Scope(role = COMPARISON)
   @Option(
       names = "--no-whole-fits",
       fallbackValue = "true",

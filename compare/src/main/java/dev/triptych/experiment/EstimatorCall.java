@@ -12,47 +12,17 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.RatingProblem;
 import dev.triptych.sync.SyncSettings;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Translates a variant into the constructor call of a Python estimator. */
 record EstimatorCall(
     Experiment experiment, LoadedProblem problem, Variant variant, TrainingRun run) {
-  private static final List<String> WITHOUT_PARAM =
-      List.of(
-          "--target",
-          "--partition",
-          "--scale",
-          "--class-weights",
-          "--exposure-column",
-          "--ftrl",
-          "--backup-workers",
-          "--local-steps",
-          "--delay-rule",
-          "--wire",
-          "--kkt-filter",
-          "--push-every",
-          "--replicas",
-          "--servers",
-          "--gossip-compression",
-          "--consensus-step-size",
-          "--gossip-momentum",
-          "--global-average-every",
-          "--allow-disconnected");
-
-  /** Returns those of the options that an estimator cannot express. */
-  List<String> missingParams(Set<String> options) {
-    return WITHOUT_PARAM.stream().filter(options::contains).toList();
-  }
-
   /** Returns true if repeating the run takes an option of workers. A whole fit planned its own. */
   boolean names(String option) {
-    return !run.hasReplicas()
-        && (experiment.compares() || experiment.arguments().options().containsKey(option));
+    return !run.hasReplicas() && (experiment.compares() || experiment.arguments().has(option));
   }
 
   /** Returns the number of replicas that repeating the run must ask for, or null. */
@@ -139,7 +109,6 @@ record EstimatorCall(
   }
 
   private void addModeParams(Map<String, @Nullable Object> params) {
-    Set<String> given = experiment.arguments().options().keySet();
     AsyncOptions async = experiment.async();
     params.put("pinRows", (async.pinRows && variant.mode() != Mode.SYNC) ? true : null);
     if (variant.mode() == Mode.SYNC) {
@@ -165,7 +134,9 @@ record EstimatorCall(
               : async.placement().deployment().optionName());
     } else {
       params.put("gossipAlgorithm", names("--gossip-algorithm") ? variant.way() : null);
-      params.put("topology", given.contains("--topology") ? experiment.gossip().topology : null);
+      params.put(
+          "topology",
+          experiment.arguments().has("--topology") ? experiment.gossip().topology : null);
       params.put("mixing", experiment.gossip().mixing);
     }
   }
@@ -206,7 +177,7 @@ record EstimatorCall(
     RatingProblem grouped = problem.training().ratings();
     return (problem.ratings() == null ? "ALS(rank=" : "ALS(..., rank=")
         + rank
-        + (grouped != null && experiment.arguments().options().containsKey("--lambda")
+        + (grouped != null && experiment.arguments().has("--lambda")
             ? ", regParam=" + Recipes.plain(grouped.regParam())
             : "");
   }

@@ -81,7 +81,7 @@ final class EstimatorFitter implements Fitter {
   private Map<String, Object> params(Setup setup) {
     Map<String, Object> params =
         new LinkedHashMap<>(Map.of("mode", setup.variant().mode().optionName()));
-    if (experiment.arguments().options().containsKey("--workers")) {
+    if (experiment.arguments().has("--workers")) {
       params.put("numWorkers", experiment.run().workers);
     }
     Integer numReplicas =

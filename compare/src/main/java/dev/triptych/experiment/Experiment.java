@@ -177,7 +177,8 @@ public record Experiment(
   public Experiment real(int workers, Duration limit) {
     Map<String, String> options = new LinkedHashMap<>(arguments.options());
     RatingsProblemLoader.keepSingleRatings(this, options);
-    Experiment copy = ofOwnPlans(null, new Arguments(arguments.command(), options));
+    Experiment copy =
+        ofOwnPlans(null, new Arguments(arguments.command(), options, arguments.scopes()));
     copy.run.fixWorkers(workers);
     copy.run.stragglers = Stragglers.none();
     copy.run.seeds = isRace() ? null : (Integer) 1;

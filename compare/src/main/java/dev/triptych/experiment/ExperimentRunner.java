@@ -156,7 +156,7 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
   static @Nullable Choice<Integer> fixedWorkers(Experiment experiment, int slots) {
     int given = experiment.run().workers;
     if (!experiment.run().followsSlots) {
-      boolean isSet = experiment.arguments().options().containsKey("--workers");
+      boolean isSet = experiment.arguments().has("--workers");
       return new Choice<>(
           given, isSet ? Choice.SET : experiment.simulated() != null ? "default" : Planner.RESUMED);
     }

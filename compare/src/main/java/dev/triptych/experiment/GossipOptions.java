@@ -1,6 +1,9 @@
 package dev.triptych.experiment;
 
 import static dev.triptych.core.InvalidInputException.require;
+import static dev.triptych.experiment.Mode.GOSSIP;
+import static dev.triptych.experiment.Mode.SYNC;
+import static dev.triptych.experiment.Scope.Role.VARIANTS;
 
 import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.async.train.Durability;
@@ -31,6 +34,7 @@ public final class GossipOptions extends OptionGroup {
           + " directed-ring, random-regular[:DEGREE[:SEED]], erdos-renyi[:P[:SEED]],"
           + " small-world[:DEGREE[:P[:SEED]]], or an edge-list file";
 
+  @Scope(modes = GOSSIP, param = "topology")
   @Option(
       names = "--topology",
       paramLabel = "NAME|FILE",
@@ -39,6 +43,7 @@ public final class GossipOptions extends OptionGroup {
               + " (default: one-peer-exponential for replicas, ${DEFAULT-VALUE} for workers).")
   public String topology = DEFAULT_TOPOLOGY;
 
+  @Scope(modes = GOSSIP, algorithm = Scope.ROUNDS, param = "mixing")
   @Option(
       names = "--mixing",
       paramLabel = "NAME",
@@ -50,6 +55,7 @@ public final class GossipOptions extends OptionGroup {
               + " the algorithm requires it).")
   @Nullable String mixing;
 
+  @Scope(role = VARIANTS, modes = GOSSIP, param = "gossipAlgorithm")
   @Option(
       names = "--gossip-algorithm",
       split = ",",
@@ -62,6 +68,7 @@ public final class GossipOptions extends OptionGroup {
               + " messages) or quasi-global-momentum (default: dpsgd-atc for replicas, ${DEFAULT-VALUE} for workers).")
   public List<String> algorithmNames = List.of("gradient-tracking");
 
+  @Scope(modes = GOSSIP, algorithm = "choco", commandLineOnly = true)
   @Option(
       names = "--gossip-compression",
       paramLabel = "NAME",
@@ -70,6 +77,7 @@ public final class GossipOptions extends OptionGroup {
               + " random-k[:FRACTION], sign or int8 (default: top-k:0.1).")
   @Nullable String compression;
 
+  @Scope(modes = GOSSIP, algorithm = "choco", commandLineOnly = true)
   @Option(
       names = "--consensus-step-size",
       paramLabel = "GAMMA",
@@ -77,12 +85,17 @@ public final class GossipOptions extends OptionGroup {
           "Consensus step size for choco, at most 1 (default: depends on the compression).")
   @Nullable Double consensusStepSize;
 
+  @Scope(modes = GOSSIP, algorithm = "quasi-global-momentum", commandLineOnly = true)
   @Option(
       names = "--gossip-momentum",
       paramLabel = "BETA",
       description = "Momentum of --gossip-algorithm quasi-global-momentum (default: 0.9).")
   @Nullable Double momentum;
 
+  @Scope(
+      modes = {SYNC, GOSSIP},
+      algorithm = Scope.ROUNDS,
+      commandLineOnly = true)
   @Option(
       names = "--local-steps",
       paramLabel = "H",
@@ -91,12 +104,14 @@ public final class GossipOptions extends OptionGroup {
               + " (default: ${DEFAULT-VALUE}).")
   int localSteps = 1;
 
+  @Scope(modes = GOSSIP, algorithm = Scope.ROUNDS, commandLineOnly = true)
   @Option(
       names = "--global-average-every",
       paramLabel = "ROUNDS",
       description = "Rounds between global averages over all nodes (Gossip-PGA).")
   @Nullable Integer globalAverageEvery;
 
+  @Scope(modes = GOSSIP, commandLineOnly = true)
   @Option(
       names = "--allow-disconnected",
       fallbackValue = "true",

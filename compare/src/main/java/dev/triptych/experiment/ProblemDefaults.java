@@ -39,7 +39,7 @@ record ProblemDefaults(Experiment experiment, NamedData named, boolean isFitted)
   }
 
   private boolean isLambdaSet() {
-    return experiment.arguments().options().containsKey("--lambda");
+    return experiment.arguments().has("--lambda");
   }
 
   /** Returns the value of {@code --scale}. An explicit penalty refers to the given values. */

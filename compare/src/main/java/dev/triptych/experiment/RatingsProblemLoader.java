@@ -165,7 +165,7 @@ record RatingsProblemLoader(ProblemLoader load) {
     ModelSpec model = experiment.problem().model();
     RatingTable table = loaded.training();
     ALS als = new ALS().setRank(model.factors()).setSeed(experiment.run().seed);
-    boolean hasLambda = experiment.arguments().options().containsKey("--lambda");
+    boolean hasLambda = experiment.arguments().has("--lambda");
     if (hasLambda) {
       als.setRegParam(model.lambda());
     }
@@ -274,7 +274,7 @@ record RatingsProblemLoader(ProblemLoader load) {
 
   private static double initialScale(Experiment experiment) {
     return (experiment.compares() && !experiment.mayValidate())
-            || experiment.arguments().options().containsKey("--init-scale")
+            || experiment.arguments().has("--init-scale")
         ? experiment.problem().model().initScale()
         : FactorizationMachine.INITIAL_SCALE_FOR_RATINGS;
   }

@@ -3,21 +3,16 @@ package dev.triptych.experiment;
 import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.async.train.Transport;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.experiment.Scope.Role;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.report.Recipe;
 import dev.triptych.spark.data.DataSource;
 import java.math.BigDecimal;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.spark.sql.AnalysisException;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
@@ -28,33 +23,6 @@ import org.jspecify.annotations.Nullable;
  * @param hasSharedData whether another process can read the data
  */
 record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedData) {
-  private static final Set<String> OUTPUT =
-      names("out config checkpoint-dir checkpoint-every resume");
-  private static final Set<String> ONLY_FOR_COMPARING =
-      names(
-          "modes seeds best-effort-only no-whole-fits budget no-control slow-worker pace compute-delay snapshots no-weights workers"
-              + " epochs aggregation parallelism transport gossip-algorithm costs network sweep");
-  private static final Set<String> SYNC =
-      names("sync-algorithm backup-workers tolerance local-steps local-passes");
-  private static final Set<String> ASYNC =
-      names(
-          "shards servers spare-servers deployment consistency staleness delay-rule kkt-filter push-every pin-rows replicas wire");
-  private static final Set<String> GOSSIP = names("topology allow-disconnected pin-rows");
-  private static final Set<String> GOSSIP_ROUNDS =
-      names("mixing local-steps global-average-every wire");
-  private static final Map<String, Set<String>> BY_GOSSIP_ALGORITHM =
-      Map.of(
-          "choco",
-          names("gossip-compression consensus-step-size"),
-          "quasi-global-momentum",
-          names("gossip-momentum"));
-
-  private static Set<String> names(String text) {
-    return Arrays.stream(text.split(" "))
-        .map(name -> "--" + name)
-        .collect(Collectors.toUnmodifiableSet());
-  }
-
   /** A separate command cannot read a DataFrame or a temporary view. */
   static Recipes of(Experiment experiment, LoadedProblem problem, SparkSession spark) {
     return new Recipes(
@@ -115,10 +83,13 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
       words.add("--epochs " + plain(Objects.requireNonNullElse(epochs, RunLimits.MAX_EPOCHS)));
     }
     words.removeIf(String::isEmpty);
+    Map<String, Scope> scopes = experiment.arguments().scopes();
     return new Recipe(
         hasSharedData ? String.join(" ", words) : null,
         estimator.text(),
-        estimator.missingParams(options.keySet()));
+        options.keySet().stream()
+            .filter(name -> scopes.containsKey(name) && scopes.get(name).commandLineOnly())
+            .toList());
   }
 
   /**
@@ -126,8 +97,8 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
    * it.
    */
   @Nullable String likeForLike() {
-    Map<String, String> options = new LinkedHashMap<>(experiment.arguments().options());
-    options.keySet().removeAll(OUTPUT);
+    Map<String, String> options =
+        experiment.arguments().without(scope -> scope.role() == Role.FILES);
     options.remove("--model-replicas");
     options.replace("--workers", "--workers " + experiment.run().workers);
     options.put("--sync-algorithm", "--sync-algorithm sgd");
@@ -145,27 +116,22 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
 
   /** Returns the user's options without those of comparisons and of other variants. */
   private Map<String, String> optionsOf(Variant variant) {
-    Set<String> dropped = new HashSet<>();
-    Stream.of(SYNC, ASYNC, GOSSIP, GOSSIP_ROUNDS).forEach(dropped::addAll);
-    BY_GOSSIP_ALGORITHM.values().forEach(dropped::addAll);
-    switch (variant.mode()) {
-      case SYNC -> dropped.removeAll(SYNC);
-      case ASYNC -> dropped.removeAll(ASYNC);
-      case GOSSIP -> {
-        dropped.removeAll(GOSSIP);
-        dropped.removeAll(BY_GOSSIP_ALGORITHM.getOrDefault(variant.way(), Set.of()));
-        if (experiment.gossip().algorithm(variant.way()) instanceof RoundAlgorithm) {
-          dropped.removeAll(GOSSIP_ROUNDS);
-        }
-        if (experiment.async().traffic().values() == ValueFormat.INT8) {
-          dropped.add("--wire");
-        }
-      }
-      case MLLIB -> {}
+    Map<String, String> options = experiment.arguments().without(scope -> !applies(scope, variant));
+    if (variant.mode() == Mode.GOSSIP && experiment.async().wire == ValueFormat.INT8) {
+      options.remove("--wire");
     }
-    Map<String, String> options = new LinkedHashMap<>(experiment.arguments().options());
-    Stream.of(dropped, OUTPUT, ONLY_FOR_COMPARING).forEach(options.keySet()::removeAll);
     return options;
+  }
+
+  private boolean applies(Scope scope, Variant variant) {
+    String owner = scope.algorithm();
+    return (scope.role() == Role.TRAINING || scope.role() == Role.RUN)
+        && List.of(scope.modes()).contains(variant.mode())
+        && (variant.mode() != Mode.GOSSIP
+            || owner.isEmpty()
+            || owner.equals(variant.way())
+            || (owner.equals(Scope.ROUNDS)
+                && experiment.gossip().algorithm(variant.way()) instanceof RoundAlgorithm));
   }
 
   static String plain(double value) {

@@ -2,6 +2,8 @@ package dev.triptych.experiment;
 
 import static dev.triptych.core.InvalidInputException.require;
 import static dev.triptych.experiment.OptionValues.requirePositive;
+import static dev.triptych.experiment.Scope.Role.COMPARISON;
+import static dev.triptych.experiment.Scope.Role.RUN;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.metrics.QualityTarget;
@@ -41,6 +43,7 @@ public final class RunOptions extends OptionGroup {
   private static final Pattern SLOW_WORKER =
       Pattern.compile("(\\d{1,9}|moving):(\\d+(?:\\.\\d+)?)x?");
 
+  @Scope(role = COMPARISON, param = "numWorkers")
   @Option(
       names = "--workers",
       paramLabel = "N",
@@ -48,6 +51,7 @@ public final class RunOptions extends OptionGroup {
           "Logical workers that exchange every gradient, instead of model replicas; at most 100000. Other options of workers imply one per task slot, and at least 2 or as many as they refer to.")
   public int workers = DEFAULT_WORKERS;
 
+  @Scope(role = COMPARISON)
   @Option(
       names = "--budget",
       paramLabel = "D",
@@ -57,6 +61,7 @@ public final class RunOptions extends OptionGroup {
               + " --seeds or checkpoints).")
   public @Nullable Duration budget;
 
+  @Scope(role = COMPARISON, param = "epochs")
   @Option(
       names = "--epochs",
       paramLabel = "E",
@@ -64,6 +69,7 @@ public final class RunOptions extends OptionGroup {
           "Passes over the data by all workers together. Turns off the default early stopping and refinement (default: as planned; see train --explain).")
   public @Nullable Double epochs;
 
+  @Scope(param = "batchSize")
   @Option(
       names = "--batch",
       paramLabel = "B",
@@ -72,6 +78,7 @@ public final class RunOptions extends OptionGroup {
               + " linear models on large data; see train --explain).")
   @Nullable Integer batch;
 
+  @Scope(param = "stepSize")
   @Option(
       names = "--step-size",
       paramLabel = "A",
@@ -82,6 +89,7 @@ public final class RunOptions extends OptionGroup {
               + " the scale of the data (default: ${DEFAULT-VALUE}).")
   @Nullable Double stepSize;
 
+  @Scope(param = "schedule")
   @Option(
       names = "--schedule",
       paramLabel = "NAME",
@@ -90,6 +98,7 @@ public final class RunOptions extends OptionGroup {
               + " momentum, nesterov and adam, else constant).")
   StepSize.@Nullable Schedule schedule;
 
+  @Scope(param = "optimizer")
   @Option(
       names = "--optimizer",
       paramLabel = "NAME",
@@ -98,6 +107,7 @@ public final class RunOptions extends OptionGroup {
               + " where the algorithm allows it).")
   public @Nullable Optimizer optimizer;
 
+  @Scope(commandLineOnly = true)
   @Option(
       names = "--ftrl",
       split = ",",
@@ -108,6 +118,7 @@ public final class RunOptions extends OptionGroup {
               + " the objective (default: 1,0,0).")
   double @Nullable [] ftrl;
 
+  @Scope(role = RUN, commandLineOnly = true)
   @Option(
       names = "--target",
       paramLabel = "F|METRIC=V",
@@ -116,9 +127,11 @@ public final class RunOptions extends OptionGroup {
               + " or deviance, such as auc=0.8. A comparison ranks by the time to reach it.")
   @Nullable String targetText;
 
+  @Scope(role = RUN)
   @Option(names = "--seed", description = "Random seed (default: ${DEFAULT-VALUE}).")
   public long seed = 1;
 
+  @Scope(role = COMPARISON)
   @Option(
       names = "--seeds",
       paramLabel = "K",
@@ -128,6 +141,7 @@ public final class RunOptions extends OptionGroup {
               + " (default: compare repeats until the ranking is settled; 1 with --epochs).")
   public @Nullable Integer seeds;
 
+  @Scope(role = COMPARISON)
   @Option(
       names = "--slow-worker",
       paramLabel = "W:Kx",
@@ -136,6 +150,7 @@ public final class RunOptions extends OptionGroup {
       split = ",")
   List<String> slowWorkers = List.of();
 
+  @Scope(role = COMPARISON)
   @Option(
       names = "--pace",
       paramLabel = "D",
@@ -144,6 +159,7 @@ public final class RunOptions extends OptionGroup {
               + " machines (default: none).")
   @Nullable Duration pace;
 
+  @Scope(role = COMPARISON)
   @Option(
       names = "--compute-delay",
       paramLabel = "D",
@@ -152,6 +168,7 @@ public final class RunOptions extends OptionGroup {
               + " D (exp:5ms).")
   @Nullable ComputeDelay computeDelay;
 
+  @Scope(role = RUN)
   @Option(
       names = "--max-wait",
       paramLabel = "D",
@@ -160,6 +177,7 @@ public final class RunOptions extends OptionGroup {
               + " spark.network.timeout).")
   @Nullable Duration maxWait;
 
+  @Scope(role = COMPARISON)
   @Option(
       names = "--snapshots",
       paramLabel = "K",
@@ -167,6 +185,7 @@ public final class RunOptions extends OptionGroup {
           "Approximate number of trace points (default: 60; 10 in repeated runs and on large data).")
   @Nullable Integer snapshots;
 
+  @Scope(role = RUN, param = "numReplicas")
   @Option(
       names = "--model-replicas",
       paramLabel = "N",

@@ -1,6 +1,8 @@
 package dev.triptych.experiment;
 
 import static dev.triptych.core.InvalidInputException.require;
+import static dev.triptych.experiment.Mode.SYNC;
+import static dev.triptych.experiment.Scope.Role.VARIANTS;
 
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.sync.Aggregation;
@@ -15,6 +17,7 @@ import picocli.CommandLine.Option;
 
 /** Options of the synchronous mode. */
 public final class SyncOptions extends OptionGroup {
+  @Scope(modes = SYNC, param = "syncAlgorithm")
   @Option(
       names = "--sync-algorithm",
       paramLabel = "NAME",
@@ -25,6 +28,7 @@ public final class SyncOptions extends OptionGroup {
               + " sgd with --optimizer, and when train has enough rows for fm, mf or mlp).")
   public Algorithm algorithm = Algorithm.LBFGS;
 
+  @Scope(role = VARIANTS, modes = SYNC, param = "syncParallelism")
   @Option(
       names = "--parallelism",
       split = ",",
@@ -35,6 +39,7 @@ public final class SyncOptions extends OptionGroup {
               + " rows); compare accepts both (default: data).")
   public List<Parallelism> parallelisms = List.of(Parallelism.DATA);
 
+  @Scope(role = VARIANTS, modes = SYNC, param = "aggregation")
   @Option(
       names = "--aggregation",
       paramLabel = "NAME",
@@ -45,6 +50,7 @@ public final class SyncOptions extends OptionGroup {
               + " last two keep model-sized data off the driver (default: as planned; see train --explain).")
   @Nullable Aggregation aggregation;
 
+  @Scope(modes = SYNC, commandLineOnly = true)
   @Option(
       names = "--backup-workers",
       paramLabel = "B",
@@ -53,6 +59,7 @@ public final class SyncOptions extends OptionGroup {
               + " all-reduce (default: ${DEFAULT-VALUE}).")
   public int backupWorkers = 0;
 
+  @Scope(modes = SYNC)
   @Option(
       names = "--tolerance",
       paramLabel = "TOL",
@@ -61,6 +68,7 @@ public final class SyncOptions extends OptionGroup {
               + " and for train in async and gossip modes without --epochs (default: 0.001 on large data).")
   @Nullable Double tolerance;
 
+  @Scope(modes = SYNC, param = "localPasses")
   @Option(
       names = "--local-passes",
       paramLabel = "K",
