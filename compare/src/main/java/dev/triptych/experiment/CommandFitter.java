@@ -14,6 +14,7 @@ import dev.triptych.spark.rdd.Broadcasts;
 import dev.triptych.spark.read.Holdout;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -67,7 +68,6 @@ final class CommandFitter implements Fitter, AutoCloseable {
         reload.apply(loader.of(training), isWarmUp && heldOut != null ? ofWarmUp : all);
     Experiment resolved = training.withWorkers(own.layout().numTrainers());
     try (TrainingSession session = own.newSession(resolved)) {
-      VariantTrainer trainer = new VariantTrainer(resolved, own, session, sink);
       Budget budget =
           new RunLimits(
                   resolved,
@@ -75,16 +75,15 @@ final class CommandFitter implements Fitter, AutoCloseable {
                   CostModel.isLongPass(own.data().numStored()),
                   RunLimits.HeldOutUse.NONE)
               .of(variant, false, Double.POSITIVE_INFINITY);
-      TrainingRun run = trainer.train(variant, repetition, budget, true, progress);
-      Model model = trainer.trainedModel();
+      Trained trained =
+          new VariantTrainer(resolved, own, session, sink)
+              .train(variant, repetition, budget, true, progress);
       Experiment advised =
           setup.setsReplicas() ? training : loader.experiment().training(variant, null);
       return new Result(
-          run,
-          Recipes.of(advised, own, loader.loader().spark()).of(variant, run),
-          () -> quality(run, model),
-          model,
-          trainer.sparseWeights());
+          trained,
+          Recipes.of(advised, own, loader.loader().spark()).of(variant, trained.run()),
+          () -> quality(trained.run(), Objects.requireNonNull(trained.model())));
     } finally {
       own.close();
     }

@@ -70,11 +70,9 @@ final class EstimatorFitter implements Fitter {
     Model<?> model = estimator.fit(isWarmUp ? ofWarmUp : rows);
     TrainingRun run = RunSummary.find(model);
     return new Result(
-        run != null ? run : direct(mode, params.getSeed()),
+        new Trained(run != null ? run : direct(mode, params.getSeed()), null, null),
         new Recipe(null, call, List.of()),
-        () -> heldOut == null ? null : ModelQuality.of(estimator, model, ofWarmUp, heldOut),
-        null,
-        null);
+        () -> heldOut == null ? null : ModelQuality.of(estimator, model, ofWarmUp, heldOut));
   }
 
   /** Returns what differs from the estimator as given. */

@@ -50,7 +50,7 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
     try {
       return budget.within(budget.trainingSecondsLeft(), spark.sparkContext(), step);
     } catch (TimeBudget.Expired e) {
-      throw Trials.nothingFinished(budget, when);
+      throw budget.endedEarly(when);
     }
   }
 
@@ -67,7 +67,8 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
     LoadedProblem problem = isSimulated ? loaded.gathered(experiment) : loaded;
     Experiment resolved = experiment.withWorkers(problem.layout().numTrainers());
     try (TrainingSession session = problem.newSession(resolved)) {
-      return new Trials(this, resolved, problem, session, sink, null).run();
+      RunLog log = new RunLog(resolved, problem, budget, sink, null);
+      return log.end(new Trials(this, resolved, problem, session, sink, log, null).run());
     } finally {
       if (isSimulated) {
         problem.close();

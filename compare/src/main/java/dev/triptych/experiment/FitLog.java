@@ -1,15 +1,9 @@
 package dev.triptych.experiment;
 
-import dev.triptych.core.model.Model;
-import dev.triptych.core.training.TrainingRun;
 import dev.triptych.report.FitQuality;
 import dev.triptych.report.FitRanking;
-import dev.triptych.report.Protocol;
-import dev.triptych.report.Question;
-import dev.triptych.report.Runs;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.WholeFits;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,7 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The whole fits of a comparison so far, in the form of {@code runs.json}. Not thread-safe. */
+/** The candidates of whole fits, with their times and qualities so far. Not thread-safe. */
 final class FitLog {
   /** What is known of one candidate. */
   static final class Entry {
@@ -25,7 +19,7 @@ final class FitLog {
     private final List<WholeFits.Timing> timings = new ArrayList<>();
     private final Map<Long, RunsFile.Run> bySeed = new LinkedHashMap<>();
     private @Nullable FitQuality quality;
-    private Fitter.@Nullable Result kept;
+    private @Nullable Trained kept;
 
     private Entry(Fitter.Setup setup) {
       this.setup = setup;
@@ -36,15 +30,13 @@ final class FitLog {
     }
   }
 
-  private final Experiment experiment;
-  private final LoadedProblem problem;
+  private final long firstSeed;
   private final FitSetups setups;
   private final Mode givenMode;
   private final List<Entry> entries = new ArrayList<>();
 
   FitLog(FitSetups setups, Mode givenMode) {
-    this.experiment = setups.experiment();
-    this.problem = setups.problem();
+    this.firstSeed = setups.experiment().run().seed;
     this.setups = setups;
     this.givenMode = givenMode;
   }
@@ -69,14 +61,21 @@ final class FitLog {
     return entries.stream().allMatch(each -> each.kept == null);
   }
 
-  /** Records a fit. It replaces an earlier attempt at its round, and the run with its seed. */
-  void record(Entry entry, WholeFits.Timing timing, Fitter.@Nullable Result result) {
+  /** Records the time of a fit, in place of an earlier attempt at its round. */
+  void record(Entry entry, WholeFits.Timing timing) {
     entry.timings.removeIf(each -> each.round() == timing.round());
     entry.timings.add(timing);
-    if (result != null) {
-      entry.bySeed.put(timing.seed(), run(entry, result, null));
-      entry.kept = timing.seed() == experiment.run().seed ? result : entry.kept;
-    }
+  }
+
+  /** Records a finished fit, in place of the one with its seed. */
+  void record(Entry entry, WholeFits.Timing timing, Trained trained, RunsFile.Run run) {
+    record(entry, timing);
+    entry.bySeed.put(timing.seed(), run);
+    entry.kept = timing.seed() == firstSeed ? trained : entry.kept;
+  }
+
+  List<RunsFile.Run> runs() {
+    return entries.stream().flatMap(each -> each.bySeed.values().stream()).toList();
   }
 
   /** Forgets the fits on all executors that did not run and could not change the advice. */
@@ -98,43 +97,20 @@ final class FitLog {
   }
 
   /** Adds all test metrics to the run of a candidate's model; Spark jobs. */
-  void addTestMetrics(Entry entry) {
-    if (entry.kept != null) {
-      entry.bySeed.put(experiment.run().seed, run(entry, entry.kept, entry.kept.model()));
+  void addTestMetrics(Entry entry, RunLog log) {
+    Trained kept = entry.kept;
+    if (kept != null) {
+      entry.bySeed.computeIfPresent(
+          firstSeed, (seed, run) -> log.withTestMetrics(entry.setup.variant(), run, kept));
     }
-  }
-
-  private RunsFile.Run run(Entry entry, Fitter.Result result, @Nullable Model tested) {
-    TrainingRun run =
-        result
-            .run()
-            .withSetting(Question.SETTING, Question.BEST_EFFORT.optionName())
-            .withSetting(WholeFits.CANDIDATE, entry.setup.label());
-    return Runs.of(
-        run,
-        null,
-        TestMetrics.of(problem, run, tested),
-        run.trace().isEmpty()
-            ? null
-            : RunLog.graph(experiment, entry.setup.variant(), run, run.workers().size()),
-        null,
-        result.recipe());
   }
 
   /** Hands over the model of each variant's default plan. */
   void saveModels(ResultSink sink) {
     for (WholeFits.Candidate candidate : ranking().candidates()) {
       Entry entry = entry(candidate.label());
-      Fitter.Result kept = entry.kept;
-      if (kept != null && kept.model() != null && !entry.setup.setsReplicas()) {
-        sink.keep(
-            candidate.label(),
-            Objects.requireNonNull(candidate.run()),
-            kept.model(),
-            kept.run().weights());
-        if (kept.sparse() != null) {
-          sink.keepSparse(candidate.label(), kept.sparse());
-        }
+      if (entry.kept != null && !entry.setup.setsReplicas()) {
+        entry.kept.handOver(sink, candidate.label(), Objects.requireNonNull(candidate.run()));
       }
     }
   }
@@ -154,53 +130,5 @@ final class FitLog {
       position += entry.bySeed.size();
     }
     return new FitRanking(candidates);
-  }
-
-  /**
-   * Returns the fits, followed by the runs with the same optimizer.
-   *
-   * @param race null if none of those has finished
-   * @param raced their variants
-   */
-  RunsFile file(
-      String ending, Map<String, String> failures, @Nullable RunsFile race, List<Variant> raced) {
-    List<RunsFile.Run> runs = new ArrayList<>();
-    entries.forEach(each -> runs.addAll(each.bySeed.values()));
-    List<String> unfinished =
-        new ArrayList<>(
-            entries.stream()
-                .filter(each -> each.kept == null)
-                .map(each -> each.setup.label())
-                .toList());
-    Map<String, String> failed = new LinkedHashMap<>(failures);
-    Protocol ofRace = race == null ? null : race.protocol();
-    if (race != null && ofRace != null) {
-      runs.addAll(race.runs());
-      unfinished.addAll(ofRace.unfinished());
-      failed.putAll(ofRace.failures());
-    } else {
-      raced.stream()
-          .map(Variant::label)
-          .distinct()
-          .filter(label -> !failed.containsKey(label))
-          .forEach(unfinished::add);
-    }
-    Duration budget = experiment.budget();
-    return new RunsFile(
-        RunsFile.SCHEMA,
-        experiment.estimator() == null ? experiment.arguments().command() : null,
-        RunLog.environment(experiment, problem),
-        race == null ? problem.problem() : race.problem(),
-        problem.facts(),
-        new Protocol(
-            ending,
-            budget == null ? null : (Double) ((double) budget.toMillis() / 1e3),
-            problem.notes().sample(),
-            ofRace != null && ofRace.approximateOptimum(),
-            unfinished,
-            null,
-            failed),
-        runs,
-        new WholeFits(ranking().candidates(), problem.notes().sampleShare()));
   }
 }

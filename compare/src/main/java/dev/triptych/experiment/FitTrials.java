@@ -1,11 +1,13 @@
 package dev.triptych.experiment;
 
+import static dev.triptych.experiment.RunLog.BEFORE_ANY_RUN;
+
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.training.FitClock;
 import dev.triptych.ml.training.TrainingSession;
-import dev.triptych.report.Protocol;
+import dev.triptych.report.Question;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.WholeFits;
 import dev.triptych.spark.ProgressListener;
@@ -15,7 +17,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.apache.spark.SparkContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,12 +55,11 @@ final class FitTrials {
   private final Fitter fitter;
   private final ResultSink sink;
   private final FitSetups setups;
-  private final FitLog log;
-  private final ModeFailures failures;
+  private final FitLog fits;
+  private final RunLog log;
   private double warmUpShare = 1;
-  private @Nullable RunsFile race;
 
-  private record Timed(Fitter.Result result, Map<String, Double> stages) {}
+  private record Timed(Fitter.Result result, TrainingRun run, Map<String, Double> stages) {}
 
   FitTrials(
       ExperimentRunner runner,
@@ -76,74 +76,66 @@ final class FitTrials {
     SparkContext spark = runner.spark().sparkContext();
     this.setups =
         new FitSetups(experiment, problem, TaskSlots.resources(spark, TaskSlots.now(spark)));
-    this.log = new FitLog(setups, fitter.givenMode());
-    this.failures = new ModeFailures(experiment, sink);
+    this.fits = new FitLog(setups, fitter.givenMode());
+    this.log = new RunLog(experiment, problem, budget, sink, fits);
   }
 
   RunsFile run() {
     double left = budget.trainingSecondsLeft();
-    runner
-        .prepare(Trials.BEFORE_ANY_RUN, () -> setups.defaults(fitter.givenMode()))
-        .forEach(log::add);
+    runner.prepare(BEFORE_ANY_RUN, () -> setups.defaults(fitter.givenMode())).forEach(fits::add);
+    boolean hasRaced;
     try {
       warmUp();
       // If a candidate could not even warm up, the advice needs all the remaining time.
       boolean isShort =
-          !log.isEmpty()
-              && log.ranking().open().stream().anyMatch(each -> each.timings().isEmpty());
+          !fits.isEmpty()
+              && fits.ranking().open().stream().anyMatch(each -> each.timings().isEmpty());
       repeat(isShort || raced().isEmpty() || Double.isInfinite(left) ? 0 : RACE_SHARE * left);
-      if (log.isEmpty()) {
-        throw failures.firstOr(Trials.nothingFinished(budget, Trials.BEFORE_ANY_RUN));
+      if (fits.isEmpty()) {
+        throw log.noResult();
       }
-      log.dropHopeless();
-      race();
+      fits.dropHopeless();
+      hasRaced = race();
     } finally {
-      log.saveModels(sink);
+      fits.saveModels(sink);
     }
-    log.entries()
+    fits.entries()
         .forEach(
-            entry -> TestMetrics.ifWanted(runner, experiment, () -> log.addTestMetrics(entry)));
-    boolean isComplete =
-        (log.ranking().open().isEmpty() || experiment.budget() == null)
-            && (race == null
-                ? raced().isEmpty()
-                : Objects.requireNonNull(race.protocol()).ending().equals(Protocol.COMPLETE));
-    return file(
-        budget.isStopped()
-            ? Protocol.INTERRUPTED
-            : isComplete ? Protocol.COMPLETE : Protocol.OUT_OF_TIME);
+            entry ->
+                TestMetrics.ifWanted(runner, experiment, () -> fits.addTestMetrics(entry, log)));
+    return log.end(hasRaced && (fits.ranking().open().isEmpty() || experiment.budget() == null));
   }
 
   private void warmUp() {
     runner.progress().announce("whole fits: warm-up");
-    if (!runner.prepare(Trials.BEFORE_ANY_RUN, fitter::hasTestSet) && canSplit(1 - WARM_UP_ROWS)) {
+    if (!runner.prepare(BEFORE_ANY_RUN, fitter::hasTestSet) && canSplit(1 - WARM_UP_ROWS)) {
       split(WARM_UP_ROWS);
     }
-    Deque<FitLog.Entry> waiting = new ArrayDeque<>(log.entries());
+    Deque<FitLog.Entry> waiting = new ArrayDeque<>(fits.entries());
     while (!waiting.isEmpty()) {
       FitLog.Entry entry = waiting.remove();
       if (entry.setup.setsReplicas()
-          && !FitRounds.affordsAnother(log.ranking(), budget.trainingSecondsLeft())) {
+          && !FitRounds.affordsAnother(fits.ranking(), budget.trainingSecondsLeft())) {
         continue;
       }
-      Fitter.Result result =
-          log.isEmpty() ? firstWarmUp(entry) : fit(entry, 0, secondsForWarmUp(waiting.size() + 1));
+      TrainingRun result =
+          fits.isEmpty() ? firstWarmUp(entry) : fit(entry, 0, secondsForWarmUp(waiting.size() + 1));
       if (result != null) {
         setups
-            .onAllExecutors(entry.setup, result.run())
+            .onAllExecutors(entry.setup, result)
             .ifPresent(
                 more -> {
-                  log.add(more);
-                  waiting.add(log.entry(more.label()));
+                  fits.add(more);
+                  waiting.add(fits.entry(more.label()));
                 });
       }
     }
   }
 
-  private Fitter.@Nullable Result firstWarmUp(FitLog.Entry entry) {
+  private @Nullable TrainingRun firstWarmUp(FitLog.Entry entry) {
     if (warmUpShare > FEWER_ROWS && canSplit(FEWER_ROWS)) {
-      Fitter.Result result = fit(entry, 0, MAX_FIRST_SHARE * budget.trainingSecondsLeft());
-      if (result != null || !log.entries().contains(entry)) {
+      TrainingRun result = fit(entry, 0, MAX_FIRST_SHARE * budget.trainingSecondsLeft());
+      if (result != null || !fits.entries().contains(entry)) {
         return result;
       }
       split(FEWER_ROWS);
@@ -161,7 +153,7 @@ final class FitTrials {
   private void split(double share) {
     warmUpShare =
         runner.prepare(
-            Trials.BEFORE_ANY_RUN,
+            BEFORE_ANY_RUN,
             () -> {
               fitter.splitWarmUp(share);
               return share;
@@ -170,7 +162,7 @@ final class FitTrials {
 
   /** Leaves time for a warm fit of the leader, and does not cut a rival short of its time. */
   private double secondsForWarmUp(int numWaiting) {
-    double leader = log.ranking().advised().seconds();
+    double leader = fits.ranking().advised().seconds();
     double left = budget.trainingSecondsLeft();
     return Double.isInfinite(left)
         ? left
@@ -181,12 +173,12 @@ final class FitTrials {
 
   private void repeat(double secondsForRace) {
     Integer seeds = experiment.run().seeds;
-    for (int round = 1; !log.isEmpty() && (seeds == null || round <= seeds); round++) {
+    for (int round = 1; !fits.isEmpty() && (seeds == null || round <= seeds); round++) {
       double left = budget.trainingSecondsLeft();
       List<WholeFits.Candidate> next =
           seeds != null
-              ? log.ranking().candidates().stream().filter(each -> each.run() != null).toList()
-              : FitRounds.next(log.ranking(), round, left, left - secondsForRace);
+              ? fits.ranking().candidates().stream().filter(each -> each.run() != null).toList()
+              : FitRounds.next(fits.ranking(), round, left, left - secondsForRace);
       List<String> labels = next.stream().map(WholeFits.Candidate::label).toList();
       if (labels.isEmpty() || left <= 0) {
         return;
@@ -195,13 +187,13 @@ final class FitTrials {
           .progress()
           .announce("whole fits, round %d: %s".formatted(round, String.join(", ", labels)));
       for (String label : labels) {
-        fit(log.entry(label), round, budget.trainingSecondsLeft());
+        fit(fits.entry(label), round, budget.trainingSecondsLeft());
       }
     }
   }
 
   /** Times and records one fit. Returns null if it was cancelled or has failed. */
-  private Fitter.@Nullable Result fit(FitLog.Entry entry, int round, double maxSeconds) {
+  private @Nullable TrainingRun fit(FitLog.Entry entry, int round, double maxSeconds) {
     double allowed = Math.min(maxSeconds, budget.trainingSecondsLeft());
     if (allowed <= 0) {
       return null;
@@ -216,30 +208,32 @@ final class FitTrials {
             .progress()
             .begin(label + (round == 0 ? ", warm-up" : ", whole fit " + round), round > 0)) {
       timed = runner.within(experiment, allowed, () -> timed(entry.setup, round, repetition, step));
-      step.end(timed.result.run());
+      step.end(timed.run);
       double seconds = timed.stages.values().stream().mapToDouble(Double::doubleValue).sum();
-      log.record(
+      fits.record(
           entry,
           new WholeFits.Timing(round, seed, share, true, seconds, timed.stages),
-          timed.result);
+          timed.result.trained().with(timed.run),
+          log.entry(entry.setup.variant(), timed.run, null, timed.result.recipe()));
       if (round == 0) {
         entry.scored(runner.within(experiment, Double.POSITIVE_INFINITY, timed.result.quality()));
       }
     } catch (TimeBudget.Expired e) {
       if (timed == null && !budget.isStopped()) {
-        log.record(entry, new WholeFits.Timing(round, seed, share, false, allowed, Map.of()), null);
+        fits.record(entry, new WholeFits.Timing(round, seed, share, false, allowed, Map.of()));
       }
       return null;
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      failures.add(label, e);
-      log.entries().remove(entry);
-      if (!log.entries().isEmpty()) {
-        LOG.warn("continuing without {}: {}", label, failures.reasons().get(label));
+      log.fail(label, e);
+      fits.entries().remove(entry);
+      if (!fits.entries().isEmpty()) {
+        log.reportFailures();
       }
       return null;
     }
-    sink.update(file(Protocol.INTERRUPTED));
-    return timed.result;
+    log.expect(raced());
+    log.publish();
+    return timed.run;
   }
 
   private Timed timed(Fitter.Setup setup, int round, int repetition, ProgressListener progress) {
@@ -249,51 +243,42 @@ final class FitTrials {
       Fitter.Result result =
           fitter.fit(setup, repetition, round == 0, isSaved ? sink : ResultSink.NONE, progress);
       Map<String, Double> stages = clock.stages();
-      TrainingRun run = result.run();
+      TrainingRun run =
+          result
+              .trained()
+              .run()
+              .withSetting(Question.SETTING, Question.BEST_EFFORT.optionName())
+              .withSetting(WholeFits.CANDIDATE, setup.label());
       if (run.stopReason() == StopReason.DIVERGED) {
         throw new RunStoppedException(
             "%s diverged at update %d; try a smaller --step-size"
                 .formatted(setup.label(), run.divergedAtUpdate()));
       }
       return new Timed(
-          network == null ? result : result.with(run.withCounters(network.counters())), stages);
+          result, network == null ? run : run.withCounters(network.counters()), stages);
     }
   }
 
   private List<Variant> raced() {
     return Lineup.withSameOptimizer(
-        experiment.withWorkers(problem.layout().numTrainers()), each -> !failures.has(each));
+        experiment.withWorkers(problem.layout().numTrainers()), each -> !log.hasFailed(each));
   }
 
-  private void race() {
+  /** Times the runs with the same optimizer. Returns false if some are missing. */
+  private boolean race() {
     List<Variant> variants = raced();
+    log.expect(variants);
     if (variants.isEmpty()) {
-      return;
+      return true;
     }
-    ResultSink combined =
-        new ResultSink() {
-          @Override
-          public void update(RunsFile soFar) {
-            race = soFar;
-            sink.update(file(Protocol.INTERRUPTED));
-          }
-
-          @Override
-          public String tolerate(Exception failure) {
-            return sink.tolerate(failure);
-          }
-        };
     Experiment resolved = experiment.withWorkers(problem.layout().numTrainers());
     try (TrainingSession session = problem.newSession(resolved)) {
-      race = new Trials(runner, resolved, problem, session, combined, variants).run();
+      return new Trials(runner, resolved, problem, session, ResultSink.NONE, log, variants).run();
     } catch (RunStoppedException e) {
       LOG.debug("no run with the same optimizer finished", e);
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      variants.forEach(each -> failures.add(each.label(), e));
+      variants.forEach(each -> log.fail(each.label(), e));
     }
-  }
-
-  private RunsFile file(String ending) {
-    return log.file(ending, failures.reasons(), race, raced());
+    return false;
   }
 }

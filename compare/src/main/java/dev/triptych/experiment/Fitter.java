@@ -1,9 +1,6 @@
 package dev.triptych.experiment;
 
-import dev.triptych.core.model.Model;
-import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.plan.Choice;
-import dev.triptych.core.training.TrainingRun;
 import dev.triptych.report.FitQuality;
 import dev.triptych.report.Recipe;
 import dev.triptych.spark.ProgressListener;
@@ -27,20 +24,9 @@ interface Fitter {
   /**
    * A finished fit.
    *
-   * @param run has no trace if the solver is direct
    * @param quality evaluates a warm-up on the held-out rows, in Spark jobs
-   * @param model null for an estimator, whose models are not saved
    */
-  record Result(
-      TrainingRun run,
-      Recipe recipe,
-      Supplier<@Nullable FitQuality> quality,
-      @Nullable Model model,
-      @Nullable SparseWeights sparse) {
-    Result with(TrainingRun other) {
-      return new Result(other, recipe, quality, model, sparse);
-    }
-  }
+  record Result(Trained trained, Recipe recipe, Supplier<@Nullable FitQuality> quality) {}
 
   /** Returns the mode that runs without advice. */
   Mode givenMode();

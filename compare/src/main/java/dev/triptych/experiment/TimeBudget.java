@@ -1,10 +1,12 @@
 package dev.triptych.experiment;
 
+import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.spark.cluster.JobContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.PrivilegedAction;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -72,6 +74,20 @@ public final class TimeBudget {
 
   public boolean isStopped() {
     return isStopped;
+  }
+
+  /**
+   * Returns the failure of an experiment that has no result; {@code when} completes its message.
+   */
+  RunStoppedException endedEarly(String when) {
+    return new RunStoppedException(
+        isStopped
+            ? "interrupted " + when
+            : String.format(
+                Locale.ROOT,
+                "--budget: the limit of %.0f s ended %s; increase it",
+                totalSeconds,
+                when));
   }
 
   /**

@@ -1,22 +1,27 @@
 package dev.triptych.experiment;
 
-import dev.triptych.core.model.Model;
-import dev.triptych.core.model.SparseWeights;
+import static dev.triptych.experiment.RunLog.BEFORE_ANY_RUN;
+
+import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.Budget;
-import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.training.Training;
 import dev.triptych.ml.training.TrainingSession;
-import dev.triptych.report.Protocol;
+import dev.triptych.report.HeldOut;
+import dev.triptych.report.Question;
+import dev.triptych.report.Recipe;
 import dev.triptych.report.RunsFile;
+import dev.triptych.report.Slowdown;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.evaluate.TestMetric;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -45,8 +50,6 @@ final class Trials {
   /** Work is cancelled when it takes this many times its share. */
   private static final double MAX_OVERRUN = 2;
 
-  static final String BEFORE_ANY_RUN = "before any run had finished";
-
   private static final Logger LOG = LoggerFactory.getLogger(Trials.class);
 
   private final ExperimentRunner runner;
@@ -59,8 +62,10 @@ final class Trials {
   private final List<Variant> variants;
   private final Set<String> warm = new HashSet<>();
   private final Map<String, Kept> kept = new LinkedHashMap<>();
-  private final ModeFailures failures;
+  private final Recipes recipes;
   private final @Nullable Goal goal;
+  private final RunLimits.HeldOutUse heldOut;
+  private final @Nullable Double metricOfConstant;
   private final RunLimits limits;
   private final RunLog log;
   private final RoundPlanner planner;
@@ -68,8 +73,7 @@ final class Trials {
   private boolean isCutShort;
 
   /** The run whose model a mode keeps, with its position in the log. */
-  private record Kept(
-      int position, TrainingRun run, Model model, @Nullable SparseWeights sparse, boolean isDeep) {}
+  private record Kept(int position, Trained trained, boolean isDeep) {}
 
   /** Prepares the runs of some variants, or with null those of the whole experiment. */
   Trials(
@@ -78,6 +82,7 @@ final class Trials {
       LoadedProblem problem,
       TrainingSession session,
       ResultSink sink,
+      RunLog log,
       @Nullable List<Variant> chosen) {
     this.runner = runner;
     this.budget = runner.budget();
@@ -85,19 +90,19 @@ final class Trials {
     this.problem = problem;
     this.session = session;
     this.sink = sink;
+    this.log = log;
     this.trainer = new VariantTrainer(experiment, problem, session, sink);
 
     Double constant =
         experiment.compares() ? runner.prepare(BEFORE_ANY_RUN, problem::constantObjective) : null;
     RunsFile.Problem facts = problem.problem().withConstant(constant, null);
     this.goal = experiment.compares() && !experiment.run().hasTarget() ? goal(facts) : null;
-    this.failures = new ModeFailures(experiment, sink);
     this.variants = (chosen != null ? chosen : lineup()).stream().filter(this::canPlan).toList();
     if (variants.isEmpty()) {
-      throw noResult();
+      throw log.noResult();
     }
-    failures.reasons().keySet().forEach(label -> failures.warn(label, variants));
-    RunLimits.HeldOutUse heldOut = runner.prepare(BEFORE_ANY_RUN, this::heldOutUse);
+    log.reportFailures();
+    this.heldOut = runner.prepare(BEFORE_ANY_RUN, this::heldOutUse);
     if (heldOut != RunLimits.HeldOutUse.NONE) {
       facts =
           facts.withConstant(
@@ -107,19 +112,12 @@ final class Trials {
     this.secondsLeftAfterWarmUp = (1 - MAX_WARM_UP_SHARE) * budget.trainingSecondsLeft();
     this.limits =
         new RunLimits(experiment, goal, CostModel.isLongPass(problem.data().numStored()), heldOut);
-    this.log =
-        new RunLog(
-            experiment,
-            problem,
-            facts,
-            goal,
-            variants,
-            heldOut,
-            experiment.compares()
-                ? runner.prepare(BEFORE_ANY_RUN, () -> metricOfConstant(heldOut))
-                : null,
-            Recipes.of(experiment, problem, runner.spark()),
-            failures.reasons());
+    this.metricOfConstant =
+        experiment.compares() ? runner.prepare(BEFORE_ANY_RUN, this::metricOfConstant) : null;
+    this.recipes = Recipes.of(experiment, problem, runner.spark());
+    log.expect(variants);
+    log.describe(
+        facts, goal, !experiment.compares() || asksBothQuestions() ? null : recipes.likeForLike());
     boolean hasLevels =
         chosen == null
             && goal != null
@@ -140,23 +138,26 @@ final class Trials {
 
   /** Plans a variant of a race, which prepares its data. Other experiments plan as they go. */
   private boolean canPlan(Variant variant) {
-    if (experiment.isPlannedRace() && variant.mode() != Mode.MLLIB && !failures.has(variant)) {
+    if (experiment.isPlannedRace() && variant.mode() != Mode.MLLIB && !log.hasFailed(variant)) {
       try {
         budget.within(
             budget.trainingSecondsLeft(),
             runner.spark().sparkContext(),
             () -> trainer.preview(variant));
       } catch (TimeBudget.Expired e) {
-        throw nothingFinished(budget, BEFORE_ANY_RUN);
+        throw budget.endedEarly(BEFORE_ANY_RUN);
       } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-        failures.add(variant.label(), e);
+        log.fail(variant.label(), e);
       }
     }
-    return !failures.has(variant);
+    return !log.hasFailed(variant);
   }
 
-  private RuntimeException noResult() {
-    return failures.firstOr(nothingFinished(budget, BEFORE_ANY_RUN));
+  private void fail(Variant variant, Exception failure) {
+    log.fail(variant.label(), failure);
+    if (!variants.stream().allMatch(log::hasFailed)) {
+      log.reportFailures();
+    }
   }
 
   /** A user's objective always ranks; otherwise validation rows do, and test rows do not. */
@@ -173,7 +174,7 @@ final class Trials {
         : RunLimits.HeldOutUse.CURVES;
   }
 
-  private @Nullable Double metricOfConstant(RunLimits.HeldOutUse heldOut) {
+  private @Nullable Double metricOfConstant() {
     if (heldOut != RunLimits.HeldOutUse.NONE) {
       return previews().get(0).heldOutMetricOfConstant();
     }
@@ -192,18 +193,8 @@ final class Trials {
         .toList();
   }
 
-  static RunStoppedException nothingFinished(TimeBudget budget, String when) {
-    return new RunStoppedException(
-        budget.isStopped()
-            ? "interrupted " + when
-            : String.format(
-                Locale.ROOT,
-                "--budget: the limit of %.0f s ended %s; increase it",
-                budget.totalSeconds(),
-                when));
-  }
-
-  RunsFile run() {
+  /** Returns false if the budget allowed fewer runs than were needed or requested. */
+  boolean run() {
     if (experiment.isAdaptive()) {
       // Metrics and saving compile much new code, which would disturb the short runs after them.
       try {
@@ -216,12 +207,9 @@ final class Trials {
       runFixedSeeds();
     }
     if (log.isEmpty()) {
-      throw noResult();
+      throw log.noResult();
     }
-    return log.file(
-        budget.isStopped()
-            ? Protocol.INTERRUPTED
-            : isCutShort || planner.isOutOfTime() ? Protocol.OUT_OF_TIME : Protocol.COMPLETE);
+    return !isCutShort && !planner.isOutOfTime();
   }
 
   private void runFixedSeeds() {
@@ -313,7 +301,7 @@ final class Trials {
   }
 
   private void untimed(Variant variant, int numModes, Consumer<ProgressListener> work) {
-    if (failures.has(variant)) {
+    if (log.hasFailed(variant)) {
       return;
     }
     double left = budget.trainingSecondsLeft();
@@ -331,14 +319,13 @@ final class Trials {
     } catch (TimeBudget.Expired e) {
       LOG.debug("{}: the warm-up was cut short", variant.label());
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      failures.add(variant.label(), e);
-      failures.warn(variant.label(), variants);
+      fail(variant, e);
     }
   }
 
   /** Makes one timed run in about {@code wallSeconds} at most, and records it if it finishes. */
   private void time(Variant variant, Round round, double wallSeconds) {
-    if (failures.has(variant)) {
+    if (log.hasFailed(variant)) {
       return;
     }
     double maxSeconds =
@@ -350,9 +337,9 @@ final class Trials {
     boolean keep =
         !variant.isExtra() && (earlier == null || (!earlier.isDeep && round.isDeep(variant)));
     try (Progress.Step step = runner.progress().begin(title(variant, round), true)) {
-      TrainingRun run;
+      Trained trained;
       try {
-        run =
+        trained =
             within(
                 MAX_OVERRUN * wallSeconds,
                 () -> trainer.train(variant, round.repetition(), end, keep, step));
@@ -360,27 +347,25 @@ final class Trials {
         isCutShort = true;
         return;
       } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-        failures.add(variant.label(), e);
-        failures.warn(variant.label(), variants);
+        fail(variant, e);
         return;
       }
+      TrainingRun run = trained.run();
       step.end(run);
       limits.record(variant, run);
       isCutShort |=
           run.stopReason() == StopReason.OUT_OF_TIME
               && Double.valueOf(maxSeconds).equals(end.maxSeconds());
-      int position = log.add(variant, run, trainer.stragglers(variant, round.repetition()));
+      trained = trained.with(withTerms(variant, run));
+      Slowdown slowdown = Slowdown.of(trainer.stragglers(variant, round.repetition()));
+      Recipe recipe = experiment.compares() && !variant.isExtra() ? recipes.of(variant, run) : null;
+      int position = log.add(variant, log.entry(variant, trained.run(), slowdown, recipe));
       Kept result =
-          new Kept(
-              keep ? log.moveToFront(position) : position,
-              run,
-              trainer.trainedModel(),
-              trainer.sparseWeights(),
-              round.isDeep(variant));
+          new Kept(keep ? log.moveToFront(position) : position, trained, round.isDeep(variant));
       if (!experiment.isAdaptive() && !variant.isExtra()) {
         addTestMetrics(result);
       }
-      sink.update(log.file(Protocol.INTERRUPTED));
+      log.publish();
       if (keep) {
         kept.put(variant.label(), result);
         if (!experiment.isAdaptive()) {
@@ -390,20 +375,41 @@ final class Trials {
     }
   }
 
+  /** Adds the settings from which a verdict learns what to compare. */
+  private TrainingRun withTerms(Variant variant, TrainingRun run) {
+    TrainingRun result =
+        asksBothQuestions()
+            ? run.withSetting(Question.SETTING, variant.question().optionName())
+            : run;
+    if (heldOut != RunLimits.HeldOutUse.NONE) {
+      result =
+          result.withSetting(
+              HeldOut.METRIC, ModelFamily.metricOf(problem.objective().model()).label);
+    }
+    if (metricOfConstant != null && Double.isFinite(metricOfConstant)) {
+      result =
+          result.withSetting(
+              HeldOut.CONSTANT,
+              Recipes.plain(new BigDecimal(metricOfConstant, new MathContext(4)).doubleValue()));
+    }
+    QualityTarget target = experiment.run().qualityTarget();
+    return heldOut == RunLimits.HeldOutUse.RANKING
+        ? result.withSetting(
+            HeldOut.RANKING, target == null ? HeldOut.NEAR_BEST : target.toString())
+        : result;
+  }
+
+  private boolean asksBothQuestions() {
+    return variants.stream().anyMatch(each -> each.question() != Question.BEST_EFFORT);
+  }
+
   private void addTestMetrics(Kept model) {
     TestMetrics.ifWanted(
-        runner,
-        experiment,
-        () ->
-            log.replace(
-                model.position, log.withTestMetrics(model.position, model.run, model.model)));
+        runner, experiment, () -> log.addTestMetrics(model.position, model.trained));
   }
 
   private void handOver(String label, Kept model) {
-    sink.keep(label, model.position, model.model, model.run.weights());
-    if (model.sparse != null) {
-      sink.keepSparse(label, model.sparse);
-    }
+    model.trained.handOver(sink, label, model.position);
   }
 
   private <T> T within(double seconds, Supplier<T> work) {

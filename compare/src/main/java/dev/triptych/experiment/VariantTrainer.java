@@ -58,7 +58,6 @@ final class VariantTrainer {
   private final Map<String, Training> previews = new HashMap<>();
   private @Nullable SparseWeights sparseWeights;
   private @Nullable QualityTarget stop;
-  private Model trained;
 
   VariantTrainer(
       Experiment experiment, LoadedProblem problem, TrainingSession session, ResultSink sink) {
@@ -67,7 +66,6 @@ final class VariantTrainer {
     this.problem = problem;
     this.session = session;
     this.sink = sink;
-    this.trained = problem.objective().model();
   }
 
   /** Returns true if every step reads all rows, which also yields the objective. */
@@ -120,7 +118,7 @@ final class VariantTrainer {
             ? 0
             : secondsPerEpoch.getOrDefault(variant.label(), Double.POSITIVE_INFINITY) / 2;
     if (variant.mode() != Mode.MLLIB && firstCheck <= Objects.requireNonNull(budget.maxSeconds())) {
-      TrainingRun unused = train(variant, 0, budget, false, progress);
+      Trained unused = train(variant, 0, budget, false, progress);
     }
   }
 
@@ -144,7 +142,7 @@ final class VariantTrainer {
   }
 
   /** Trains once; {@code keep} if the model is wanted as well as the times. */
-  TrainingRun train(
+  Trained train(
       Variant variant, int repetition, Budget budget, boolean keep, ProgressListener progress) {
     sparseWeights = null;
     RunSettings settings =
@@ -155,15 +153,12 @@ final class VariantTrainer {
             .with(stragglers(variant, repetition))
             .withSeed(experiment.run().seed + repetition);
     if (variant.mode() == Mode.MLLIB) {
-      trained = problem.objective().model();
-      new ModelFootprint(CostModel.LBFGS_VECTORS, 1, 0).check("mllib", trained, problem.data());
-      return DivergenceRule.judge(
-          new MllibTrainer()
-              .train(
-                  problem.objective(),
-                  problem.data(),
-                  settings.withWorkers(problem.data().numWorkers()),
-                  progress));
+      Model model = problem.objective().model();
+      new ModelFootprint(CostModel.LBFGS_VECTORS, 1, 0).check("mllib", model, problem.data());
+      RunSettings onAllRows = settings.withWorkers(problem.data().numWorkers());
+      TrainingRun run =
+          new MllibTrainer().train(problem.objective(), problem.data(), onAllRows, progress);
+      return new Trained(DivergenceRule.judge(run), model, null);
     }
     Training planned = plan(variant, settings, keep);
     if (stop != null) {
@@ -173,13 +168,8 @@ final class VariantTrainer {
         experiment.compares()
             ? measured(variant, planned, budget, progress)
             : planned.fit(progress, warning -> LOG.warn("{}: {}", variant.label(), warning));
-    trained = planned.model();
-    return stop == null ? run : run.withSetting(HeldOut.STOP, stop.toString());
-  }
-
-  /** Returns the model that the latest run's weights belong to. */
-  Model trainedModel() {
-    return trained;
+    run = stop == null ? run : run.withSetting(HeldOut.STOP, stop.toString());
+    return new Trained(run, planned.model(), sparseWeights);
   }
 
   /** Prepares the data for a variant, and plans its run. */
@@ -262,11 +252,6 @@ final class VariantTrainer {
     boolean isSaved = keep && experiment.savesModels() && !hasFewWeights();
     return Trainers.modelParallel(
         experiment, session, isSaved ? weights -> sparseWeights = weights : null);
-  }
-
-  /** Returns the latest run's weights if they are wanted but too many for an array, else null. */
-  @Nullable SparseWeights sparseWeights() {
-    return sparseWeights;
   }
 
   /** Returns true if the last phases of {@code train} may need the weights on the driver. */
