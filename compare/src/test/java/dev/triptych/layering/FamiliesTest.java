@@ -21,6 +21,8 @@ class FamiliesTest {
       List.of(
           "dev.triptych.core.plan",
           "dev.triptych.core.metrics",
+          "dev.triptych.core.optimizer",
+          "dev.triptych.core.training",
           "dev.triptych.ml.training",
           "dev.triptych.experiment");
 

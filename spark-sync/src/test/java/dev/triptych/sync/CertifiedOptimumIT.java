@@ -101,7 +101,8 @@ class CertifiedOptimumIT {
         .with(
             new Steps(
                 StepPlan.smallBatch(DATA.numRows(), WORKERS),
-                StepSize.constant(StepSizeProbe.find(objective, sample, first, 7)),
+                StepSize.constant(
+                    StepSizeProbe.find(objective, sample, first, 7, Double.NEGATIVE_INFINITY)),
                 AveragedAdaGrad.of(1)));
   }
 

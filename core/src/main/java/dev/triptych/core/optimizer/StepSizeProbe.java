@@ -7,7 +7,6 @@ import dev.triptych.core.data.SparseBatcher;
 import dev.triptych.core.data.SparseBatcher.SparseBatch;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
 import java.util.SplittableRandom;
@@ -29,7 +28,6 @@ public final class StepSizeProbe {
 
   private static final int BATCH = 8;
   private static final int MOST_DOUBLINGS = 40;
-  private static final double FITTED_CROSS_ENTROPY = 0.02;
 
   /** Up to this width, scaled features are probed with dense gradients. */
   private static final int MAX_DENSE_SCALED = 1 << 14;
@@ -64,24 +62,9 @@ public final class StepSizeProbe {
    *
    * @param rows a sample of the examples, at most {@link #ROWS} of them are worth it
    * @param first the step size to try first
+   * @param lowEnough an objective that ends the search
    */
-  public static double find(Objective objective, ExampleBlock rows, double first, long seed) {
-    return find(objective, rows, first, seed, Double.NEGATIVE_INFINITY);
-  }
-
-  /**
-   * Like {@link #find}, but stops as soon as a neural network fits the sample. On separable data
-   * ever longer steps lower the loss further, until they saturate the sigmoids, whose gradient then
-   * vanishes for good.
-   */
-  public static double findWithoutSaturation(
-      Objective objective, ExampleBlock rows, double first, long seed) {
-    return objective.model() instanceof MultilayerPerceptron
-        ? find(objective, rows, first, seed, FITTED_CROSS_ENTROPY)
-        : find(objective, rows, first, seed);
-  }
-
-  private static double find(
+  public static double find(
       Objective objective, ExampleBlock rows, double first, long seed, double lowEnough) {
     StepSizeProbe probe = new StepSizeProbe(objective, rows, seed);
     double lowest = probe.objectiveAfter(first);

@@ -109,6 +109,11 @@ public interface ModelFamily {
     return safeguards.smoothsSteps() ? new FlexibleSteps() : null;
   }
 
+  /** Returns the loss on a sample below which trials try no longer step size. */
+  default double fittedLoss() {
+    return Double.NEGATIVE_INFINITY;
+  }
+
   /** Returns the epochs of mini-batches that neither the user nor early stopping limits. */
   default Choice<Double> defaultEpochs(Request request, DataSummary data) {
     return new Choice<>(request.limits().defaultEpochs(), "default");

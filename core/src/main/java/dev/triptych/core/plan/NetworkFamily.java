@@ -44,6 +44,15 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
     return safeguards.smoothsSteps() ? new NetworkSteps() : null;
   }
 
+  /**
+   * On separable data ever longer steps lower the loss further, until they saturate the sigmoids,
+   * whose gradient then vanishes for good.
+   */
+  @Override
+  public double fittedLoss() {
+    return 0.02;
+  }
+
   /** RMSProp divides by the noise of a replica's gradient, which grows as √R. */
   private static double momentum(int numReplicas) {
     return Math.min(FlexibleSteps.MAX_MOMENTUM, 1 - 0.4 / Math.sqrt(numReplicas));

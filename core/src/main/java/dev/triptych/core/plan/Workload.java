@@ -91,7 +91,7 @@ public final class Workload {
     if (Double.isNaN(tunedStepSize)) {
       double first = AutoStepSize.of("adagrad", 1, data.meanSquaredNorm(), data.valuesPerRow());
       tunedStepSize =
-          StepSizeProbe.findWithoutSaturation(objective, sample(), first, seed)
+          StepSizeProbe.find(objective, sample(), first, seed, family().fittedLoss())
               / (mayOvershoot() ? 2 : 1);
     }
     return tunedStepSize;

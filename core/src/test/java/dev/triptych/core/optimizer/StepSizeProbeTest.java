@@ -37,7 +37,7 @@ class StepSizeProbeTest {
   }
 
   private static double found(Objective objective, ExampleBlock rows, double first) {
-    return StepSizeProbe.find(objective, rows, first, 1);
+    return StepSizeProbe.find(objective, rows, first, 1, Double.NEGATIVE_INFINITY);
   }
 
   /** Labels are those of a line, times a factor; without noise only their signs. */
