@@ -184,7 +184,10 @@ record RatingsProblemLoader(ProblemLoader load) {
               null,
               null);
       facts.put("feedback", "implicit");
-      load.loader().notes().add("Feedback", feedback.decisions().get(0).value());
+      load.loader()
+          .notes()
+          .add(
+              "Feedback", feedback.hasValues() ? "implicit, from counts" : "implicit, from events");
     }
     if (experiment.run().epochs != null) {
       als.setMaxIter((int) Math.ceil(experiment.run().epochs));
