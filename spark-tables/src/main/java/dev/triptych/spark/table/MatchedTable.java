@@ -9,6 +9,7 @@ import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadOptions;
 import dev.triptych.spark.table.TableProfile.Shape;
+import dev.triptych.spark.table.stored.EarlierCategories;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.spark.ml.PipelineModel;
 import org.apache.spark.ml.Transformer;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -184,6 +186,19 @@ record MatchedTable(
     return feature.kind() == FeatureColumn.Kind.NUMERIC
         ? functions.col(EncodingStages.input(f))
         : table.cleaned(sources.get(f), feature);
+  }
+
+  /** Returns the same feature as a saved pipeline spells it. */
+  Column cleanedFor(PipelineModel pipeline, int f, InputNotes notes) {
+    FeatureColumn feature = schema.features().get(f);
+    EarlierCategories earlier =
+        new EarlierCategories(pipeline, schema.numFeatures(), schema.numHashed());
+    if (!feature.kind().isCategorical() || !earlier.areNeeded()) {
+      return cleaned(f);
+    }
+    return feature.kind() == FeatureColumn.Kind.HASHED
+        ? earlier.hashed(cleaned(f), table.raw(), sources.get(f), EncodingStages.input(f), notes)
+        : earlier.listed(cleaned(f), Set.copyOf(feature.categories()));
   }
 
   /** Returns the features that have a column of their own once the numbers are packed. */

@@ -68,9 +68,7 @@ public final class Predictions {
     notes.add("Imputed", matched.imputed());
     new ExposureColumn(matched.table(), matched.exposure()).noteEmptyPredictions(notes);
     Map<Integer, Column> cleaned = new HashMap<>();
-    matched
-        .packedFeatures()
-        .forEach(f -> cleaned.put(f, EarlierCategories.cleaned(pipeline, matched, f, notes)));
+    matched.packedFeatures().forEach(f -> cleaned.put(f, matched.cleanedFor(pipeline, f, notes)));
     notes.add("Unseen", matched.unseen(cleaned::get));
     // The saved stages have a column per number, so only a model of ratings is applied through
     // them.

@@ -1,6 +1,7 @@
-package dev.triptych.spark.table;
+package dev.triptych.spark.table.stored;
 
 import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.RawTable;
 import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -27,34 +28,27 @@ import org.apache.spark.sql.types.DecimalType;
  * mode, numbers below 1e-6 have an exponent: zero is {@code 0E-15}. The pipeline's own SQL leaves
  * text as it is, in either mode.
  */
-final class EarlierCategories {
+public record EarlierCategories(PipelineModel pipeline, int numFeatures, int numHashed) {
   private static final String EARLIER_SQL = "coalesce(string(try_cast(";
   private static final Pattern WITH_EXPONENT = Pattern.compile("-?\\d(\\.\\d+)?E-([7-9]|[1-3]\\d)");
   private static final String SMALL = "^(0|-?0[.]0{6}[0-9]{1,32})$";
   private static final int MAX_SMALL_VALUES = 100_000;
 
-  private EarlierCategories() {}
+  /** Returns true if the pipeline is of that release. */
+  public boolean areNeeded() {
+    return pipeline.stages()[0] instanceof SQLTransformer sql
+        && sql.getStatement().contains(EARLIER_SQL);
+  }
 
-  /** Returns a feature's cleaned column, respelled where the pipeline needs that. */
-  static Column cleaned(PipelineModel pipeline, MatchedTable matched, int f, InputNotes notes) {
-    FeatureColumn feature = matched.schema().features().get(f);
-    Column column = matched.cleaned(f);
-    if (!feature.kind().isCategorical()
-        || !(pipeline.stages()[0] instanceof SQLTransformer sql
-            && sql.getStatement().contains(EARLIER_SQL))) {
-      return column;
-    }
-    Map<String, String> spellings =
-        feature.kind() == FeatureColumn.Kind.HASHED
-            ? ofHashed(pipeline, matched, f, notes)
-            : ofListed(Set.copyOf(feature.categories()));
+  private static Column respelled(Column column, Map<String, String> spellings) {
     UDF1<String, String> respell = value -> spellings.getOrDefault(value, value);
     return spellings.isEmpty()
         ? column
         : functions.udf(respell, DataTypes.StringType).apply(column);
   }
 
-  private static Map<String, String> ofListed(Set<String> categories) {
+  /** Respells a cleaned column whose categories the pipeline lists. */
+  public Column listed(Column column, Set<String> categories) {
     Map<String, String> spellings = new HashMap<>();
     categories.stream()
         .filter(WITH_EXPONENT.asMatchPredicate())
@@ -63,20 +57,18 @@ final class EarlierCategories {
             known ->
                 spellings.put(new BigDecimal(known).stripTrailingZeros().toPlainString(), known));
     spellings.keySet().removeAll(categories);
-    return spellings;
+    return respelled(column, spellings);
   }
 
-  /** Hashed values are not stored, but only a spelling that training saw has a weight. */
-  private static Map<String, String> ofHashed(
-      PipelineModel pipeline, MatchedTable matched, int f, InputNotes notes) {
-    int c = matched.sources().get(f);
-    int scale = matched.table().raw().type(c) instanceof DecimalType type ? type.scale() : 15;
+  /**
+   * Respells column {@code c}, which the pipeline hashes under the name {@code input}. Hashed
+   * values are not stored, but only a spelling that training saw has a weight.
+   */
+  public Column hashed(Column column, RawTable raw, int c, String input, InputNotes notes) {
+    int scale = raw.type(c) instanceof DecimalType type ? type.scale() : 15;
     List<String> small =
-        matched
-            .table()
-            .raw()
-            .rows()
-            .select(matched.cleaned(f).as("value"))
+        raw.rows()
+            .select(column.as("value"))
             .filter(functions.col("value").rlike(SMALL))
             .distinct()
             .sort("value")
@@ -87,8 +79,8 @@ final class EarlierCategories {
     for (String plain : small) {
       BigDecimal number = new BigDecimal(plain);
       String earlier = number.setScale(Math.max(scale, number.scale())).toString();
-      if (earlier.contains("E") && hasWeight(pipeline, matched.schema(), f, earlier)) {
-        if (hasWeight(pipeline, matched.schema(), f, plain)) {
+      if (earlier.contains("E") && hasWeight(input, earlier)) {
+        if (hasWeight(input, plain)) {
           isAmbiguous = true;
         } else {
           spellings.put(plain, earlier);
@@ -98,26 +90,21 @@ final class EarlierCategories {
     if (isAmbiguous) {
       notes.warn(
           "column %s: if this model was trained on a numeric column without ANSI mode, 0 and values below 1e-6 may get wrong weights; train it again"
-              .formatted(matched.table().raw().shownName(c)));
+              .formatted(raw.shownName(c)));
     }
-    return spellings;
+    return respelled(column, spellings);
   }
 
-  private static boolean hasWeight(
-      PipelineModel pipeline, InputSchema schema, int f, String value) {
+  private boolean hasWeight(String input, String value) {
     // FeatureHasher hashes "column=value" with the function of HashingTF.
-    int bucket =
-        new HashingTF()
-            .setNumFeatures(schema.numHashed())
-            .indexOf(EncodingStages.input(f) + "=" + value);
-    int size = schema.numFeatures();
-    int[] index = {size - schema.numHashed() + bucket};
-    return !score(pipeline, Vectors.sparse(size, index, new double[] {1}))
-        .equals(score(pipeline, Vectors.sparse(size, index, new double[] {0})));
+    int bucket = new HashingTF().setNumFeatures(numHashed).indexOf(input + "=" + value);
+    int[] index = {numFeatures - numHashed + bucket};
+    return !score(Vectors.sparse(numFeatures, index, new double[] {1}))
+        .equals(score(Vectors.sparse(numFeatures, index, new double[] {0})));
   }
 
   @SuppressWarnings("unchecked") // All models of a pipeline take vectors.
-  private static Vector score(PipelineModel pipeline, Vector features) {
+  private Vector score(Vector features) {
     PredictionModel<Vector, ?> model =
         (PredictionModel<Vector, ?>)
             Arrays.stream(pipeline.stages())
