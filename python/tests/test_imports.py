@@ -15,8 +15,9 @@ from triptych.ml.classification import LogisticRegression
 
 # The names that are not PySpark's objects, by module.
 OWN = {
-    "ml": {"classification", "feature", "recommendation", "regression", "tuning"},
+    "ml": {"classification", "evaluation", "feature", "recommendation", "regression", "tuning"},
     "ml.classification": {"FMClassifier", "LinearSVC", "LogisticRegression", "MultilayerPerceptronClassifier"},
+    "ml.evaluation": {"RegressionEvaluator"},
     "ml.feature": {"Word2Vec"},
     "ml.recommendation": {"ALS"},
     "ml.regression": {"FMRegressor", "GeneralizedLinearRegression", "LinearRegression"},

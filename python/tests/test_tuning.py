@@ -13,7 +13,7 @@ from pyspark.ml.feature import SQLTransformer, StandardScaler, VectorAssembler
 from pyspark.ml.regression import LinearRegression
 from pyspark.ml.util import DefaultParamsReadable, DefaultParamsWritable
 
-from triptych.ml import _search, tuning
+from triptych.ml import _search, evaluation, tuning
 from triptych.ml.classification import LogisticRegression
 from triptych.ml.recommendation import ALS
 
@@ -159,6 +159,17 @@ def test_python_search_has_the_weighted_r2_of_repeated_rows(spark):
     repeated = by_folds([LinearRegression(), repeat], RegressionEvaluator(metricName="r2"))
 
     assert weighted.fit(rows).avgMetrics == pytest.approx(repeated.fit(rows).avgMetrics, abs=1e-9)
+
+
+def test_evaluate_has_the_weighted_r2_of_repeated_rows(spark, tmp_path):
+    rows = spark.range(40).selectExpr("id", "double(id) AS label", "id + 9 * sin(id) AS prediction")
+    expected = RegressionEvaluator(metricName="r2").evaluate(rows.selectExpr("*", "explode(sequence(0, id % 3))"))
+    evaluator = evaluation.RegressionEvaluator(metricName="r2", weightCol="weight")
+
+    assert evaluator.evaluate(rows.selectExpr("*", "(1 + id % 3) / 79 AS weight")) == pytest.approx(expected, abs=1e-9)
+    assert _search.runs_in_jvm(by_folds([LinearRegression()], evaluator))
+    evaluator.save(f"{tmp_path}/evaluator")
+    assert evaluation.RegressionEvaluator.load(f"{tmp_path}/evaluator").getWeightCol() == "weight"
 
 
 @on_both_paths

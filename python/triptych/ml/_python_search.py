@@ -20,6 +20,8 @@ from pyspark.sql import Column, DataFrame, functions
 from pyspark.sql.types import NumericType
 from pyspark.util import inheritable_thread_target
 
+from triptych.ml import evaluation
+
 
 class PythonSearch:
     """Has the methods of ``JvmSearch``."""
@@ -89,7 +91,7 @@ def _known_pairs(model: Any, evaluator: Any, predictions: DataFrame) -> DataFram
 def _metric(evaluator: Any, predictions: DataFrame) -> float | None:
     """Returns None if the labels and weights leave the metric undefined, and NaN if the predictions do."""
     kinds = (BinaryClassificationEvaluator, MulticlassClassificationEvaluator, RegressionEvaluator)
-    if type(evaluator) not in kinds:
+    if type(evaluator) not in (*kinds, evaluation.RegressionEvaluator):
         return float(evaluator.evaluate(predictions))
     evaluator = evaluator.copy()
     is_weighted = evaluator.isSet("weightCol") and evaluator.getWeightCol() != ""
@@ -97,10 +99,9 @@ def _metric(evaluator: Any, predictions: DataFrame) -> float | None:
     label = functions.col(evaluator.getLabelCol()).cast("double")
     rows = predictions.filter(~weight.eqNullSafe(0))
     is_area = isinstance(evaluator, BinaryClassificationEvaluator)
-    [(is_defined, has_nan, unit)] = rows.select(
+    [(is_defined, has_nan)] = rows.select(
         (functions.count("*") > 0) & _is_defined(evaluator, label),
         functions.bool_or(functions.isnan(_score(rows, evaluator.getRawPredictionCol()) if is_area else label)),
-        functions.try_divide(functions.sum(weight * weight), functions.sum(weight)),
     ).collect()
     if has_nan:
         return math.nan
@@ -108,11 +109,7 @@ def _metric(evaluator: Any, predictions: DataFrame) -> float | None:
         return None
     if is_area and not evaluator.isSet("numBins"):
         evaluator.setNumBins(0)  # The default bins can put all rare positives into the first one.
-    if evaluator.getMetricName() == "r2" and is_weighted:
-        # MLlib's R² is right if the sum of the weights equals that of their squares.
-        evaluator.setWeightCol(f"{evaluator.uid}_weight")
-        rows = rows.withColumn(evaluator.getWeightCol(), weight / unit)
-    return float(evaluator.evaluate(rows))
+    return float(evaluation._evaluate(evaluator, rows))
 
 
 def _is_defined(evaluator: Any, label: Column) -> Column:

@@ -20,12 +20,13 @@ from triptych import _jar
 from triptych.ml._mode import _NO_JAR, ModeParams
 from triptych.ml._python_search import PythonSearch
 from triptych.ml._shared import close_in_jvm
+from triptych.ml.evaluation import RegressionEvaluator
 
 # The implementations that only call the JVM.
 _FORWARDING = {
     "_fit": (JavaEstimator._fit, ModeParams._fit),
     "_transform": (JavaTransformer._transform,),
-    "_evaluate": (JavaEvaluator._evaluate,),
+    "_evaluate": (JavaEvaluator._evaluate, RegressionEvaluator._evaluate),
 }
 
 

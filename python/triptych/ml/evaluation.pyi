@@ -1,1 +1,0 @@
-from pyspark.ml.evaluation import *
