@@ -26,4 +26,9 @@ interface Deviance extends RowLoss {
   boolean isLogarithmic();
 
   boolean needsPositivePredictor();
+
+  /** Returns a deviance that keeps means from 0, as labels of this size would, if there is one. */
+  default Deviance withBarrier(double smallestLabel) {
+    return this;
+  }
 }

@@ -3,6 +3,7 @@ package dev.triptych.ml.regression;
 import static dev.triptych.ml.regression.RidgeObjective.dot;
 import static dev.triptych.ml.regression.RidgeObjective.plus;
 
+import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.plan.HessianPlan;
 import dev.triptych.ml.regression.LossSums.Matrix;
@@ -27,10 +28,17 @@ final class ReweightedLeastSquares {
   /** A quasi-Newton step must on average divide the Newton decrement by this. */
   private static final double MIN_CONTRACTION = 3;
 
+  /** The weakest barrier, relative to the mean label. */
+  private static final double MIN_BARRIER = 1e-8;
+
+  private static final String AT_BOUNDARY =
+      "the fit has not converged, because the linear predictor of some rows is near 0, where their mean becomes invalid; use the log link, or raise maxIter";
+
   private final Basis basis;
   private final Deviance deviance;
   private final StopRule stop;
   private final HessianPlan plan;
+  private double[] latest = {};
 
   private ReweightedLeastSquares(Basis basis, Deviance deviance, StopRule stop, HessianPlan plan) {
     this.basis = basis;
@@ -50,11 +58,41 @@ final class ReweightedLeastSquares {
     double[] ridge = new double[rows.numFeatures()];
     Arrays.fill(ridge, regParam);
     Basis basis = new Basis(rows, hasIntercept, regParam > 0, ridge);
-    return new ReweightedLeastSquares(basis, deviance, stop, plan).iterate();
+    ReweightedLeastSquares solver = new ReweightedLeastSquares(basis, deviance, stop, plan);
+    Estimate estimate = solver.iterate(solver.start());
+    return AT_BOUNDARY.equals(estimate.warning()) && stop.maxIterations() > 0
+        ? solver.alongBarrier()
+        : estimate;
   }
 
-  private Estimate iterate() {
-    Step step = start();
+  /**
+   * Finds an optimum at which some means are 0. Newton's method stalls at the first such row, so it
+   * follows a barrier that weakens (Boyd and Vandenberghe, Convex Optimization, section 11.3).
+   */
+  private Estimate alongBarrier() {
+    double mean = deviance.constant(basis.rows().labels());
+    double[] point = null;
+    for (double share = 0.1; ; share /= 10) {
+      Deviance inside = deviance.withBarrier(share * mean);
+      ReweightedLeastSquares solver = new ReweightedLeastSquares(basis, inside, stop, plan);
+      Estimate estimate =
+          solver.iterate(
+              point == null
+                  ? solver.start()
+                  : new Step(
+                      LossSums.at(basis, inside, point, Matrix.INFORMATION, basis.hasRidge()),
+                      1,
+                      false));
+      point = solver.latest;
+      if (share <= MIN_BARRIER || inside.equals(deviance)) {
+        InvalidInputException.require(!AT_BOUNDARY.equals(estimate.warning()), AT_BOUNDARY);
+        return estimate;
+      }
+    }
+  }
+
+  private Estimate iterate(Step first) {
+    Step step = first;
     DoubleStream.Builder objectives = DoubleStream.builder().add(step.end().loss());
     Matrix observed = deviance.isCanonical() ? Matrix.INFORMATION : Matrix.HESSIAN;
     for (int iteration = 0; ; iteration++) {
@@ -182,7 +220,7 @@ final class ReweightedLeastSquares {
     if (hasConverged && factor.rank() == basis.rank() && !underflows) {
       return null;
     } else if (last.leftDomain() && deviance.needsPositivePredictor()) {
-      return "the fit has not converged, because the linear predictor of some rows is near 0, where their mean becomes invalid; use the log link";
+      return AT_BOUNDARY;
     }
     String separation =
         "if features separate the labels, as a category with only zeros does, remove them or raise regParam";
@@ -226,6 +264,7 @@ final class ReweightedLeastSquares {
       PivotedCholesky factor,
       DoubleStream.Builder objectives,
       @Nullable String warning) {
+    latest = point;
     return new Estimate(
         basis.shortestCoefficients(point),
         basis.variances(factor),

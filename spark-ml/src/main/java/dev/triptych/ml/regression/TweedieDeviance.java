@@ -5,13 +5,25 @@ import dev.triptych.core.data.FeatureStatistics;
 /**
  * The families with variance μ^p and link μ^q, where q = 0 is the logarithm. They include Gaussian
  * (p = 0), Poisson (1) and gamma (2).
+ *
+ * @param floor replaces labels of 0, which makes their loss a barrier against a mean of 0
  */
-record TweedieDeviance(double variancePower, double linkPower) implements Deviance {
+record TweedieDeviance(double variancePower, double linkPower, double floor) implements Deviance {
   /** Keeps the powers of a mean finite while it approaches a label of 0. */
   private static final double MIN_LOG_MEAN = -600;
 
+  TweedieDeviance(double variancePower, double linkPower) {
+    this(variancePower, linkPower, 0);
+  }
+
   @Override
-  public void evaluate(double label, double predictor, Terms terms) {
+  public Deviance withBarrier(double smallestLabel) {
+    return variancePower < 1 ? this : new TweedieDeviance(variancePower, linkPower, smallestLabel);
+  }
+
+  @Override
+  public void evaluate(double observed, double predictor, Terms terms) {
+    double label = observed == 0 ? floor : observed;
     if (label == 0 && variancePower == 1 && linkPower == 0.5) {
       // The loss η² is smooth at 0, and the model predicts the same for both signs.
       terms.set(predictor * predictor, 2 * predictor, 2);

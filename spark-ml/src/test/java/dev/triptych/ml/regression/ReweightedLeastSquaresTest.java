@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReweightedLeastSquaresTest {
   private static final Deviance POISSON = new TweedieDeviance(1, 0);
@@ -74,11 +75,41 @@ class ReweightedLeastSquaresTest {
   }
 
   @Test
-  void anOptimumAtAMeanOfZeroIsApproachedWithAWarning() {
+  void anOptimumAtAMeanOfZeroIsFound() {
     LocalTable table = table(101, row -> new double[] {row}, x -> x[0] > 80 ? 5 : 0);
     Estimate estimate = table.fit(new TweedieDeviance(1, 1));
-    assertThat(estimate.warning()).contains("use the log link");
-    assertThat(estimate.weights()).containsExactly(new double[] {100 / 5050.0, 0}, within(0.002));
+    assertThat(estimate.warning()).isNull();
+    assertThat(estimate.weights()).containsExactly(new double[] {100 / 5050.0, 0}, within(1e-6));
+  }
+
+  /** The problem is convex, so a point is optimal if no valid point near it is better. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void noValidCoefficientsBeatThoseAtTheBoundary(long seed) {
+    random.setSeed(seed);
+    LocalTable table =
+        table(
+            300,
+            row -> random.doubles(3).toArray(),
+            x -> Math.floor(random.nextDouble() * Math.pow(2 * x[0] + x[1], 3) / 4));
+    TweedieDeviance poisson = new TweedieDeviance(1, 1);
+    ToDoubleFunction<double[]> loss =
+        weights -> {
+          double[] means =
+              table.predictors(new Estimate(weights, new double[0], new double[0], null));
+          return IntStream.range(0, means.length)
+              .mapToDouble(
+                  r ->
+                      means[r] < 0
+                          ? Double.POSITIVE_INFINITY
+                          : poisson.loss(table.labels[r], means[r]))
+              .sum();
+        };
+    double[] found = table.fit(poisson).weights();
+    for (int trial = 0; trial < 2000; trial++) {
+      double[] other = Arrays.stream(found).map(w -> w + 0.01 * random.nextGaussian()).toArray();
+      assertThat(loss.applyAsDouble(other)).isGreaterThan(loss.applyAsDouble(found));
+    }
   }
 
   @Test
