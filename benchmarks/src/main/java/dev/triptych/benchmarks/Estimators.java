@@ -8,7 +8,7 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.datasets.Catalogue;
 import dev.triptych.datasets.Fetch;
 import dev.triptych.datasets.SyntheticSpec;
-import dev.triptych.peer.MllibRows;
+import dev.triptych.experiment.MllibRows;
 import dev.triptych.spark.data.DataDistribution;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.LoadOptions;

@@ -22,7 +22,6 @@ import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.ml.training.Training;
 import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
-import dev.triptych.peer.MllibTrainer;
 import dev.triptych.report.HeldOut;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;

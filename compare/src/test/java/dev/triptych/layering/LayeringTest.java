@@ -43,7 +43,7 @@ class LayeringTest {
   private static final String ML = "dev.triptych.ml..";
   private static final String DATASETS = "dev.triptych.datasets..";
   private static final String[] COMMAND_LINE = {
-    "dev.triptych.cli..", "dev.triptych.report..", "dev.triptych.peer.."
+    "dev.triptych.cli..", "dev.triptych.report..", "dev.triptych.experiment.."
   };
 
   private static final String[] SPARK_SQL_AND_RDD = {

@@ -1,4 +1,4 @@
-package dev.triptych.peer;
+package dev.triptych.experiment;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.loss.Loss.LabelKind;

@@ -1,4 +1,4 @@
-package dev.triptych.peer;
+package dev.triptych.experiment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;

@@ -1,4 +1,4 @@
-package dev.triptych.peer;
+package dev.triptych.experiment;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.spark.data.TrainingData;
