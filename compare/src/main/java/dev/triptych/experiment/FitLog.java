@@ -1,14 +1,26 @@
 package dev.triptych.experiment;
 
+import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.DataSummary;
+import dev.triptych.core.plan.Replicas;
+import dev.triptych.core.plan.Request;
+import dev.triptych.core.plan.Resources;
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.TrainingRun;
 import dev.triptych.report.FitQuality;
 import dev.triptych.report.FitRanking;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.WholeFits;
+import dev.triptych.spark.cluster.LinkProbe;
+import dev.triptych.spark.read.InputNotes;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The candidates of whole fits, with their times and qualities so far. Not thread-safe. */
@@ -30,19 +42,23 @@ final class FitLog {
     }
   }
 
-  private final long firstSeed;
-  private final FitSetups setups;
+  private final Experiment experiment;
+  private final LoadedProblem problem;
+  private final Resources resources;
   private final Mode givenMode;
   private final List<Entry> entries = new ArrayList<>();
 
-  FitLog(FitSetups setups, Mode givenMode) {
-    this.firstSeed = setups.experiment().run().seed;
-    this.setups = setups;
+  /** Lists each variant with its default plan, the given mode first; may run Spark jobs. */
+  FitLog(Experiment experiment, LoadedProblem problem, Resources resources, Mode givenMode) {
+    this.experiment = experiment;
+    this.problem = problem;
+    this.resources = resources;
     this.givenMode = givenMode;
-  }
-
-  void add(Fitter.Setup setup) {
-    entries.add(new Entry(setup));
+    Variant.all(experiment).stream()
+        .filter(each -> !each.slowed())
+        .sorted(Comparator.comparing(each -> each.mode() != givenMode))
+        .forEach(
+            each -> entries.add(new Entry(new Fitter.Setup(each, replicasOfAllRows(each), false))));
   }
 
   /** Returns the live list. */
@@ -71,7 +87,7 @@ final class FitLog {
   void record(Entry entry, WholeFits.Timing timing, Trained trained, RunsFile.Run run) {
     record(entry, timing);
     entry.bySeed.put(timing.seed(), run);
-    entry.kept = timing.seed() == firstSeed ? trained : entry.kept;
+    entry.kept = timing.seed() == experiment.run().seed ? trained : entry.kept;
   }
 
   List<RunsFile.Run> runs() {
@@ -82,7 +98,7 @@ final class FitLog {
   void dropHopeless() {
     FitRanking ranking = ranking();
     List<Entry> all = List.copyOf(entries);
-    double numExecutors = setups.resources().numExecutors();
+    double numExecutors = resources.numExecutors();
     for (int k = 0; k < all.size(); k++) {
       Entry base = all.get(k);
       if (base.kept != null
@@ -101,7 +117,8 @@ final class FitLog {
     Trained kept = entry.kept;
     if (kept != null) {
       entry.bySeed.computeIfPresent(
-          firstSeed, (seed, run) -> log.withTestMetrics(entry.setup.variant(), run, kept));
+          experiment.run().seed,
+          (seed, run) -> log.withTestMetrics(entry.setup.variant(), run, kept));
     }
   }
 
@@ -124,11 +141,61 @@ final class FitLog {
               entry.setup.label(),
               candidates.isEmpty() && entry.setup.variant().mode() == givenMode,
               entry.kept == null ? null : (Integer) position,
-              entry.kept == null ? "" : setups.layoutOf(entry.kept.run()),
+              entry.kept == null ? "" : layoutOf(entry.kept.run()),
               entry.quality,
               List.copyOf(entry.timings)));
       position += entry.bySeed.size();
     }
     return new FitRanking(candidates);
+  }
+
+  /** Adds the same variant with a replica on every executor, if its run left some idle. */
+  Optional<Entry> addOnAllExecutors(Fitter.Setup setup, TrainingRun run) {
+    int count = resources.numExecutors();
+    if (!run.hasReplicas()
+        || run.workers().size() >= count
+        || count > problem.data().numRows() / 2
+        || setup.setsReplicas()
+        || experiment.run().numReplicas() != null) {
+      return Optional.empty();
+    }
+    Entry more =
+        new Entry(new Fitter.Setup(setup.variant(), new Choice<>(count, Choice.SET), true));
+    entries.add(more);
+    return Optional.of(more);
+  }
+
+  /** Returns null unless the loaded rows are a sample, and all rows would get replicas. */
+  private @Nullable Choice<Integer> replicasOfAllRows(Variant variant) {
+    Double share = problem.notes().sampleShare();
+    if (share == null || experiment.run().numReplicas() != null || problem.ratings() != null) {
+      return null;
+    }
+    Experiment training = experiment.training(variant, null);
+    Request request = new Requests(training, problem.training().generalization()).ofLayout(null);
+    DataSummary sample = problem.input().summarized().summary();
+    Model model = problem.objective().model();
+    DataSummary summary = problem.input().summarized().summary();
+    Replicas replicas = Replicas.ofWhole(request, model, summary, share, resources);
+    if (replicas != null && replicas.dependOnNetwork()) {
+      Resources measured = LinkProbe.measured(problem.data().blocks().context(), resources);
+      replicas = Replicas.ofWhole(request, model, summary, share, measured);
+    }
+    return replicas == null ? null : new Choice<>(replicas.count().value(), "as for all rows");
+  }
+
+  /** Returns text such as {@code 2 replicas of 4 cores, on 2 of 4 executors}. */
+  private String layoutOf(TrainingRun run) {
+    int count = run.workers().size();
+    if (!run.hasReplicas()) {
+      return count == 0 ? "" : InputNotes.count(count, "worker");
+    }
+    int cores = Integer.parseInt(run.settings().get(LocalSteps.CORES));
+    int numExecutors = resources.numExecutors();
+    return InputNotes.count(count, "replica")
+        + (cores == 1 ? "" : " of " + cores + " cores")
+        + (numExecutors == 1
+            ? ""
+            : " on %d of %d executors".formatted(Math.min(count, numExecutors), numExecutors));
   }
 }

@@ -2,6 +2,7 @@ package dev.triptych.experiment;
 
 import static dev.triptych.experiment.RunLog.BEFORE_ANY_RUN;
 
+import dev.triptych.core.plan.Resources;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
@@ -54,7 +55,6 @@ final class FitTrials {
   private final LoadedProblem problem;
   private final Fitter fitter;
   private final ResultSink sink;
-  private final FitSetups setups;
   private final FitLog fits;
   private final RunLog log;
   private double warmUpShare = 1;
@@ -74,15 +74,15 @@ final class FitTrials {
     this.fitter = fitter;
     this.sink = sink;
     SparkContext spark = runner.spark().sparkContext();
-    this.setups =
-        new FitSetups(experiment, problem, TaskSlots.resources(spark, TaskSlots.now(spark)));
-    this.fits = new FitLog(setups, fitter.givenMode());
+    Resources resources = TaskSlots.resources(spark, TaskSlots.now(spark));
+    this.fits =
+        runner.prepare(
+            BEFORE_ANY_RUN, () -> new FitLog(experiment, problem, resources, fitter.givenMode()));
     this.log = new RunLog(experiment, problem, budget, sink, fits);
   }
 
   RunsFile run() {
     double left = budget.trainingSecondsLeft();
-    runner.prepare(BEFORE_ANY_RUN, () -> setups.defaults(fitter.givenMode())).forEach(fits::add);
     boolean hasRaced;
     try {
       warmUp();
@@ -121,13 +121,7 @@ final class FitTrials {
       TrainingRun result =
           fits.isEmpty() ? firstWarmUp(entry) : fit(entry, 0, secondsForWarmUp(waiting.size() + 1));
       if (result != null) {
-        setups
-            .onAllExecutors(entry.setup, result)
-            .ifPresent(
-                more -> {
-                  fits.add(more);
-                  waiting.add(fits.entry(more.label()));
-                });
+        fits.addOnAllExecutors(entry.setup, result).ifPresent(waiting::add);
       }
     }
   }

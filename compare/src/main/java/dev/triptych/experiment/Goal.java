@@ -98,9 +98,8 @@ record Goal(double start, double optimum, boolean isApproximate) {
     SyncSettings.Algorithm lbfgs = SyncSettings.Algorithm.LBFGS;
     TrainingMethod method =
         new TrainingMethod.Sync(
-            isWide
-                ? Trainers.modelParallel(experiment, session, null)
-                : Trainers.of(experiment).sync(),
+            new VariantTrainer(experiment, loaded, session, ResultSink.NONE)
+                .syncTrainer(isWide, null),
             steps -> new SyncSettings(steps, lbfgs).withoutWeights());
     PlannedRun planned = session.plan(request, method, run);
     if (experiment.simulated() == null

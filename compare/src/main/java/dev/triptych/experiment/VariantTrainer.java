@@ -2,8 +2,10 @@ package dev.triptych.experiment;
 
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.AsyncSettings.WeightsSink;
+import dev.triptych.async.train.AsyncTrainer;
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
+import dev.triptych.async.train.VirtualAsyncTrainer;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
@@ -17,6 +19,9 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.core.virtual.Costs;
+import dev.triptych.gossip.train.GossipTrainer;
+import dev.triptych.gossip.train.VirtualGossipTrainer;
 import dev.triptych.ml.training.ModelFootprint;
 import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.ml.training.Training;
@@ -30,9 +35,13 @@ import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.spark.worker.NetworkMeasurement;
 import dev.triptych.sync.SyncSettings;
+import dev.triptych.sync.SyncTrainer;
+import dev.triptych.sync.VirtualModelParallelTrainer;
+import dev.triptych.sync.VirtualSyncTrainer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,7 +57,6 @@ final class VariantTrainer {
   private static final double EPOCH_MARGIN = 1.5;
 
   private final Experiment experiment;
-  private final Trainers trainers;
   private final LoadedProblem problem;
   private final TrainingSession session;
   private final ResultSink sink;
@@ -61,7 +69,6 @@ final class VariantTrainer {
   VariantTrainer(
       Experiment experiment, LoadedProblem problem, TrainingSession session, ResultSink sink) {
     this.experiment = experiment;
-    this.trainers = Trainers.of(experiment);
     this.problem = problem;
     this.session = session;
     this.sink = sink;
@@ -231,26 +238,38 @@ final class VariantTrainer {
 
   private TrainingMethod method(Variant variant, boolean keep) {
     Durability durability = durability(keep);
+    Costs costs = experiment.simulated();
+    // Saving can wait until after the timed runs, because the non-zero weights are on the driver.
+    boolean isSavedSparse = keep && experiment.savesModels() && !hasFewWeights();
     return switch (variant.mode()) {
       case SYNC ->
           new TrainingMethod.Sync(
-              variant.isModelParallel() ? modelParallel(keep) : trainers.sync(),
+              syncTrainer(
+                  variant.isModelParallel(),
+                  isSavedSparse ? weights -> sparseWeights = weights : null),
               run -> syncSettings(variant, run, keep));
       case ASYNC ->
-          new TrainingMethod.Async(trainers.async(), run -> asyncSettings(variant, run, keep));
+          new TrainingMethod.Async(
+              costs == null ? new AsyncTrainer() : new VirtualAsyncTrainer(costs),
+              run -> asyncSettings(variant, run, keep));
       case GOSSIP ->
           new TrainingMethod.Gossip(
-              trainers.gossip(),
+              costs == null ? new GossipTrainer() : new VirtualGossipTrainer(costs),
               run -> experiment.gossip().settings(run, variant.way(), durability));
       case MLLIB -> throw new IllegalArgumentException("MLlib chooses its own method");
     };
   }
 
-  /** Saving can wait until after the timed runs, because the non-zero weights are on the driver. */
-  private Trainer<SyncSettings> modelParallel(boolean keep) {
-    boolean isSaved = keep && experiment.savesModels() && !hasFewWeights();
-    return Trainers.modelParallel(
-        experiment, session, isSaved ? weights -> sparseWeights = weights : null);
+  /** The sink receives the weights of model parallelism, which are not collected. */
+  Trainer<SyncSettings> syncTrainer(
+      boolean isModelParallel, @Nullable Consumer<SparseWeights> sparse) {
+    Costs costs = experiment.simulated();
+    if (costs != null) {
+      return isModelParallel
+          ? new VirtualModelParallelTrainer(costs)
+          : new VirtualSyncTrainer(costs);
+    }
+    return isModelParallel ? session.modelParallelTrainer(sparse) : new SyncTrainer();
   }
 
   /** Returns true if the last phases of {@code train} may need the weights on the driver. */
