@@ -41,10 +41,9 @@ final class AdviseCommand extends Subcommand {
     int workers = asked.run().workers;
     boolean hasStraggler = asked.run().stragglers.anySlow();
     try (SparkOptions.Session session = options.openSpark()) {
-      ExperimentRunner runner = ConsoleProgress.unlimited(session.spark());
+      ExperimentRunner runner = ConsoleProgress.runner(session.spark(), null);
       LoadedProblem loaded = ConsoleProgress.load(runner, asked);
-      out().println(loaded.inWords());
-      print(loaded.notes());
+      print(loaded);
       asked = simulation.costsFor(this).apply(runner, asked, loaded);
       Candidate best = simulate(runner, asked, loaded);
       String enough = "";

@@ -14,7 +14,6 @@ import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.ResultSink;
-import dev.triptych.experiment.TimeBudget;
 import dev.triptych.report.Contest;
 import dev.triptych.report.Question;
 import dev.triptych.report.Recipe;
@@ -206,29 +205,19 @@ public final class Comparison {
   private static Comparison compare(
       SparkSession spark, TrainingOptions options, UnaryOperator<String> spelling) {
     Experiment experiment = options.experiment(null, false, spark.sparkContext().getConf());
-    TimeBudget budget = new TimeBudget(experiment.budget());
-    ExperimentRunner runner = new ExperimentRunner(spark, budget, new ConsoleProgress(budget));
-    LoadedProblem loaded = ConsoleProgress.load(runner, experiment);
-    try {
+    ExperimentRunner runner = ConsoleProgress.runner(spark, experiment.budget());
+    ResultSink sink =
+        new ResultSink() {
+          @Override
+          public String tolerate(Exception failure) {
+            return spelling.apply(Triptych.reason(failure));
+          }
+        };
+    try (LoadedProblem loaded = ConsoleProgress.load(runner, experiment)) {
       List<String> hosts = NetworkProbe.hosts(loaded.data().blocks());
       String summary = summary(loaded, spelling);
-      return new Comparison(
-          spark,
-          runner.run(
-              experiment,
-              loaded,
-              new ResultSink() {
-                @Override
-                public String tolerate(Exception failure) {
-                  return spelling.apply(Triptych.reason(failure));
-                }
-              }),
-          hosts,
-          summary,
-          experiment,
-          spelling);
-    } finally {
-      loaded.close();
+      RunsFile runs = runner.run(experiment, loaded, sink);
+      return new Comparison(spark, runs, hosts, summary, experiment, spelling);
     }
   }
 

@@ -45,14 +45,10 @@ record ExperimentJob(Subcommand command, TrainingOptions options, Experiment exp
       checkFolder(runner, folder);
       LoadedProblem loaded = ConsoleProgress.load(runner, experiment);
       try {
-        command.out().println(loaded.inWords());
-        command.print(loaded.notes());
+        command.print(loaded);
         if (spark.sparkContext().ui().isDefined()) {
-          command
-              .out()
-              .println(
-                  "Live: "
-                      + TrainingTab.attach(spark.sparkContext().ui().get(), progress.liveRuns()));
+          String url = TrainingTab.attach(spark.sparkContext().ui().get(), progress.liveRuns());
+          command.out().println("Live: " + url);
         }
         Experiment ready = costs == null ? experiment : costs.apply(runner, experiment, loaded);
         int status =
@@ -73,16 +69,12 @@ record ExperimentJob(Subcommand command, TrainingOptions options, Experiment exp
   /** Prints the plan of a training, and returns the exit status. */
   int explain() {
     try (SparkOptions.Session session = options.openSpark()) {
-      ExperimentRunner runner = ConsoleProgress.unlimited(session.spark());
-      LoadedProblem loaded = ConsoleProgress.load(runner, experiment);
-      try {
-        command.out().println(loaded.inWords());
-        command.print(loaded.notes());
+      ExperimentRunner runner = ConsoleProgress.runner(session.spark(), null);
+      try (LoadedProblem loaded = ConsoleProgress.load(runner, experiment)) {
+        command.print(loaded);
         command.out().println();
         Decision.text(runner.explain(experiment, loaded)).lines().forEach(command.out()::println);
         return ExitStatus.OK;
-      } finally {
-        loaded.close();
       }
     }
   }

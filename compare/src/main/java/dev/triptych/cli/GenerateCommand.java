@@ -3,7 +3,6 @@ package dev.triptych.cli;
 import static dev.triptych.cli.output.Text.text;
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.cli.output.ClusterMode;
 import dev.triptych.cli.output.Location;
 import dev.triptych.cli.output.StagedOutput;
 import dev.triptych.cli.progress.TaskProgress;
@@ -134,7 +133,7 @@ final class GenerateCommand extends Subcommand {
     URI home = FileSystem.getDefaultUri(SparkHadoopUtil.get().newConfiguration(conf));
     String url = name;
     if ("file".equals(home.getScheme())) {
-      ClusterMode.requireLasting(option, name, conf);
+      Location.requireLasting(option, name, conf);
     } else if (new Path(name).toUri().getScheme() == null) {
       url =
           Location.of(option, home.resolve("/").toString(), conf)

@@ -97,8 +97,7 @@ final class Results implements ResultSink {
     if (refit == null || tested.runs().stream().anyMatch(RunsFile.Run::diverged)) {
       return;
     }
-    LoadedProblem whole = refit.get();
-    try {
+    try (LoadedProblem whole = refit.get()) {
       RunsFile unused =
           runner.run(
               experiment.withoutCheckpoints(),
@@ -109,8 +108,6 @@ final class Results implements ResultSink {
                   save(label, whole, model, weights);
                 }
               });
-    } finally {
-      whole.close();
     }
   }
 

@@ -2,7 +2,7 @@ package dev.triptych.cli;
 
 import static dev.triptych.cli.CommandText.isSet;
 
-import dev.triptych.cli.output.YarnApplication;
+import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.experiment.AsyncOptions;
@@ -47,7 +47,7 @@ final class ResumedDefaults {
         active.isDefined()
             ? HadoopConf.of(active.get().sparkContext())
             : SparkHadoopUtil.get().newConfiguration(settings);
-    String application = YarnApplication.id(settings);
+    String application = ResultFolder.yarnApplication(settings);
     if (application != null
         && async.checkpointDir != null
         && RunDirectory.manifests(async.checkpointDir, conf).stream()

@@ -11,7 +11,6 @@ import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.ResultSink;
-import dev.triptych.experiment.TimeBudget;
 import dev.triptych.report.RunsFile;
 import java.io.IOException;
 import java.time.Duration;
@@ -60,13 +59,9 @@ record SimulationCosts(Subcommand command, boolean makesRuns) {
     }
     int workers = Math.max(2, Math.min(simulation.run().workers, Math.min(slots, MAX_WORKERS)));
     Experiment real = simulation.real(workers, BUDGET);
-    TimeBudget budget = new TimeBudget(BUDGET);
-    ExperimentRunner runner =
-        new ExperimentRunner(outer.spark(), budget, new ConsoleProgress(budget));
+    ExperimentRunner runner = ConsoleProgress.runner(outer.spark(), BUDGET);
     runner.progress().announce("calibrating with real runs on %d workers".formatted(workers));
-    LoadedProblem loaded = null;
-    try {
-      loaded = runner.load(real);
+    try (LoadedProblem loaded = runner.load(real)) {
       RunsFile file = runner.run(real, loaded, ResultSink.NONE);
       JavaSparkContext spark = JavaSparkContext.fromSparkContext(outer.spark().sparkContext());
       Costs here =
@@ -77,10 +72,6 @@ record SimulationCosts(Subcommand command, boolean makesRuns) {
           .calibration();
     } catch (RunStoppedException e) {
       return null;
-    } finally {
-      if (loaded != null) {
-        loaded.close();
-      }
     }
   }
 }

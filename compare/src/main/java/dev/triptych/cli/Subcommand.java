@@ -1,5 +1,6 @@
 package dev.triptych.cli;
 
+import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.spark.read.InputNotes;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
@@ -35,6 +36,12 @@ abstract class Subcommand implements Callable<Integer> {
   /** For progress and complaints. */
   final PrintWriter err() {
     return spec.commandLine().getErr();
+  }
+
+  /** Prints the problem, and the notes on its input. */
+  final void print(LoadedProblem loaded) {
+    out().println(loaded.inWords());
+    print(loaded.notes());
   }
 
   /** Prints how the input was understood, and the warnings about it. */

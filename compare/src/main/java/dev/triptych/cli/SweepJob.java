@@ -7,7 +7,6 @@ import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.ResultSink;
-import dev.triptych.experiment.TimeBudget;
 import dev.triptych.report.SweepReport;
 import java.io.IOException;
 import java.util.Objects;
@@ -29,9 +28,7 @@ record SweepJob(
       SweepReport report = null;
       LoadedProblem loaded = null;
       for (double value : sweep.values()) {
-        TimeBudget budget = new TimeBudget(base.budget());
-        ExperimentRunner runner =
-            new ExperimentRunner(session.spark(), budget, new ConsoleProgress(budget));
+        ExperimentRunner runner = ConsoleProgress.runner(session.spark(), base.budget());
         Experiment experiment = sweep.axis().apply(base, value);
         if (loaded != null && sweep.axis().isCount()) {
           loaded.close();

@@ -52,7 +52,8 @@ public record LoadedProblem(
     RunsFile.Data facts,
     @Nullable LoadedRatings log,
     Runnable release,
-    @Nullable Fitter fitter) {
+    @Nullable Fitter fitter)
+    implements AutoCloseable {
 
   public LoadedProblem(
       TrainingProblem training,
@@ -87,6 +88,7 @@ public record LoadedProblem(
   }
 
   /** Frees the cached data. */
+  @Override
   public void close() {
     release.run();
   }

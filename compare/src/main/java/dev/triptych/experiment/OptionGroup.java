@@ -2,9 +2,9 @@ package dev.triptych.experiment;
 
 /**
  * Options whose fields the command line sets. They hold immutable values, and do not change once
- * they are part of an {@link Experiment}. Internal; public for the command line.
+ * they are part of an {@link Experiment}.
  */
-public abstract class OptionGroup implements Cloneable {
+abstract class OptionGroup implements Cloneable {
   @SuppressWarnings("unchecked")
   static <T extends OptionGroup> T copy(T group) {
     try {

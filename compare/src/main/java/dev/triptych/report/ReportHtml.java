@@ -1,5 +1,7 @@
 package dev.triptych.report;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.InputStream;
@@ -94,11 +96,35 @@ public final class ReportHtml {
     for (int limit = MAX_POINTS / 2;
         text.length() > MAX_DATA_CHARACTERS && limit >= MIN_POINTS;
         limit /= 2) {
-      Thinning.apply(root.path("file").path("runs"), limit);
+      thin(root.path("file").path("runs"), limit);
       root.put("pointsPerRun", limit);
       text = json(root);
     }
     return text;
+  }
+
+  /**
+   * Leaves each trace, and the spans of each worker, at most so many entries: evenly spaced ones of
+   * a trace with its first and last, the first ones of the spans.
+   */
+  static void thin(JsonNode runs, int limit) {
+    for (JsonNode run : runs) {
+      if (run.path("trace") instanceof ArrayNode trace && trace.size() > limit) {
+        ArrayNode kept = ((ObjectNode) run).putArray("trace");
+        for (int k = 0; k < limit; k++) {
+          kept.add(trace.get((int) ((long) k * (trace.size() - 1) / (limit - 1))));
+        }
+      }
+      JsonNode timeline = run.path("timeline");
+      for (JsonNode worker : timeline.path("workers")) {
+        if (worker.path("spans") instanceof ArrayNode spans && spans.size() > limit) {
+          while (spans.size() > limit) {
+            spans.remove(spans.size() - 1);
+          }
+          ((ObjectNode) timeline).put("sampled", true);
+        }
+      }
+    }
   }
 
   /** JSON that cannot end the script element it stands in: {@code <} occurs in strings only. */

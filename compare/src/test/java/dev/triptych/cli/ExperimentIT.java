@@ -110,7 +110,7 @@ class ExperimentIT {
   void stoppingKeepsTheFinishedRunsAndTheirModels() {
     Experiment experiment =
         parse(DATA + " --modes=sync,gossip --aggregation=all-reduce --epochs=2");
-    ExperimentRunner runner = ConsoleProgress.unlimited(SparkSessions.local());
+    ExperimentRunner runner = ConsoleProgress.runner(SparkSessions.local(), null);
     List<String> models = new ArrayList<>();
     LoadedProblem loaded = runner.load(experiment);
 

@@ -18,7 +18,7 @@ class ThinningTest {
       trace.addObject().put("updates", k);
     }
 
-    Thinning.apply(runs, 16);
+    ReportHtml.thin(runs, 16);
 
     List<Integer> kept = new ArrayList<>();
     runs.get(0).get("trace").forEach((JsonNode point) -> kept.add(point.get("updates").asInt()));
@@ -34,7 +34,7 @@ class ThinningTest {
       spans.addArray().add(k).add(k + 1).add("computing");
     }
 
-    Thinning.apply(runs, 16);
+    ReportHtml.thin(runs, 16);
 
     assertThat(spans).hasSize(16);
     assertThat(timeline.get("sampled").asBoolean()).isTrue();

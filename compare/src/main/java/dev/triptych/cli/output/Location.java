@@ -19,6 +19,7 @@ import org.apache.hadoop.fs.LocalFileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.SparkConf;
 import org.apache.spark.deploy.SparkHadoopUtil;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A file or folder of results. A URL is resolved by Hadoop; a plain path is always local, whatever
@@ -78,7 +79,7 @@ public record Location(FileSystem files, Path path) {
 
   /** Resolves an {@code --out} that must not exist yet, and creates its folder. */
   public static Location ofNew(String out, SparkConf conf) {
-    ClusterMode.requireLasting("--out", out, conf);
+    requireLasting("--out", out, conf);
     Location target = of("--out", out, conf);
     target.requireNew("--out");
     return target;
@@ -150,5 +151,23 @@ public record Location(FileSystem files, Path path) {
   @Override
   public String toString() {
     return UrlPasswords.hidden(DataFiles.shown(path.toUri()));
+  }
+
+  /**
+   * Refuses a relative local path in cluster mode. Spark chooses the driver's working folder, and
+   * results in it are lost. An absolute path may be a shared mount.
+   *
+   * @param name null for a default in the working folder
+   */
+  public static void requireLasting(String option, @Nullable String name, SparkConf conf) {
+    // A driver's pod submits the application again, in client mode.
+    boolean isClusterMode =
+        conf.get("spark.submit.deployMode", "client").equals("cluster")
+            || conf.getBoolean("spark.kubernetes.submitInDriver", false);
+    require(
+        !isClusterMode || (name != null && (isRemote(name) || localPath(name).isAbsolute())),
+        "%s: expected a URL such as hdfs:///... or the absolute path of a shared mount, because in"
+            + " cluster mode the driver's working folder is deleted with the application",
+        option);
   }
 }

@@ -48,8 +48,8 @@ public final class ResultFolder implements AutoCloseable {
    * @throws InvalidInputException if it is in use or cannot be written
    */
   public static ResultFolder claim(@Nullable String out, SparkConf conf) {
-    ClusterMode.requireLasting("--out", out, conf);
-    return claim(out, SparkHadoopUtil.get().newConfiguration(conf), YarnApplication.id(conf));
+    Location.requireLasting("--out", out, conf);
+    return claim(out, SparkHadoopUtil.get().newConfiguration(conf), yarnApplication(conf));
   }
 
   /** As above, for the application with this ID, or for one that is never restarted. */
@@ -146,5 +146,13 @@ public final class ResultFolder implements AutoCloseable {
       }
       target.files().cancelDeleteOnExit(target.resolve(IN_USE).path());
     }
+  }
+
+  /**
+   * Returns the ID with which YARN's cluster mode restarts a failed driver, or null elsewhere. It
+   * is known before Spark starts.
+   */
+  public static @Nullable String yarnApplication(SparkConf conf) {
+    return conf.contains("spark.yarn.app.id") ? conf.get("spark.yarn.app.id") : null;
   }
 }

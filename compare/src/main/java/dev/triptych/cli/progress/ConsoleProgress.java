@@ -10,10 +10,12 @@ import dev.triptych.experiment.TimeBudget;
 import dev.triptych.spark.ProgressListener;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.spark.sql.SparkSession;
+import org.jspecify.annotations.Nullable;
 
 /** Shows an experiment's progress on standard error, and collects its runs for Spark's web UI. */
 public final class ConsoleProgress implements Progress {
@@ -24,9 +26,9 @@ public final class ConsoleProgress implements Progress {
     this.budget = budget;
   }
 
-  /** Returns a runner without a time limit. */
-  public static ExperimentRunner unlimited(SparkSession spark) {
-    TimeBudget budget = new TimeBudget(null);
+  /** Returns a runner whose time starts now; a null limit is none. */
+  public static ExperimentRunner runner(SparkSession spark, @Nullable Duration limit) {
+    TimeBudget budget = new TimeBudget(limit);
     return new ExperimentRunner(spark, budget, new ConsoleProgress(budget));
   }
 
