@@ -6,15 +6,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.GossipOptions;
+import dev.triptych.experiment.Scope;
+import dev.triptych.gossip.algorithm.GossipAlgorithms;
+import dev.triptych.ml.classification.LogisticRegression;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
 
 class TrainingOptionsTest {
   private static final Path RELEASE = Path.of("src/test/resources/released/35fa6eb3");
@@ -80,6 +88,41 @@ class TrainingOptionsTest {
 
     assertThat(check("train", "--mode=async", resume).run.workers).isEqualTo(2);
     assertThat(check("train", "--mode=async", resume, "--workers=3").run.workers).isEqualTo(3);
+  }
+
+  @Test
+  void everyOptionOfAModeHasAScopeWhoseParamAndAlgorithmExist() {
+    TrainingOptions options = check("compare");
+    Map<String, Scope> scopes = CommandText.scopes(options.spec);
+
+    for (Object group : List.of(options.sync, options.async, options.gossip)) {
+      assertThat(CommandSpec.forAnnotatedObject(group).optionsMap().keySet())
+          .filteredOn(name -> !name.equals("--no-refinement"))
+          .isSubsetOf(scopes.keySet());
+    }
+    assertThat(scopes.values())
+        .extracting(Scope::param)
+        .allMatch(param -> param.isEmpty() || new LogisticRegression().hasParam(param));
+    assertThat(scopes.values())
+        .extracting(Scope::algorithm)
+        .filteredOn(name -> !name.isEmpty() && !name.equals(Scope.ROUNDS))
+        .isSubsetOf(GossipAlgorithms.names());
+  }
+
+  @Test
+  void variationsLeaveTheExperimentUnchanged() {
+    Experiment given =
+        check("compare", "--workers=8", "--topology=ring", "--budget=1m").experiment(null);
+
+    assertThat(given.ofSweep(2).budget()).hasSeconds(30);
+    assertThat(given.real(2, Duration.ofSeconds(5)).gossip().topology).isEqualTo("exponential");
+    assertThat(given.withOnlyStragglers(Map.of(1, 2.0)).run().stragglers.anySlow()).isTrue();
+
+    assertThat(given.budget()).hasSeconds(60);
+    assertThat(given.run().workers).isEqualTo(8);
+    assertThat(given.run().stragglers.anySlow()).isFalse();
+    assertThat(given.gossip().topology).isEqualTo("ring");
+    assertThat(given.savesModels()).isTrue();
   }
 
   private TrainingOptions check(String... args) {
