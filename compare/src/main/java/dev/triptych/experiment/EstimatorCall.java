@@ -178,7 +178,7 @@ record EstimatorCall(
     return (problem.ratings() == null ? "ALS(rank=" : "ALS(..., rank=")
         + rank
         + (grouped != null && experiment.arguments().has("--lambda")
-            ? ", regParam=" + Recipes.plain(grouped.regParam())
+            ? ", regParam=" + Recipes.plain(grouped.regParam()) + ", biases=True"
             : "");
   }
 

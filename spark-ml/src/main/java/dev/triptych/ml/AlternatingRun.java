@@ -4,6 +4,7 @@ import dev.triptych.core.SettingMessage;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.family.ratings.AlternatingPlan;
 import dev.triptych.core.family.ratings.ItemFactors;
+import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.core.family.ratings.RatingsPlan;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
@@ -68,22 +69,16 @@ final class AlternatingRun implements Training {
             : saving.withPlan(Map.of(Checkpoints.UNIT, String.valueOf(ratings.unit.value())));
     this.resumeFrom = resumeFrom;
     this.stop = request.generalization().target();
-    AlternatingPlan cold =
-        AlternatingPlan.of(
-            request,
-            new AlternatingPlan.Candidate(ratings.mllibLoss(), ratings.als.getRank()),
-            ratings.biasedLoss(),
-            ratings.table.numRatings(),
-            ratings.table.numItems(),
-            ratings.als.getMaxIter());
-    InitialRatings initial = ratings.initial;
+    RatingLoss loss = ratings.biases.value() ? ratings.biasedLoss() : ratings.mllibLoss();
     this.plan =
-        initial == null
-            ? cold
-            : cold.continuing(
-                new AlternatingPlan.Candidate(
-                    initial.hasBiases() ? ratings.biasedLoss() : ratings.mllibLoss(),
-                    initial.rank()));
+        AlternatingPlan.of(
+                request,
+                new AlternatingPlan.Candidate(loss, ratings.als.getRank()),
+                ratings.table.numRatings(),
+                ratings.table.numItems(),
+                ratings.als.getMaxIter(),
+                ratings.manifest)
+            .resuming(ratings.manifest, loss, ratings.mllibLoss());
   }
 
   @Override
@@ -99,6 +94,7 @@ final class AlternatingRun implements Training {
             ratings.memory.addTo(
                 plan.decisions(
                     table.numRatings(), table.numUsers(), table.numItems(), ratings.workers)),
+            RatingsPlan.biasLines(ratings.biases),
             ratings.unit.lines(),
             ratings.initial == null
                 ? RatingsPlan.userLines(ratings.keepsUsers)
@@ -214,7 +210,7 @@ final class AlternatingRun implements Training {
             settings.seed());
     InitialFactors ofItems =
         InitialFactors.ofItems(matrix.items(), als.getNumItemBlocks(), settings.seed());
-    AlternatingPlan.Candidate first = plan.candidates().value().get(0);
+    AlternatingPlan.Candidate first = plan.candidates().get(0);
     KnownFactors known = ratings.known(first.loss(), first.rank());
     if (known != null) {
       ofUsers = ofUsers.with(drawn -> known.users().overwrite(matrix.users(), drawn));

@@ -49,7 +49,6 @@ record InitialRatings(
         !(hasBiases && als.getImplicitPrefs()),
         "%s: expected an initial model of implicit feedback, got one with the biases of explicit ratings; set implicitPrefs to false, or fit without it",
         als.uid());
-    // Sync mode counts the biases as two of its factors, and the other modes add them.
     require(
         als.getRank() == size || als.getRank() == rank,
         "%s: expected an initial model of rank %d, or %d with biases, got %d %s; set rank to %d, or fit without it",

@@ -95,8 +95,10 @@ record KnownFactors(RatingLoss loss, Side users, Side items) {
     return floats;
   }
 
-  /** Moves a position cyclically within its row. */
+  /** Moves a position cyclically within its row, if that has a bias. */
   private int shifted(int position, int shift) {
-    return position - position % items.width + (position + shift) % items.width;
+    return loss.hasBiases()
+        ? position - position % items.width + (position + shift) % items.width
+        : position;
   }
 }

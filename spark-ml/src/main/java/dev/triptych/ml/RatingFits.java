@@ -14,6 +14,7 @@ import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.LoadOptions;
@@ -28,9 +29,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.SparkContext;
-import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -52,11 +53,11 @@ public final class RatingFits implements AutoCloseable {
   private @Nullable Ratings single;
   private @Nullable RatingCache cache;
 
-  /** Takes an estimator that extends MLlib's {@code ALS}. */
-  public RatingFits(ModeParams<?> params, Dataset<?> dataset) {
+  /** Runs no job. */
+  public RatingFits(ALS params, Dataset<?> dataset) {
     this.params = params;
     this.training = new ModeTraining(params);
-    this.als = (ALS) params;
+    this.als = params;
     this.dataset = dataset;
   }
 
@@ -72,6 +73,10 @@ public final class RatingFits implements AutoCloseable {
    * @param mllib fits rows with MLlib's own solver
    */
   public Solver<ALSModel> solver(Function<Dataset<?>, ALSModel> mllib) {
+    require(
+        !asksForBiases() || RatingProblem.allowsBiases(als),
+        "%s: biases cannot be combined with implicitPrefs or nonnegative; clear one of them",
+        als.uid());
     Choice<RatingsPlan.Solver> choice =
         params.getMode().equals("sync")
             ? RatingsPlan.ofSync()
@@ -106,6 +111,11 @@ public final class RatingFits implements AutoCloseable {
     require(
         initialModel == null,
         "%s: expected no initial model, because MLlib's solver runs (%s) and cannot start from one; fit without it, or add memory",
+        als.uid(),
+        reason);
+    require(
+        !asksForBiases(),
+        "%s: expected no biases, because MLlib's solver runs (%s) and has none; clear biases, or add memory",
         als.uid(),
         reason);
     RatingUnit unit = RatingProblem.unit(als, training(), Map.of());
@@ -188,6 +198,7 @@ public final class RatingFits implements AutoCloseable {
   private RatingProblem grouped() {
     if (grouped == null) {
       RatingTable table = training();
+      InitialRatings initial = initial();
       Choice<Integer> asked = ReplicaParams.workers(params, spark());
 
       grouped =
@@ -197,12 +208,45 @@ public final class RatingFits implements AutoCloseable {
                   validation(),
                   RatingsPlan.workers(asked, spark().defaultParallelism(), table.numUsers()),
                   training.request(generalization()),
-                  initial(),
+                  initial,
                   cache())
               .resuming(ResumedManifest.of(params, spark()));
       releases.add(grouped::close);
     }
+    grouped.biases =
+        biases(grouped.table.numRatings(), grouped.table.numItems(), 0, grouped.initial);
     return grouped;
+  }
+
+  /**
+   * Decides whether the model has biases. The mode has no say.
+   *
+   * @param numUsers whose factors are among the weights
+   */
+  private Choice<Boolean> biases(
+      long numRatings, int numItems, int numUsers, @Nullable InitialRatings initial) {
+    Choice<Boolean> saved =
+        RatingsPlan.savedBiases(
+            ResumedManifest.of(params, spark()), ((long) numUsers + numItems) * als.getRank());
+    if (!RatingProblem.allowsBiases(als)) {
+      return new Choice<>(false, "");
+    } else if (als.isSet(als.biases())) {
+      require(
+          als.getBiases() || initial == null || !initial.hasBiases(),
+          "%s: expected an initial model without biases, got one with them; clear biases, or fit without it",
+          als.uid());
+      return new Choice<>(als.getBiases(), Choice.SET);
+    } else if (saved != null) {
+      return saved;
+    }
+    return initial != null
+        ? new Choice<>(initial.hasBiases(), "as the initial model")
+        : RatingsPlan.biases(
+            training.request(generalization()), numRatings, (long) numItems * als.getRank());
+  }
+
+  private boolean asksForBiases() {
+    return als.isSet(als.biases()) && als.getBiases();
   }
 
   private Ratings single() {
@@ -247,13 +291,20 @@ public final class RatingFits implements AutoCloseable {
                 ratings.max(),
                 ratings.deviation(),
                 ResumedManifest.of(params, spark()).get(Checkpoints.UNIT));
+    InitialRatings initial = initial();
+    Choice<Boolean> biases =
+        biases(data.numRows(), ratings.items().length, ratings.users().length, initial);
+    RatingLoss loss =
+        biases.value()
+            ? RatingLoss.withBiases(ratings.mean(), 1, 0)
+            : RatingLoss.ofMllib(false, 0, 0);
     FactorizationMachine model =
         FactorizationMachine.ofRatings(
             ratings.users().length,
             ratings.items().length,
             als.getRank(),
-            true,
-            ratings.mean(),
+            loss.hasBiases(),
+            loss.mean(),
             FactorizationMachine.INITIAL_SCALE_FOR_RATINGS * Math.sqrt(unit.value()));
     TrainingData rows =
         TrainingData.of(
@@ -262,11 +313,7 @@ public final class RatingFits implements AutoCloseable {
             data.rowsPerWorker(),
             data.numStored(),
             data.meanSquaredNorm());
-    InitialRatings initial = initial();
-    KnownFactors known =
-        initial == null
-            ? null
-            : initial.as(RatingLoss.withBiases(ratings.mean(), 1, 0), als.getRank());
+    KnownFactors known = initial == null ? null : initial.as(loss, als.getRank());
     Objective objective = new Objective(model, als.getRegParam() / (double) data.numRows());
     return training.solver(
         new TrainingProblem(
@@ -277,7 +324,9 @@ public final class RatingFits implements AutoCloseable {
             null,
             data::test,
             training.generalization(model, unit.decay(als.getRegParam())),
-            ListUtils.union(List.of(solver), unit.lines()),
+            Stream.of(List.of(solver), RatingsPlan.biasLines(biases), unit.lines())
+                .flatMap(List::stream)
+                .toList(),
             known != null,
             null),
         (planned, run) -> {
@@ -335,7 +384,7 @@ public final class RatingFits implements AutoCloseable {
     }
   }
 
-  static Dataset<Row> ratings(ALS als, Dataset<?> rows) {
+  static Dataset<Row> ratings(org.apache.spark.ml.recommendation.ALS als, Dataset<?> rows) {
     return rows.select(
         functions.col(als.getUserCol()).as("user"),
         functions.col(als.getItemCol()).as("item"),

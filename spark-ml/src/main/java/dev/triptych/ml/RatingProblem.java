@@ -64,6 +64,12 @@ public final class RatingProblem implements AutoCloseable {
   /** That of an unset penalty. */
   RatingUnit unit;
 
+  /** The command line has them wherever the loss allows it. */
+  Choice<Boolean> biases;
+
+  /** Of the checkpoint that is resumed. */
+  Map<String, String> manifest = Map.of();
+
   /** Decisions that precede every plan. */
   List<Decision> earlier = List.of();
 
@@ -110,6 +116,7 @@ public final class RatingProblem implements AutoCloseable {
     this.als = als;
     this.table = table;
     this.unit = unit(als, table, Map.of());
+    this.biases = new Choice<>(allowsBiases(als), "");
     this.workers = replicas == null ? workers : replicas.workers();
     this.initial = initial;
     // Concurrent fits spread their replicas over the executors, and each needs its ratings there.
@@ -126,13 +133,25 @@ public final class RatingProblem implements AutoCloseable {
   public RatingProblem assigned(Request request) {
     RatingProblem copy = new RatingProblem(als, table, validation, workers, request, initial, null);
     copy.unit = unit;
+    copy.biases = biases;
     return copy;
   }
 
-  /** Keeps the penalty of the checkpoint with this manifest, and returns this problem. */
+  /**
+   * Keeps the penalty and the biases of the checkpoint with this manifest, and returns this
+   * problem.
+   */
   public RatingProblem resuming(Map<String, String> manifest) {
+    this.manifest = manifest;
     unit = unit(als, table, manifest);
+    Choice<Boolean> saved =
+        RatingsPlan.savedBiases(manifest, (long) table.numItems() * als.getRank());
+    biases = saved != null && allowsBiases(als) ? saved : biases;
     return this;
+  }
+
+  static boolean allowsBiases(ALS als) {
+    return !als.getImplicitPrefs() && !als.getNonnegative();
   }
 
   static RatingUnit unit(ALS als, RatingTable table, Map<String, String> manifest) {
@@ -180,9 +199,7 @@ public final class RatingProblem implements AutoCloseable {
       return mllibLoss();
     }
     double size = Math.hypot(table.mean(), table.standardDeviation());
-    return als.getNonnegative()
-        ? RatingLoss.nonnegative(false, 0, als.getRegParam() * unit.value(), size > 0 ? size : 1)
-        : biasedLoss();
+    return biases.value() ? biasedLoss() : mllibLoss().inUnit(size > 0 ? size : 1);
   }
 
   RatingLoss biasedLoss() {
@@ -234,6 +251,7 @@ public final class RatingProblem implements AutoCloseable {
                         als.getNonnegative()
                             ? RatingsPlan.ofNonnegative()
                             : RatingsPlan.byUser(als.getImplicitPrefs()))),
+                RatingsPlan.biasLines(biases),
                 unit.lines(),
                 RatingsPlan.userLines(keepsUsers))
             .flatMap(List::stream)

@@ -63,7 +63,7 @@ class RatingUnitsIT {
   void soIsOneOfTooFewRatingsToValidate(boolean stepsOnSingleRatings) {
     ALS als = als("gossip").setEpochs(20);
     if (stepsOnSingleRatings) {
-      als.setBatchSize(8).setOptimizer("adagrad").setStepSize(0.03);
+      als.setBatchSize(8).setOptimizer("adagrad").setStepSize(0.03).setBiases(true);
     }
 
     assertThat(error(als.fit(ratings(0, 900, 0.02)), 0.02)).isLessThan(0.7);

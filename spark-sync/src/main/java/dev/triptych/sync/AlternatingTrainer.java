@@ -96,7 +96,7 @@ public final class AlternatingTrainer {
     this.ofItems = ofItems;
     this.run = run;
     this.checkpoints = checkpoints;
-    List<AlternatingPlan.Candidate> all = plan.candidates().value();
+    List<AlternatingPlan.Candidate> all = plan.candidates();
     this.state = checkpoints.read(all.size(), ofItems.ids().length * (all.get(0).rank() + 1));
     this.isResumed = !state.trace.isEmpty();
     this.bytes = isResumed ? state.last().bytes() : 0;
@@ -119,8 +119,7 @@ public final class AlternatingTrainer {
     SparkContext spark = rows.byUser.context();
     groupValues = SummedIteration.groupValues(TaskSlots.resources(spark, TaskSlots.now(spark)));
     StopReason reason = trainCandidate(rows, target, progress);
-    while (reason == StopReason.COMPLETED
-        && state.candidate + 1 < plan.candidates().value().size()) {
+    while (reason == StopReason.COMPLETED && state.candidate + 1 < plan.candidates().size()) {
       state.candidate++;
       state.iterations = 0;
       reason = trainCandidate(rows, target, progress);
@@ -151,12 +150,12 @@ public final class AlternatingTrainer {
     }
     return new Result(
         report(reason, rows.byUser.context()).withPlan(new ExecutedPlan(List.of(), phases)),
-        plan.candidates().value().get(state.bestCandidate),
+        plan.candidates().get(state.bestCandidate),
         bestUsers);
   }
 
   private AlternatingLeastSquares solver(int candidate) {
-    AlternatingPlan.Candidate model = plan.candidates().value().get(candidate);
+    AlternatingPlan.Candidate model = plan.candidates().get(candidate);
     return new AlternatingLeastSquares(model.loss(), model.rank());
   }
 
@@ -185,7 +184,7 @@ public final class AlternatingTrainer {
       }
       progress.evaluated(state.last());
       progress.progressed(
-          state.candidate * limit + state.iterations, plan.candidates().value().size() * limit);
+          state.candidate * limit + state.iterations, plan.candidates().size() * limit);
       checkpoints.offer(state, (long) sums[RatingSolver.COUNT]);
       if (isAtTarget || run.isOutOfTime(timeline.seconds())) {
         return isAtTarget ? StopReason.TARGET_REACHED : StopReason.OUT_OF_TIME;

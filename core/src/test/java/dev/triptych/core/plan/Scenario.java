@@ -26,6 +26,7 @@ import dev.triptych.core.training.Decision;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -187,16 +188,22 @@ final class Scenario {
   List<Decision> decisions() {
     if (model instanceof ItemFactors items && family == Family.LBFGS) {
       RatingLoss loss = items.loss();
-      AlternatingPlan.Candidate mllib =
+      long numRatings = numRows * valuesPerRow;
+      boolean hasBiases =
+          !loss.isImplicit()
+              && RatingsPlan.biases(request(), numRatings, (long) numFeatures * items.rank())
+                  .value();
+      AlternatingPlan.Candidate planned =
           new AlternatingPlan.Candidate(
-              RatingLoss.ofMllib(loss.isImplicit(), loss.alpha(), 0.1), items.rank());
+              hasBiases ? loss : RatingLoss.ofMllib(loss.isImplicit(), loss.alpha(), 0.1),
+              items.rank());
       assertThat(
               RatingsPlan.ofSync((int) numRows, numFeatures, items.rank(), false, resources)
                   .value())
           .isEqualTo(RatingsPlan.Solver.ALTERNATING);
       return withUsers(
           items,
-          AlternatingPlan.of(request(), mllib, loss, numRows * valuesPerRow, numFeatures, 10)
+          AlternatingPlan.of(request(), planned, numRatings, numFeatures, 10, Map.of())
               .decisions(
                   numRows * valuesPerRow,
                   (int) numRows,

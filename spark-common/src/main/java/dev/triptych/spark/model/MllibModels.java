@@ -1,5 +1,6 @@
 package dev.triptych.spark.model;
 
+import dev.triptych.core.Arguments;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
@@ -185,8 +186,8 @@ public final class MllibModels {
 
   /**
    * The same ratings as products, which is all that ALS knows: user (p_u, μ + b_u, 1) and item
-   * (q_i, 1, b_i), of rank k + 2 where there are biases, and of k + 1 where there is only a mean.
-   * ALS keeps single precision. Its columns are {@code user} and {@code item}.
+   * (q_i, 1, b_i), of rank k + 2 where there are biases. A model without them has no mean. ALS
+   * keeps single precision. Its columns are {@code user} and {@code item}.
    *
    * @param uid MLlib's name for it
    * @param users numbers of the users, in the order of the model
@@ -199,10 +200,11 @@ public final class MllibModels {
       int[] users,
       int[] items,
       SparkSession spark) {
+    Arguments.check(model.hasLinear() || model.offset() == 0, "a mean only beside biases");
     ALSModel als =
         new ALSModel(
             uid,
-            model.numFactors() + (model.hasLinear() ? 2 : 1),
+            model.numFactors() + (model.hasLinear() ? 2 : 0),
             factors(spark, model, weights, users, true),
             factors(spark, model, weights, items, false));
     als.set(als.userCol(), "user");
@@ -227,10 +229,9 @@ public final class MllibModels {
       for (int f = perFeature - model.numFactors(); f < perFeature; f++) {
         factors.add((float) weights[at + f]);
       }
-      double bias = model.hasLinear() ? weights[at] : 0;
-      factors.add(users ? (float) (model.offset() + bias) : 1);
       if (model.hasLinear()) {
-        factors.add(users ? 1 : (float) bias);
+        factors.add(users ? (float) (model.offset() + weights[at]) : 1);
+        factors.add(users ? 1 : (float) weights[at]);
       }
       rows.add(RowFactory.create(numbers[k], factors));
     }

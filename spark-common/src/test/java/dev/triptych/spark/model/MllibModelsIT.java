@@ -82,7 +82,8 @@ class MllibModelsIT {
     int[] users = {3, 17, 40};
     int[] items = {1, 2, 900, 7000};
     for (boolean biases : new boolean[] {true, false}) {
-      FactorizationMachine model = FactorizationMachine.ofRatings(3, 4, 2, biases, 3.5, 0.1);
+      FactorizationMachine model =
+          FactorizationMachine.ofRatings(3, 4, 2, biases, biases ? 3.5 : 0, 0.1);
       double[] weights = weights(model);
       String path =
           save(MllibModels.als("uid", model, weights, users, items, spark), "ratings" + biases);

@@ -9,6 +9,7 @@ import dev.triptych.ml.RatingFits;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
+import org.apache.spark.ml.param.BooleanParam;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.util.Identifiable;
@@ -18,20 +19,16 @@ import org.jspecify.annotations.Nullable;
 import scala.collection.immutable.Seq;
 
 /**
- * Matrix factorization of ratings: MLlib's estimator with all its params. Sync mode runs
- * alternating least squares on MLlib's objective; if {@code regParam} is not set, also with biases
- * in two of the factors, and held-out ratings decide. Async and gossip take stochastic gradient
- * steps, for at most {@code maxIter} epochs if that is set.
+ * Matrix factorization of ratings: MLlib's estimator with all its params, and {@link #biases}. Sync
+ * mode runs alternating least squares. Async and gossip take stochastic gradient steps on the same
+ * model, for at most {@code maxIter} epochs if that is set.
  *
- * <p>For explicit ratings they train r̂ = μ + b_u + b_i + ⟨p_u, q_i⟩, whose biases MLlib does not
- * have, until the error on held-out ratings stops falling. If {@code regParam} is not set, the plan
- * may choose the penalty. Otherwise each of the n ratings adds ((r̂ − r)² + regParam (b_u² + ‖p_u‖²
- * + b_i² + ‖q_i‖²))/(2n) to the objective, as in MLlib.
+ * <p>With biases, it predicts r̂ = μ + b_u + b_i + ⟨p_u, q_i⟩, and {@code fit} returns MLlib's own
+ * model of rank {@code rank} + 2. Without them, the objective is MLlib's.
  *
- * <p>An unset {@code regParam} follows the unit of explicit ratings in every mode.
- *
- * <p>{@code fit} returns MLlib's own model, of rank {@code rank} + 2 where there are biases. With
- * {@code nonnegative}, every mode minimizes MLlib's objective, without biases.
+ * <p>If {@code regParam} is set, each of the n ratings adds ((r̂ − r)² + regParam (b_u² + ‖p_u‖² +
+ * b_i² + ‖q_i‖²))/(2n) to the objective. Otherwise the penalty follows the unit of explicit
+ * ratings.
  */
 public class ALS extends org.apache.spark.ml.recommendation.ALS
     implements ModeParams<ALS>, Trainable<ALSModel>, Incremental<ALSModel> {
@@ -71,6 +68,22 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
         .map(model -> copyValues(model.setParent(this), ParamMap.empty()));
   }
 
+  /** Whether users and items have biases; not set: planned, alike for all modes. */
+  public ALS setBiases(boolean value) {
+    return (ALS) set(biases(), (Object) value);
+  }
+
+  public boolean getBiases() {
+    return (boolean) getOrDefault(biases());
+  }
+
+  public BooleanParam biases() {
+    return new BooleanParam(
+        this,
+        "biases",
+        "whether the model of explicit ratings has the mean and a bias for each user and item, in two further factors; if not set, it has unless regParam is set or the ratings are few");
+  }
+
   /**
    * Starts from the factors of a model, matched by ID. Users and items without a rating keep
    * theirs.
@@ -90,6 +103,7 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
   @Override
   public Learnable learnable() {
     Learnable.refuse(initialModel != null, "an initial model");
+    Learnable.refuse(isSet(biases()) && !getBiases(), "a model without biases");
     Learnable.refuse(getImplicitPrefs(), "implicitPrefs");
     Learnable.refuse(getNonnegative(), "nonnegative factors");
     return Learnable.ratings(this);

@@ -6,6 +6,9 @@ import static dev.triptych.ml.contract.Exemption.NO_WEIGHT_COLUMN;
 import static dev.triptych.ml.contract.Exemption.ONLY_REPLICAS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.ml.Fitting;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.classification.FMClassifier;
@@ -18,8 +21,11 @@ import dev.triptych.ml.regression.FMRegressor;
 import dev.triptych.ml.regression.GeneralizedLinearRegression;
 import dev.triptych.ml.regression.LinearRegression;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.sql.Dataset;
@@ -31,6 +37,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks the {@link Contract} of every estimator in every mode and {@link Layout}. */
@@ -110,6 +118,52 @@ class EstimatorContractIT {
 
     assertThat(withoutReasons(((Trainable<?>) replay).explain(rows)))
         .isEqualTo(withoutReasons(plan));
+  }
+
+  @ParameterizedTest
+  @FieldSource("SUBJECTS")
+  @Tag("slow")
+  void theModeChangesNeitherTheModelNorItsPenalty(Subject subject) {
+    Dataset<Row> rows = subject.task().training();
+    Set<List<Object>> problems = new HashSet<>();
+    for (String mode : List.of("sync", "async", "gossip")) {
+      ModeParams<?> estimator = new Combination(subject, mode, Layout.PLANNED).newEstimator();
+      estimator.setSyncAlgorithm("lbfgs"); // Rules out the direct solvers.
+      if (estimator instanceof LinearRegression linear) {
+        linear.setSolver("l-bfgs");
+      } else if (estimator instanceof Word2Vec) {
+        estimator.clear(estimator.syncAlgorithm());
+      }
+      try (Fitting<?> fitting = ((Trainable<?>) estimator).open(rows)) {
+        Objective objective = fitting.solver().get().problem().get().objective();
+        Model model = objective.model();
+        problems.add(List.of(model.getClass(), model.numParameters(), objective.regularizer()));
+      }
+    }
+
+    assertThat(problems).hasSize(1);
+  }
+
+  /** Each solver of ALS builds its own model. A batch size selects steps on single ratings. */
+  @ParameterizedTest
+  @CsvSource({
+    ", , 1500, 4",
+    ", , 90, 2",
+    "0.05, , 1500, 2",
+    "0.05, true, 1500, 4",
+    ", false, 1500, 2"
+  })
+  @Tag("slow")
+  void theModeDoesNotChangeTheBiases(Double regParam, Boolean biases, int numRatings, int rank) {
+    Dataset<Row> rows = Task.RATINGS.training().where("id < " + numRatings);
+    ALS als = new ALS().setRank(2).setMaxIter(1);
+    Optional.ofNullable(regParam).ifPresent(als::setRegParam);
+    Optional.ofNullable(biases).ifPresent(als::setBiases);
+
+    for (String mode : List.of("sync", "async", "gossip")) {
+      assertThat(als.setMode(mode).fit(rows).rank()).as(mode).isEqualTo(rank);
+    }
+    assertThat(als.setBatchSize(50).fit(rows).rank()).isEqualTo(rank);
   }
 
   static Stream<Combination> planned() {

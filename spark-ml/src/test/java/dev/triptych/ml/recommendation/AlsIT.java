@@ -38,11 +38,12 @@ class AlsIT {
             .setItemCol("film")
             .setRatingCol("stars")
             .setRegParam(1)
+            .setBiases(true)
             .setMaxIter(15)
             .setValidationFraction(0)
             .setConsistency("bsp")
             .setNumWorkers(2);
-    for (String mode : new String[] {"async", "gossip"}) {
+    for (String mode : new String[] {"sync", "async", "gossip"}) {
       for (Row row :
           als.setMode(mode)
               .fit(ratings)
@@ -84,7 +85,7 @@ class AlsIT {
 
   @Test
   @Tag("slow")
-  void syncModeFitsBiasesWithinItsRankUnlessRegParamIsSet() {
+  void biasesAreTheDefaultUnlessRegParamIsSet() {
     Dataset<Row> ratings =
         SparkSessions.local()
             .range(0, 3000, 1, 2)
@@ -95,9 +96,14 @@ class AlsIT {
     ALSModel biased = als.fit(ratings);
     ALSModel plain = als.setRegParam(0.1).fit(ratings);
 
-    assertThat(biased.rank()).isEqualTo(4).isEqualTo(plain.rank());
-    assertThat(biased.userFactors().where("features[3] = 1").count()).isEqualTo(300);
+    assertThat(biased.rank()).isEqualTo(6);
+    assertThat(plain.rank()).isEqualTo(4);
+    assertThat(biased.userFactors().where("features[5] = 1").count()).isEqualTo(300);
     assertThat(plain.userFactors().where("features[3] = 1").count()).isZero();
+    assertThatThrownBy(() -> als.setBiases(false).setInitialModel(biased).fit(ratings))
+        .hasMessageContaining("expected an initial model without biases");
+    assertThatThrownBy(() -> als.setBiases(true).setNonnegative(true).fit(ratings))
+        .hasMessageContaining("biases cannot be combined with");
   }
 
   @Test
@@ -126,7 +132,8 @@ class AlsIT {
                 .fit(ratings[0])
                 .transform(ratings[1]));
     assertThat(rmse.evaluate(als.fit(ratings[0]).transform(ratings[1]))).isLessThan(mllib + 0.002);
-    for (String mode : new String[] {"async", "gossip"}) {
+    als.setBiases(true);
+    for (String mode : new String[] {"sync", "async", "gossip"}) {
       assertThat(rmse.evaluate(als.setMode(mode).fit(ratings[0]).transform(ratings[1])))
           .as(mode)
           .isLessThan(mllib - 0.01);

@@ -197,7 +197,10 @@ class AlsSolversIT {
                 "pmod(hash(id), %d) AS item".formatted(numItems),
                 "3.3 + sin(id) * %s AS rating".formatted(spread));
 
-    assertThat(rmse(new ALS().setMode(mode).setRank(2).setRegParam(0.01).fit(rows), rows))
+    assertThat(
+            rmse(
+                new ALS().setMode(mode).setRank(2).setRegParam(0.01).setBiases(true).fit(rows),
+                rows))
         .isLessThan(0.02);
   }
 
@@ -248,7 +251,7 @@ class AlsSolversIT {
             .selectExpr("*", "user % 2 + item % 3 AS rating");
     ALS als = new ALS().setMode("async").setNumWorkers(2).setRank(2).setRegParam(0.01).setEpochs(8);
 
-    assertThat(als.explain(rows)).contains("Messages:    sparse");
+    assertThat(als.setBiases(true).explain(rows)).contains("Messages:    sparse");
     assertThat(rmse(als.fit(rows), rows)).isLessThan(0.2);
   }
 

@@ -10,6 +10,7 @@ import dev.triptych.core.training.Decision;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A run of alternating least squares.
@@ -18,77 +19,64 @@ import java.util.stream.Collectors;
  * @param heldOut the training ratings that become validation ratings
  */
 public record AlternatingPlan(
-    Choice<List<Candidate>> candidates,
-    Choice<Long> heldOut,
-    boolean isValidated,
-    int maxIterations) {
-  /** Biases take two of the model's factors. */
-  private static final int MIN_RANK_WITH_BIASES = 4;
-
+    List<Candidate> candidates, Choice<Long> heldOut, boolean isValidated, int maxIterations) {
   /** A model with this many factors beside any biases. */
   public record Candidate(RatingLoss loss, int rank) {}
 
   /**
-   * Plans MLlib's objective and, unless the penalty is set, a model of the same size with biases.
+   * Plans a model. If it has biases and its penalty is not set, validation ratings choose between
+   * MLlib's default, which suits ratings with little noise, and the planned one.
    *
-   * @param biased the loss of that one, whose penalty is still to be chosen
+   * @param manifest empty unless the run resumes a checkpoint
    */
   public static AlternatingPlan of(
       Request request,
-      Candidate mllib,
-      RatingLoss biased,
+      Candidate model,
       long numRatings,
       int numItems,
-      int maxIterations) {
+      int maxIterations,
+      Map<String, String> manifest) {
     Safeguards safeguards =
         UserRatings.safeguards(
-            request, numRatings, (long) numItems * mllib.rank, mllib.loss.isImplicit());
+            request, numRatings, (long) numItems * model.rank, model.loss.isImplicit());
     Generalization asked = request.generalization();
-    boolean isValidated = asked.hasValidationRows() || safeguards.heldOut().value() > 0;
-    if (isValidated
-        && safeguards.isActive()
-        && !asked.isPenaltySet()
-        && !mllib.loss.isNonnegative()
-        && mllib.rank >= MIN_RANK_WITH_BIASES) {
-      List<Candidate> both =
-          List.of(
-              mllib, new Candidate(RatingsFamily.penalized(biased, safeguards), mllib.rank - 2));
-      return new AlternatingPlan(
-          new Choice<>(both, "regParam is not set"), safeguards.heldOut(), true, maxIterations);
-    }
+    Candidate planned = new Candidate(RatingsFamily.penalized(model.loss, safeguards), model.rank);
+    boolean validatesByDefault =
+        manifest.containsKey("validated")
+            ? Boolean.parseBoolean(manifest.get("validated"))
+            : model.loss.hasBiases() && !asked.isPenaltySet();
     if (request.has(Request.Option.MLLIB_PARAMS)
+        && !validatesByDefault
         && !safeguards.heldOut().reason().equals(Choice.SET)) {
       return new AlternatingPlan(
-          new Choice<>(List.of(mllib), "MLlib's params"),
-          new Choice<>(0L, "as in MLlib"),
-          false,
-          maxIterations);
+          List.of(planned), new Choice<>(0L, "as in MLlib"), false, maxIterations);
     }
-    // Without validation, a comparison ranks by the objective, which all modes must share.
-    boolean hasBiases =
-        !mllib.loss.isImplicit()
-            && !mllib.loss.isNonnegative()
-            && (request.isTimed() ? !isValidated : !request.has(Request.Option.MLLIB_PARAMS));
-    Choice<List<Candidate>> only =
-        hasBiases
-            ? new Choice<>(
-                List.of(new Candidate(RatingsFamily.penalized(biased, safeguards), mllib.rank)),
-                "as in the other modes")
-            : new Choice<>(List.of(mllib), "MLlib's params");
-    return new AlternatingPlan(only, safeguards.heldOut(), isValidated, maxIterations);
+    boolean isValidated = asked.hasValidationRows() || safeguards.heldOut().value() > 0;
+    List<Candidate> tried =
+        isValidated && !planned.equals(model) ? List.of(model, planned) : List.of(planned);
+    return new AlternatingPlan(tried, safeguards.heldOut(), isValidated, maxIterations);
   }
 
-  /** Returns the plan for an initial model's form alone, with the penalty planned for that form. */
-  public AlternatingPlan continuing(Candidate initial) {
-    RatingLoss loss =
-        candidates.value().stream()
-            .map(Candidate::loss)
-            .filter(planned -> planned.hasBiases() == initial.loss.hasBiases())
-            .findFirst()
-            .orElse(initial.loss);
-    List<Candidate> only = List.of(new Candidate(loss, initial.rank));
-    return new AlternatingPlan(
-        new Choice<>(only, "as the initial model"), heldOut, isValidated, maxIterations);
+  /**
+   * Returns the plan that continues a checkpoint. Stored ones may have tried only one penalty, or
+   * counted biases as two of the factors and tried MLlib's model first.
+   *
+   * @param given the loss before the plan chose its penalty
+   */
+  public AlternatingPlan resuming(
+      Map<String, String> manifest, RatingLoss given, RatingLoss mllib) {
+    Candidate planned = candidates.get(candidates.size() - 1);
+    Candidate narrow = new Candidate(planned.loss, planned.rank - 2);
+    return Stream.of(
+            List.of(planned),
+            List.of(new Candidate(given, planned.rank)),
+            List.of(new Candidate(given, narrow.rank)),
+            List.of(narrow),
+            List.of(new Candidate(mllib, planned.rank), narrow))
+        .filter(stored -> given.hasBiases() && key(stored).equals(manifest.get("rating-loss")))
+        .map(stored -> new AlternatingPlan(stored, heldOut, isValidated, maxIterations))
+        .findFirst()
+        .orElse(this);
   }
 
   /** Returns what a resumed run must share with its checkpoint. */
@@ -99,15 +87,19 @@ public record AlternatingPlan(
         "validated",
         String.valueOf(isValidated),
         "rating-loss",
-        candidates.value().stream()
-            .map(
-                each ->
-                    text(
-                        "rank %d%s, %s",
-                        each.rank,
-                        each.loss.hasBiases() ? " with biases" : "",
-                        RatingsFamily.key(each.loss)))
-            .collect(Collectors.joining("; ")));
+        key(candidates));
+  }
+
+  private static String key(List<Candidate> candidates) {
+    return candidates.stream()
+        .map(
+            each ->
+                text(
+                    "rank %d%s, %s",
+                    each.rank,
+                    each.loss.hasBiases() ? " with biases" : "",
+                    RatingsFamily.key(each.loss)))
+        .collect(Collectors.joining("; "));
   }
 
   /** Returns the plan as the lines that users read. */
@@ -115,7 +107,7 @@ public record AlternatingPlan(
       long numRatings, int numUsers, int numItems, Choice<Integer> workers) {
     String validation =
         heldOut.value() > 0 ? text("about %,d held-out ratings", heldOut.value()) : "given ratings";
-    Candidate first = candidates.value().get(0);
+    Candidate first = candidates.get(0);
     return RatingsFamily.withRowSolver(
         first.loss,
         first.rank,
@@ -124,17 +116,13 @@ public record AlternatingPlan(
             "Data", text("%,d ratings, %,d users, %,d items", numRatings, numUsers, numItems), ""),
         heldOut.line("Validation", isValidated ? validation : "none"),
         workers.line("Workers", text("%d", workers.value())),
-        candidates.line(
-            "Model",
-            candidates.value().size() == 1
-                ? candidates.value().get(0).loss.hasBiases() ? "with biases" : "MLlib's"
-                : "MLlib's, or one with biases in its last two factors if that has a lower validation error"),
         new Decision(
             "Main run",
             text(
                     "%d iterations%s",
                     maxIterations,
                     isValidated ? ", or until 3 bring no lower validation error" : "")
+                + (candidates.size() > 1 ? ", for each of two penalties" : "")
                 + (heldOut.value() > 0 ? "; then one on all ratings" : ""),
             "MLlib's params"));
   }

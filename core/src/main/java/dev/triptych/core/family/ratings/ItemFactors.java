@@ -39,7 +39,7 @@ public record ItemFactors(
 
   private static final double INITIAL_SCALE = 0.01;
 
-  /** Of nonnegative factors of explicit ratings, relative to their common start. */
+  /** Of factors that learn the mean rating, relative to their common start. */
   private static final double INITIAL_SPREAD = 0.25;
 
   public ItemFactors {
@@ -81,11 +81,11 @@ public record ItemFactors(
     InitialWeights drawn =
         new InitialWeights.Drawn(
             seed, 0, 1, 0, List.of(new InitialWeights.Range(numParameters(), INITIAL_SCALE)));
-    if (!startsAtOne && !loss.isNonnegative()) {
+    if (!startsAtOne && !loss.isNonnegative() && !loss.learnsMean()) {
       return drawn;
     }
     double[] weights = drawn.toArray(numParameters());
-    if (loss.isNonnegative()) {
+    if (loss.isNonnegative() || loss.learnsMean()) {
       // Without biases, an item with few ratings must start as an average one, of length 1.
       Arrays.setAll(
           weights,

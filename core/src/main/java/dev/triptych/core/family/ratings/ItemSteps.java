@@ -23,7 +23,7 @@ import dev.triptych.core.plan.Workload;
 final class ItemSteps extends FlexibleSteps {
   private static final double STEP_SIZE = 0.3;
 
-  /** Nonnegative factors must also learn the biases, in a unit that includes the mean rating. */
+  /** Factors without biases must also learn those, in a unit that includes the mean rating. */
   private static final double UNBIASED_STEP_SIZE = 1;
 
   /** Long steps rescale all items, which only the users that are solved again can follow. */
@@ -115,10 +115,10 @@ final class ItemSteps extends FlexibleSteps {
 
   @Override
   protected Choice<Double> stepSize(Workload work) {
-    if (model.loss().isNonnegative() && !model.loss().isImplicit()) {
+    if (model.loss().learnsMean()) {
       return work.objective().hasGivenStart()
           ? new Choice<>(CONTINUED_STEP_SIZE, "the items must still suit the initial model's users")
-          : new Choice<>(UNBIASED_STEP_SIZE, "nonnegative factors also learn the biases");
+          : new Choice<>(UNBIASED_STEP_SIZE, "the factors also learn the biases");
     }
     return model.startsAtOne()
         ? new Choice<>(CONFIDENT_STEP_SIZE, "high confidences need short steps")

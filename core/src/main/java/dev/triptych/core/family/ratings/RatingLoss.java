@@ -64,6 +64,17 @@ public record RatingLoss(
     return new RatingLoss(isImplicit, alpha, false, 0, unit, new WeightDecay(regParam, 0), 0, true);
   }
 
+  /** Returns true for explicit ratings without biases, whose factors must also learn the mean. */
+  public boolean learnsMean() {
+    return !isImplicit && !hasBiases;
+  }
+
+  /** Returns the same loss, with weights in another unit. */
+  public RatingLoss inUnit(double other) {
+    return new RatingLoss(
+        isImplicit, alpha, hasBiases, mean, other, decay, priorRatings, isNonnegative);
+  }
+
   /** Returns the weights of a user or an item: its factors, followed by any bias. */
   public int width(int rank) {
     return hasBiases ? rank + 1 : rank;

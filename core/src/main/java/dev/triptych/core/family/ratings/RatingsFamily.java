@@ -78,10 +78,10 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
         : null;
   }
 
-  /** Nonnegative factors of explicit ratings start at full length. */
+  /** Factors that learn the mean rating start at full length. */
   @Override
   public boolean improvesAtOnce() {
-    return model.loss().isNonnegative() && !model.loss().isImplicit();
+    return model.loss().learnsMean();
   }
 
   /** A comparison ranks by the objective. */
@@ -105,9 +105,7 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
   @Override
   public double @Nullable [] constantWeights(LabelSums labels) {
     // Without biases, zeros do not predict the mean rating.
-    return model.loss().isNonnegative() && !model.loss().isImplicit()
-        ? null
-        : new double[model.numParameters()];
+    return model.loss().learnsMean() ? null : new double[model.numParameters()];
   }
 
   @Override
@@ -120,7 +118,7 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
   /** Returns the loss of ratings with biases, with the default penalty unless one is set. */
   static RatingLoss penalized(RatingLoss loss, Safeguards safeguards) {
     return safeguards.isActive()
-            && !loss.isNonnegative()
+            && loss.hasBiases()
             && !safeguards.request().generalization().isPenaltySet()
         ? loss.withPenalty(new WeightDecay(DECAY * loss.unit(), DECAY), PRIOR_RATINGS)
         : loss;

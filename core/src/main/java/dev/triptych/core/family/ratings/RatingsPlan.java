@@ -181,6 +181,44 @@ public final class RatingsPlan {
         .orElse(byUser(false));
   }
 
+  /**
+   * Decides, alike for all modes, whether a model of explicit ratings has biases by default.
+   *
+   * @param numWeights the item factors
+   */
+  public static Choice<Boolean> biases(Request request, long numRatings, long numWeights) {
+    if (request.generalization().isPenaltySet()) {
+      return new Choice<>(false, "regParam is set, so the model is MLlib's");
+    }
+    return UserRatings.safeguards(request, numRatings, numWeights, false).isActive()
+        ? new Choice<>(true, "they predict ratings better")
+        : new Choice<>(false, "too little training to choose a penalty, so the model is MLlib's");
+  }
+
+  /**
+   * Returns the biases of a checkpoint, or null if the manifest is empty.
+   *
+   * @param numFactors the weights that a gradient method trains beside any biases
+   */
+  public static @Nullable Choice<Boolean> savedBiases(
+      Map<String, String> manifest, long numFactors) {
+    String size = manifest.get("parameters");
+    return manifest.isEmpty()
+        ? null
+        : new Choice<>(
+            size == null
+                ? manifest.getOrDefault("rating-loss", "").contains("with biases")
+                : Long.parseLong(size) > numFactors,
+            Planner.RESUMED);
+  }
+
+  /** Returns a line of the plan, unless the kind of model leaves no choice. */
+  public static List<Decision> biasLines(Choice<Boolean> biases) {
+    return biases.reason().isEmpty()
+        ? List.of()
+        : List.of(biases.line("Biases", biases.value() ? "of users and items" : "none"));
+  }
+
   /** Returns the number of workers that share the users. */
   public static Choice<Integer> workers(
       @Nullable Choice<Integer> asked, int numSlots, int numUsers) {
