@@ -282,7 +282,7 @@ public final class Comparison {
 
   private Recipe bestRecipe() {
     Recipe recipe = Verdict.of(runs).recipe(runs);
-    if (recipe == null) {
+    if (recipe == null || recipe.estimator() == null) {
       throw new IllegalStateException("there is no best estimator: " + headline());
     }
     return recipe;

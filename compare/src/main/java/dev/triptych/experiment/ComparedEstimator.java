@@ -16,6 +16,7 @@ import dev.triptych.ml.RatingProblem;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.TrainingProblem;
+import dev.triptych.ml.ValidationColumn;
 import dev.triptych.ml.feature.Word2Vec;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.data.LoadedInput;
@@ -120,8 +121,8 @@ public final class ComparedEstimator {
   /** Reads the rows, and finds the problem that the modes train. */
   LoadedProblem load(Experiment experiment, Choice<Integer> workers, RowLimit limit) {
     require(
-        !experiment.modes().contains(Mode.MLLIB),
-        "--modes: expected sync, async or gossip with an estimator, got mllib");
+        experiment.timesWholeFits() || !experiment.modes().contains(Mode.MLLIB),
+        "--modes mllib: an estimator is compared with MLlib's only in whole fits; omit mllib, or the target, stragglers and --no-whole-fits");
     InputNotes notes = new InputNotes();
     RawTable all = RawTable.of("DataFrame", table);
     RawTable sample =
@@ -193,7 +194,11 @@ public final class ComparedEstimator {
     TrainingProblem shared = null;
     IllegalArgumentException invalid = null;
     // Sync comes last, because its problem has the smooth loss that L-BFGS needs.
-    for (Mode mode : experiment.modes().stream().sorted(Comparator.reverseOrder()).toList()) {
+    for (Mode mode :
+        experiment.modes().stream()
+            .filter(each -> each != Mode.MLLIB)
+            .sorted(Comparator.reverseOrder())
+            .toList()) {
       own.setMode(mode.optionName());
       try {
         Solver<?> solver = fitting.solver().get();
@@ -330,6 +335,30 @@ public final class ComparedEstimator {
   /** Returns the params that a recommended call changes. */
   public Map<String, Object> params(String call) {
     return new LinkedHashMap<>(Objects.requireNonNull(paramsByCall.get(call)));
+  }
+
+  /** Returns MLlib's namesake of the estimator, with those of its params that MLlib has. */
+  Estimator<?> mllib() {
+    Params namesake =
+        given instanceof Word2Vec
+            ? new org.apache.spark.ml.feature.Word2Vec()
+            : newMllibSuperclass(given.getClass());
+    return (Estimator<?>) given.copyValues(namesake, ParamMap.empty());
+  }
+
+  private static Params newMllibSuperclass(Class<?> type) {
+    try {
+      return type.getName().startsWith("org.apache.spark.")
+          ? (Params) type.getConstructor().newInstance()
+          : newMllibSuperclass(type.getSuperclass());
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("cannot create " + type.getName(), e);
+    }
+  }
+
+  /** Returns the rows that the estimator does not mark for validation. */
+  Dataset<?> trainingRows(Dataset<?> rows) {
+    return ValidationColumn.training(given, rows);
   }
 
   /** Returns a new estimator for a recommended call. */

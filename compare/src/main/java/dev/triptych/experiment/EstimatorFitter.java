@@ -6,6 +6,7 @@ import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RunSummary;
+import dev.triptych.ml.training.FitClock;
 import dev.triptych.report.Recipe;
 import dev.triptych.spark.ProgressListener;
 import java.util.LinkedHashMap;
@@ -16,6 +17,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.Model;
+import org.apache.spark.ml.feature.Word2VecModel;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -59,6 +61,9 @@ final class EstimatorFitter implements Fitter {
   public Result fit(
       Setup setup, int repetition, boolean isWarmUp, ResultSink sink, ProgressListener progress) {
     Mode mode = setup.variant().mode();
+    if (mode == Mode.MLLIB) {
+      return fitByMllib(experiment.run().seed + repetition, isWarmUp ? ofWarmUp : rows);
+    }
     String call = compared.call(mode, params(setup), experiment);
     Estimator<?> estimator = compared.estimator(call);
     ModeParams<?> params = (ModeParams<?>) estimator;
@@ -73,6 +78,23 @@ final class EstimatorFitter implements Fitter {
         new Trained(run != null ? run : direct(mode, params.getSeed()), null, null),
         new Recipe(null, call, List.of()),
         () -> heldOut == null ? null : ModelQuality.of(estimator, model, ofWarmUp, heldOut));
+  }
+
+  /** The baseline is never recommended, and its word vectors cannot be scored. */
+  private Result fitByMllib(long seed, Dataset<Row> data) {
+    Estimator<?> estimator = compared.mllib();
+    if (estimator.hasParam("seed")) {
+      estimator.set("seed", seed);
+    }
+    FitClock.begin(FitClock.Stage.TRAINING);
+    Model<?> model = estimator.fit(compared.trainingRows(data));
+    return new Result(
+        new Trained(direct(Mode.MLLIB, seed), null, null),
+        new Recipe(null, null, List.of()),
+        () ->
+            heldOut == null || model instanceof Word2VecModel
+                ? null
+                : ModelQuality.of(estimator, model, ofWarmUp, heldOut));
   }
 
   /** Returns what differs from the estimator as given. */
@@ -97,7 +119,7 @@ final class EstimatorFitter implements Fitter {
     return new TrainingRun(
         new TrainingRun.Description(
             mode.optionName(),
-            plan.isEmpty() ? "direct" : plan.get(0).value(),
+            plan.isEmpty() ? mode == Mode.MLLIB ? "MLlib" : "direct" : plan.get(0).value(),
             Map.of(),
             seed,
             Map.of(),

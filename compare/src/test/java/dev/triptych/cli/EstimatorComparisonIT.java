@@ -198,6 +198,21 @@ class EstimatorComparisonIT {
   }
 
   @Test
+  void mllibsEstimatorIsABaseline() {
+    ALS als = new ALS().setRank(2).setRegParam(0.05).setMaxIter(2).setNumBlocks(1);
+
+    Comparison done = of(als).option("modes", "sync,mllib").seeds(1).run(SparkSessions.local());
+
+    assertThat(done.failures()).isEmpty();
+    List<WholeFits.Candidate> fits = done.file().fits().candidates();
+    assertThat(fits).extracting(WholeFits.Candidate::label).containsExactly("sync", "mllib");
+    assertThat(fits.get(1).quality().value())
+        .as("the same params give the same model")
+        .isCloseTo(fits.get(0).quality().value(), within(1e-4));
+    assertThat(done.bestParams()).containsEntry("mode", "sync");
+  }
+
+  @Test
   void modesThatCannotTrainAreListedAndTheRestIsRanked() {
     // The batch size selects a solver that sync mode lacks, and the weights are too few for the
     // servers.
