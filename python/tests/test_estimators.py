@@ -1,7 +1,7 @@
 import pytest
 from pyspark.ml import Pipeline, PipelineModel
 from pyspark.ml.evaluation import BinaryClassificationEvaluator
-from pyspark.ml.tuning import CrossValidator, ParamGridBuilder
+from pyspark.ml.tuning import CrossValidator, ParamGridBuilder, TrainValidationSplit
 
 import triptych
 from conftest import classic_only
@@ -11,7 +11,7 @@ from triptych.ml.classification import (
     LogisticRegression,
     MultilayerPerceptronClassifier,
 )
-from triptych.ml.feature import Word2Vec
+from triptych.ml.feature import SQLTransformer, Word2Vec
 from triptych.ml.recommendation import ALS
 from triptych.ml.regression import FMRegressor, GeneralizedLinearRegression, LinearRegression
 
@@ -40,9 +40,10 @@ def test_every_estimator_trains_pysparks_own_model(data, estimator, params, mode
 def test_ratings_are_recommended_by_pysparks_own_model(spark, mode):
     ratings = spark.range(800).selectExpr("id % 40 AS user", "id div 40 AS item", "3.5 - id % 2 AS rating")
 
-    model = ALS(regParam=0.01, mode=mode, numWorkers=2, seed=1).fit(ratings)
+    model = ALS(regParam=0.01, biases=True, mode=mode, numWorkers=2, seed=1).fit(ratings)
 
     assert type(model).__module__ == "pyspark.ml.recommendation"
+    assert model.rank == 12
     assert model.transform(ratings).where("abs(prediction - rating) < 0.2").count() == 800
 
 
@@ -134,6 +135,17 @@ def test_models_without_a_training_summary_have_a_trace_and_a_plan(spark, data):
     assert [row.epochs for row in triptych.trace(recommender).collect()] == [0, 1]
     assert "alternating least squares" in triptych.plan(recommender)
     assert triptych.plan(machine.copy()) == FMRegressor(maxIter=2).explain(data)
+
+
+@classic_only
+def test_a_validated_pipeline_has_the_plan_of_its_model(data):
+    logistic = LogisticRegression(mode="gossip", epochs=1)
+    stages = [logistic, SQLTransformer(statement="SELECT * FROM __THIS__")]
+    search = TrainValidationSplit(
+        estimator=Pipeline(stages=stages), estimatorParamMaps=[{}], evaluator=BinaryClassificationEvaluator()
+    )
+
+    assert triptych.plan(search.fit(data)) == logistic.explain(data)
 
 
 @classic_only

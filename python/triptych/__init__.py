@@ -47,7 +47,7 @@ def trace(model: object) -> DataFrame:
 
     One row for each point: seconds, epochs, updates, objective, bytes, ...
 
-    model : what ``fit`` has returned, in this session
+    model : what ``fit`` has returned in this session, also that of a pipeline or a validator
     """
     spark = _classic_session("trace", "use model.summary.objectiveHistory if the model has one")
     return DataFrame(_run(model).trace(), spark)
@@ -56,11 +56,21 @@ def trace(model: object) -> DataFrame:
 def plan(model: object) -> str:
     """The plan that Triptych executed to train a model, as the estimator's ``explain`` returns it.
 
-    model : what ``fit`` has returned, in this session
+    model : what ``fit`` has returned in this session, also that of a pipeline or a validator
     """
     _classic_session("plan", "the server logs the plan of a fit")
     return _run(model).plan()
 
 
 def _run(model: Any) -> Any:
-    return SparkSession.active()._jvm.dev.triptych.ml.RunSummary.of(model._java_obj)
+    stages = _java_stages(model)
+    return SparkSession.active()._jvm.dev.triptych.ml.RunSummary.of(stages[0] if len(stages) == 1 else stages)
+
+
+def _java_stages(model: Any) -> list[Any]:
+    """The Java objects of a model, or of the stages that it consists of."""
+    if hasattr(model, "bestModel"):
+        return _java_stages(model.bestModel)
+    if hasattr(model, "stages"):
+        return [each for stage in model.stages for each in _java_stages(stage)]
+    return [model._java_obj] if hasattr(model, "_java_obj") else []

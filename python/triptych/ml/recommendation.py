@@ -31,7 +31,7 @@ class ALS(ModeParams, Incremental, InitialModel, _mllib.ALS):
 
     def getBiases(self) -> bool:
         """Returns whether users and items have biases, if that was set."""
-        return self.getOrDefault(self.biases)
+        return bool(self.getOrDefault(self.biases))
 
 
 inherit_names(__name__)

@@ -11,8 +11,12 @@ import java.util.List;
 import java.util.Map;
 import org.apache.commons.collections4.map.AbstractReferenceMap.ReferenceStrength;
 import org.apache.commons.collections4.map.ReferenceIdentityMap;
+import org.apache.spark.ml.Model;
+import org.apache.spark.ml.PipelineModel;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.regression.FMRegressionModel;
+import org.apache.spark.ml.tuning.CrossValidatorModel;
+import org.apache.spark.ml.tuning.TrainValidationSplitModel;
 import org.apache.spark.ml.util.HasTrainingSummary;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -38,17 +42,36 @@ public record RunSummary(TrainingRun run) {
   private record Kept(TrainingRun rest, SoftReference<double @Nullable []> weights) {}
 
   /**
-   * The run behind a model or its training summary.
+   * The run behind a model or its training summary. That of a validator's model is the run of its
+   * best model, and that of a pipeline's the run of its last stage that Triptych fitted.
    *
    * @throws IllegalArgumentException if there was none
    */
   public static RunSummary of(Object summary) {
-    TrainingRun run = find(summary);
+    TrainingRun run = find(fitted(summary));
     if (run == null) {
       throw new IllegalArgumentException(
           "this model has no Triptych run: it was loaded or learned incrementally, or solved directly, as are least squares in mode sync, constant labels and constant features");
     }
     return new RunSummary(run);
+  }
+
+  /** Looks into the models of pipelines and validators, and into a list of stages from Python. */
+  private static Object fitted(Object model) {
+    if (model instanceof CrossValidatorModel validator) {
+      return fitted(validator.bestModel());
+    } else if (model instanceof TrainValidationSplitModel validator) {
+      return fitted(validator.bestModel());
+    } else if (model instanceof PipelineModel pipeline) {
+      return fitted(List.of(pipeline.stages()));
+    } else if (model instanceof List<?> stages) {
+      return stages.stream()
+          .map(RunSummary::fitted)
+          .filter(stage -> stage instanceof Model<?> each && each.parent() instanceof Trainable<?>)
+          .reduce((earlier, later) -> later)
+          .orElse(model);
+    }
+    return model;
   }
 
   /** Internal. Returns the run behind a model or its training summary, or null. */

@@ -12,8 +12,11 @@ import org.apache.commons.lang3.SerializationUtils;
 import org.apache.spark.ml.Pipeline;
 import org.apache.spark.ml.PipelineModel;
 import org.apache.spark.ml.PipelineStage;
+import org.apache.spark.ml.Transformer;
+import org.apache.spark.ml.feature.SQLTransformer;
 import org.apache.spark.ml.feature.StandardScaler;
 import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.ml.tuning.CrossValidatorModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.junit.jupiter.api.Tag;
@@ -50,6 +53,18 @@ class PersistenceIT {
     assertThat(released.extractParamMap().toString())
         .contains("maxIter: 100")
         .doesNotContain("tol:", "epochs", "topology", "gossipAlgorithm");
+  }
+
+  @Test
+  void aValidatedPipelineHasTheRunOfItsModel() {
+    PipelineModel fitted = pipeline().fit(Frames.classes(100, 2, 4));
+    Transformer[] stages = {fitted, new SQLTransformer()};
+    CrossValidatorModel validated =
+        new CrossValidatorModel("cv", new PipelineModel("outer", stages), new double[] {1});
+
+    assertThat(RunSummary.of(validated).plan())
+        .startsWith("Mode:        async")
+        .isEqualTo(RunSummary.of(fitted.stages()[1]).plan());
   }
 
   @Test
