@@ -14,7 +14,6 @@ import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.LoadOptions;
@@ -32,6 +31,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.SparkContext;
+import org.apache.spark.ml.param.Param;
+import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -53,11 +54,11 @@ public final class RatingFits implements AutoCloseable {
   private @Nullable Ratings single;
   private @Nullable RatingCache cache;
 
-  /** Runs no job. */
-  public RatingFits(ALS params, Dataset<?> dataset) {
+  /** Takes an estimator that extends MLlib's {@code ALS} by the param {@code biases}. */
+  public RatingFits(ModeParams<?> params, Dataset<?> dataset) {
     this.params = params;
     this.training = new ModeTraining(params);
-    this.als = params;
+    this.als = (ALS) params;
     this.dataset = dataset;
   }
 
@@ -230,12 +231,12 @@ public final class RatingFits implements AutoCloseable {
             ResumedManifest.of(params, spark()), ((long) numUsers + numItems) * als.getRank());
     if (!RatingProblem.allowsBiases(als)) {
       return new Choice<>(false, "");
-    } else if (als.isSet(als.biases())) {
+    } else if (als.isSet(als.getParam("biases"))) {
       require(
-          als.getBiases() || initial == null || !initial.hasBiases(),
+          asksForBiases() || initial == null || !initial.hasBiases(),
           "%s: expected an initial model without biases, got one with them; clear biases, or fit without it",
           als.uid());
-      return new Choice<>(als.getBiases(), Choice.SET);
+      return new Choice<>(asksForBiases(), Choice.SET);
     } else if (saved != null) {
       return saved;
     }
@@ -246,7 +247,8 @@ public final class RatingFits implements AutoCloseable {
   }
 
   private boolean asksForBiases() {
-    return als.isSet(als.biases()) && als.getBiases();
+    Param<Object> biases = als.getParam("biases");
+    return als.isSet(biases) && (boolean) als.getOrDefault(biases);
   }
 
   private Ratings single() {
@@ -384,7 +386,7 @@ public final class RatingFits implements AutoCloseable {
     }
   }
 
-  static Dataset<Row> ratings(org.apache.spark.ml.recommendation.ALS als, Dataset<?> rows) {
+  static Dataset<Row> ratings(ALS als, Dataset<?> rows) {
     return rows.select(
         functions.col(als.getUserCol()).as("user"),
         functions.col(als.getItemCol()).as("item"),
