@@ -45,7 +45,7 @@ record ColumnPlan(TrainingPlan whole, long[][] rowsPerBlock, int maxExamples)
         Math.min(
             (double) MAX_SCORES / plain.model().parametersPerFeature(), MAX_VALUES / valuesPerRow);
     return new ColumnPlan(
-        TrainingPlan.unprepared(plain, data, settings),
+        TrainingPlan.unprepared(plain, data, settings, objective.hasGivenStart()),
         rowsPerBlock,
         (int) Math.max(1, maxExamples));
   }

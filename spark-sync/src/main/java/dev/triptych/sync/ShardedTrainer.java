@@ -41,7 +41,7 @@ public record ShardedTrainer(boolean standardizes, SparseWeights start)
     try {
       StayingTasks tasks =
           new StayingTasks(
-              TrainingPlan.unprepared(objective, data, settings),
+              TrainingPlan.unprepared(objective, data, settings, start.indices().length > 0),
               data,
               new StayingTasks.Work(
                   slots -> WorkerGroup.byExecutor(data, heldOut, slots),

@@ -51,7 +51,7 @@ public record TrainingPlan(
     implements Serializable {
   public static TrainingPlan of(Objective objective, TrainingData data, SyncSettings settings) {
     check(objective, settings);
-    TrainingPlan plain = unprepared(objective, data, settings);
+    TrainingPlan plain = unprepared(objective, data, settings, objective.hasGivenStart());
     if (settings.algorithm() != SyncSettings.Algorithm.LBFGS) {
       return plain;
     }
@@ -97,7 +97,7 @@ public record TrainingPlan(
 
   /** Returns a plan without local passes, Hessian estimate or coordinates. */
   public static TrainingPlan unprepared(
-      Objective objective, TrainingData data, SyncSettings settings) {
+      Objective objective, TrainingData data, SyncSettings settings, boolean hasGivenStart) {
     MiniBatches all = MiniBatches.of(objective, data, settings, 0);
     int batchSize = settings.run().batchSize();
     return new TrainingPlan(
@@ -108,7 +108,7 @@ public record TrainingPlan(
         null,
         null,
         new Coordinates.Weights(),
-        labelSums(objective, data, settings));
+        labelSums(objective, data, settings, hasGivenStart));
   }
 
   /** Returns the same steps for one model-parallel worker's slice of the objective. */
@@ -130,9 +130,9 @@ public record TrainingPlan(
    * of counts is their rate, once the start predicts it.
    */
   private static double @Nullable [] labelSums(
-      Objective objective, TrainingData data, SyncSettings settings) {
+      Objective objective, TrainingData data, SyncSettings settings, boolean hasGivenStart) {
     Model model = objective.model();
-    boolean isRate = model.labelKind() == LabelKind.COUNT && objective.hasGivenStart();
+    boolean isRate = model.labelKind() == LabelKind.COUNT && hasGivenStart;
     if (!isPreconditioned(model, settings)
         || !(isRate || model.labelKind() == LabelKind.CLASS)
         || !model.hasIntercepts()
