@@ -4,8 +4,8 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.PoissonLoss;
 import dev.triptych.core.metrics.Metric;
-import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.RatingProblem;
@@ -123,7 +123,7 @@ final class TestMetrics {
         instanceof ProbabilisticClassificationModel<?, ?>) {
       double loss = mean(test, block -> model.lossSum(block.withWeights(null), weights.value()));
       metrics.put(Metric.LOG_LOSS.fieldName, loss);
-    } else if (model instanceof LinearModel linear && linear.loss() instanceof PoissonLoss) {
+    } else if (ModelFamily.of(model).scoreLoss() instanceof PoissonLoss) {
       // The weights of test counts are exposures.
       double loss = mean(test, block -> model.lossSum(block, weights.value()));
       metrics.put(Metric.DEVIANCE.fieldName, 2 * loss);
