@@ -109,7 +109,7 @@ def _metric(evaluator: Any, predictions: DataFrame) -> float | None:
         return None
     if is_area and not evaluator.isSet("numBins"):
         evaluator.setNumBins(0)  # The default bins can put all rare positives into the first one.
-    return float(evaluation._evaluate(evaluator, rows))
+    return evaluation._evaluate(evaluator, rows)
 
 
 def _is_defined(evaluator: Any, label: Column) -> Column:

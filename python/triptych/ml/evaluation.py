@@ -24,7 +24,7 @@ def _evaluate(evaluator: _mllib.RegressionEvaluator, rows: DataFrame) -> float:
         [(unit,)] = rows.select(functions.try_divide(functions.sum(weight * weight), functions.sum(weight))).collect()
         evaluator = evaluator.copy().setWeightCol(f"{evaluator.uid}_weight")
         rows = rows.withColumn(evaluator.getWeightCol(), weight / (unit or 1.0))
-    return _mllib.JavaEvaluator._evaluate(evaluator, rows)
+    return float(_mllib.JavaEvaluator._evaluate(evaluator, rows))
 
 
 inherit_names(__name__)
