@@ -173,7 +173,6 @@ final class FitLog {
     }
     Experiment training = experiment.training(variant, null);
     Request request = new Requests(training, problem.training().generalization()).ofLayout(null);
-    DataSummary sample = problem.input().summarized().summary();
     Model model = problem.objective().model();
     DataSummary summary = problem.input().summarized().summary();
     Replicas replicas = Replicas.ofWhole(request, model, summary, share, resources);

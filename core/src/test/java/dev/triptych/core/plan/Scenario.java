@@ -276,8 +276,7 @@ final class Scenario {
     }
     if (model instanceof ItemFactors items && replicas != null) {
       Replicas planned =
-          new UserRatings(items)
-              .replicas(request(), (int) numRows, numRows * valuesPerRow, resources);
+          new UserRatings(items).replicas(request(), numRows, numRows * valuesPerRow, resources);
       layout = planned == null ? layout : new Layout(planned.workers(), layout.inPlace(), planned);
     }
     ExampleBlock rows = rows(GENERATED_ROWS, 1);

@@ -122,7 +122,7 @@ public final class TaskSlots {
 
   /** With dynamic allocation executors come only when a job waits for them. */
   private static void wake(SparkContext spark) {
-    new JavaSparkContext(spark).parallelize(List.of(1), 1).countAsync();
+    var unused = new JavaSparkContext(spark).parallelize(List.of(1), 1).countAsync();
   }
 
   /** Slots of the executors that accept our tasks now. */
