@@ -3,7 +3,7 @@ package dev.triptych.testing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.triptych.core.training.LocalTrainer;
+import dev.triptych.core.BuiltIn;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -40,7 +40,7 @@ public final class ExecutorCrash implements AutoCloseable {
     }
     var unused =
         new Breakpoint(
-            LocalTrainer.class.getPackageName(),
+            BuiltIn.class.getPackageName(),
             "finished round",
             n,
             () -> Runtime.getRuntime().halt(137));
