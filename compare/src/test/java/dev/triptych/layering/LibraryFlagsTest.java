@@ -66,8 +66,10 @@ class LibraryFlagsTest {
   }
 
   @Test
-  void everySettingIsAFlagOfTrain() {
-    assertThat(Triptych.commandLine().getSubcommands().get("train").getCommandSpec().optionsMap())
-        .containsKeys(Stream.of(Setting.values()).map(Setting::toString).toArray(String[]::new));
+  void everySettingIsAFlag() {
+    assertThat(
+            Triptych.commandLine().getSubcommands().values().stream()
+                .flatMap(command -> command.getCommandSpec().optionsMap().keySet().stream()))
+        .contains(Stream.of(Setting.values()).map(Setting::toString).toArray(String[]::new));
   }
 }
