@@ -24,8 +24,6 @@ import dev.triptych.async.api.ServerFunctions;
 import dev.triptych.async.api.Slice;
 import dev.triptych.core.kernel.Lapack;
 import dev.triptych.spark.read.InternalRows;
-import dev.triptych.sync.Aggregation;
-import dev.triptych.sync.SyncSettings;
 import java.time.Clock;
 import java.time.InstantSource;
 import org.junit.jupiter.api.Test;
@@ -120,13 +118,7 @@ class LayeringTest {
         .should()
         .beFreeOfCycles()
         .ignoreDependency(
-            alwaysTrue(),
-            belongToAnyOf(
-                SyncSettings.class,
-                Aggregation.class,
-                ServerFunction.class,
-                ServerFunctions.class,
-                Slice.class))
+            alwaysTrue(), belongToAnyOf(ServerFunction.class, ServerFunctions.class, Slice.class))
         .check(ProjectClasses.MAIN);
   }
 

@@ -4,7 +4,6 @@ import dev.triptych.core.OptionName;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.sync.algorithm.TrainingPlan;
 
 /**
  * How the gradients of a step become one. A new way is a class that runs a {@link TrainingPlan},

@@ -5,8 +5,6 @@ import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.Question;
 import dev.triptych.spark.worker.TaskWait;
 import dev.triptych.spark.worker.Worker;
-import dev.triptych.sync.algorithm.TrainingPlan;
-import dev.triptych.sync.algorithm.Workers;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;

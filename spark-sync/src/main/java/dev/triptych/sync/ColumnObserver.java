@@ -4,8 +4,6 @@ import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TargetRule;
-import dev.triptych.sync.algorithm.Algorithm;
-import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;

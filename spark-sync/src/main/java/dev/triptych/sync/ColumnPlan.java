@@ -5,7 +5,6 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.spark.data.ColumnPartitions;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.sync.algorithm.TrainingPlan;
 import java.io.Serializable;
 import java.util.Arrays;
 

@@ -1,7 +1,6 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.timeline.SpanRecorder;
-import dev.triptych.sync.algorithm.Workers;
 
 /** Workers whose driver counts what they do, on their clock. Not thread-safe. */
 abstract class CountedWorkers implements Workers {

@@ -4,7 +4,6 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.worker.Pacer;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerThreads;
-import dev.triptych.sync.algorithm.Workers;
 import java.util.List;
 
 /** The workers that one Spark task hosts. */

@@ -12,7 +12,6 @@ import dev.triptych.spark.worker.NetworkMeasurement;
 import dev.triptych.spark.worker.TaskBody;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
-import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.Arrays;
 import java.util.List;
 import org.apache.spark.api.java.JavaSparkContext;

@@ -18,8 +18,6 @@ import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.worker.WorkerGroup;
-import dev.triptych.sync.algorithm.ModelParallelGradient;
-import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

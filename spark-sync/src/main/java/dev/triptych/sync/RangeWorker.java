@@ -4,8 +4,6 @@ import dev.triptych.core.data.FeatureMoments;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
-import dev.triptych.sync.algorithm.ShardedGradient;
-import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;

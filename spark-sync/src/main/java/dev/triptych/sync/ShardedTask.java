@@ -17,7 +17,6 @@ import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.Question;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerThreads;
-import dev.triptych.sync.algorithm.ShardedGradient;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -12,13 +12,12 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.worker.WorkerGroup;
-import dev.triptych.sync.algorithm.TrainingPlan;
 import org.apache.spark.api.java.JavaRDD;
 
 /**
  * L-BFGS for a linear or softmax model whose statistics and optimizer stay on the workers; see
- * {@link dev.triptych.sync.algorithm.ShardedGradient}. As in MLlib, constant features keep the
- * weight 0. After a lost executor it starts again.
+ * {@link dev.triptych.sync.ShardedGradient}. As in MLlib, constant features keep the weight 0.
+ * After a lost executor it starts again.
  *
  * @param standardizes whether the penalty refers to the weights times their features' deviations
  * @param start replaces the objective's, which would be one more dense vector on the driver

@@ -9,7 +9,6 @@ import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.worker.GangLaunch;
 import dev.triptych.spark.worker.Rendezvous;
 import dev.triptych.spark.worker.WorkerGroup;
-import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.LongConsumer;

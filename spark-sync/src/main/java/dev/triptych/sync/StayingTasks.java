@@ -20,8 +20,6 @@ import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.GangLaunch;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
-import dev.triptych.sync.algorithm.RecoveryPoint;
-import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

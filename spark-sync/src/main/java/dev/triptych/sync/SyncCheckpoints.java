@@ -8,8 +8,6 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.spark.files.UrlPasswords;
-import dev.triptych.sync.algorithm.RecoveryPoint;
-import dev.triptych.sync.algorithm.TrainingPlan;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

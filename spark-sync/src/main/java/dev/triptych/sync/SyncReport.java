@@ -8,7 +8,6 @@ import dev.triptych.core.training.TrainingRun.WorkerActivity;
 import dev.triptych.spark.Versions;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
-import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -3,8 +3,6 @@ package dev.triptych.sync;
 import dev.triptych.core.training.Progress;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.TaskWait;
-import dev.triptych.sync.algorithm.RecoveryPoint;
-import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.List;
 import java.util.function.Supplier;
 

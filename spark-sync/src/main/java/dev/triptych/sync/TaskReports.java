@@ -2,7 +2,6 @@ package dev.triptych.sync;
 
 import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.Question;
-import dev.triptych.sync.algorithm.RecoveryPoint;
 import java.io.Serializable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;

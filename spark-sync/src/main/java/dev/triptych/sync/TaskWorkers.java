@@ -8,7 +8,6 @@ import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.LentCores;
 import dev.triptych.spark.worker.Rendezvous;
 import dev.triptych.spark.worker.Worker;
-import dev.triptych.sync.algorithm.Workers;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

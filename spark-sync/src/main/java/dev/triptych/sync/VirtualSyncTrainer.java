@@ -10,7 +10,6 @@ import dev.triptych.core.virtual.VirtualCluster;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.sync.algorithm.TrainingPlan;
 
 /**
  * {@link SyncTrainer} on a cluster that is not there: the same algorithm on the same examples, in

@@ -7,7 +7,6 @@ import dev.triptych.core.virtual.VirtualCluster;
 import dev.triptych.spark.allreduce.RowSum;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.WorkerRows;
-import dev.triptych.sync.algorithm.TrainingPlan;
 import java.util.List;
 
 /**

@@ -9,7 +9,7 @@ import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Manifest;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.sync.algorithm.RecoveryPoint;
+import dev.triptych.sync.RecoveryPoint;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,11 +1,10 @@
-package dev.triptych.sync.algorithm;
+package dev.triptych.sync;
 
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.WorkerRows;
-import dev.triptych.sync.SyncSettings;
 import java.io.Serializable;
 import java.util.Arrays;
 
@@ -17,7 +16,7 @@ import java.util.Arrays;
  * @param shares of each worker's mean gradient in a step, summing to 1
  * @param epochsPerStep examples of all workers in a step / n
  */
-public record MiniBatches(
+record MiniBatches(
     Objective objective, RunSettings run, int batchSize, double[] shares, double epochsPerStep)
     implements Serializable {
   static MiniBatches of(

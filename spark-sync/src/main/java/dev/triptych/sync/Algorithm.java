@@ -1,4 +1,4 @@
-package dev.triptych.sync.algorithm;
+package dev.triptych.sync;
 
 import dev.triptych.core.training.StopReason;
 import java.util.List;
@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A way to train whose every update waits for all {@link Workers}. */
-public interface Algorithm {
+interface Algorithm {
   /**
    * Trains until the epochs are used up or the observer wants it to stop.
    *

@@ -1,4 +1,4 @@
-package dev.triptych.sync.algorithm;
+package dev.triptych.sync;
 
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.kernel.Kernels;

@@ -1,4 +1,4 @@
-package dev.triptych.sync.algorithm;
+package dev.triptych.sync;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
@@ -21,7 +21,6 @@ import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.data.WorkerRows;
-import dev.triptych.sync.SyncSettings;
 import dev.triptych.testing.GeneratedData;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.triptych.sync.algorithm;
+package dev.triptych.sync;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
@@ -18,8 +18,6 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.sync.Aggregation;
-import dev.triptych.sync.SyncSettings;
 import java.io.Serializable;
 import java.time.Duration;
 import java.util.Arrays;
@@ -39,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *     preconditioner uses them
  */
 @SuppressWarnings("ArrayRecordComponent")
-public record TrainingPlan(
+record TrainingPlan(
     SyncSettings settings,
     MiniBatches batches,
     MiniBatches all,
@@ -49,7 +47,7 @@ public record TrainingPlan(
     Coordinates coordinates,
     double @Nullable [] labelSums)
     implements Serializable {
-  public static TrainingPlan of(Objective objective, TrainingData data, SyncSettings settings) {
+  static TrainingPlan of(Objective objective, TrainingData data, SyncSettings settings) {
     check(objective, settings);
     TrainingPlan plain = unprepared(objective, data, settings, objective.hasGivenStart());
     if (settings.algorithm() != SyncSettings.Algorithm.LBFGS) {
@@ -82,7 +80,7 @@ public record TrainingPlan(
   }
 
   /** Throws {@link InvalidInputException} if the algorithm cannot minimize the objective. */
-  public static void check(Objective objective, SyncSettings settings) {
+  static void check(Objective objective, SyncSettings settings) {
     SyncSettings.Algorithm algorithm = settings.algorithm();
     if (!algorithm.searchesLines()) {
       settings.run().checkStart(objective);
@@ -96,7 +94,7 @@ public record TrainingPlan(
   }
 
   /** Returns a plan without local passes, Hessian estimate or coordinates. */
-  public static TrainingPlan unprepared(
+  static TrainingPlan unprepared(
       Objective objective, TrainingData data, SyncSettings settings, boolean hasGivenStart) {
     MiniBatches all = MiniBatches.of(objective, data, settings, 0);
     int batchSize = settings.run().batchSize();
@@ -112,7 +110,7 @@ public record TrainingPlan(
   }
 
   /** Returns the same steps for one model-parallel worker's slice of the objective. */
-  public TrainingPlan ofSlice(Objective slice, Coordinates own) {
+  TrainingPlan ofSlice(Objective slice, Coordinates own) {
     return new TrainingPlan(
         settings, batches.with(slice), all.with(slice), numRows, null, null, own, labelSums);
   }
@@ -166,13 +164,13 @@ public record TrainingPlan(
         (long) Double.BYTES * numClasses);
   }
 
-  public static boolean isPreconditioned(Model model, SyncSettings settings) {
+  static boolean isPreconditioned(Model model, SyncSettings settings) {
     return settings.algorithm() == SyncSettings.Algorithm.LBFGS
         && LbfgsPlan.hasDiagonalPreconditioner(model, settings.localPasses());
   }
 
   /** Returns the diagonal preconditioner of this plan's objective, or of a slice of it. */
-  public Coordinates preconditioner(Objective objective, FeatureMoments features) {
+  Coordinates preconditioner(Objective objective, FeatureMoments features) {
     Model model = objective.model();
     double rate =
         labelSums != null && model.labelKind() == LabelKind.COUNT
@@ -192,7 +190,7 @@ public record TrainingPlan(
   }
 
   /** Runs the algorithm on these workers, from the initial weights unless a point is given. */
-  public Algorithm.Outcome run(
+  Algorithm.Outcome run(
       Workers workers,
       InitialWeights start,
       @Nullable RecoveryPoint from,
@@ -203,16 +201,16 @@ public record TrainingPlan(
   }
 
   /** Call it on the driver: an objective leaves its warm start behind when it is serialized. */
-  public InitialWeights initialWeights() {
+  InitialWeights initialWeights() {
     return batches.objective().initialWeights(settings.run().seed());
   }
 
-  public int numParameters() {
+  int numParameters() {
     return batches.objective().model().numParameters();
   }
 
   /** Estimates the size of a {@link RecoveryPoint} of long-running tasks. */
-  public long recoveryBytes() {
+  long recoveryBytes() {
     int stateVectors =
         settings.algorithm().searchesLines() ? 0 : settings.run().optimizer().numStateVectors();
     return (1L + stateVectors + (averages() ? 1 : 0)) * Double.BYTES * numParameters();
@@ -223,7 +221,7 @@ public record TrainingPlan(
   }
 
   /** The algorithm, for a run on these workers. */
-  public Algorithm on(Workers workers) {
+  Algorithm on(Workers workers) {
     return switch (settings.algorithm()) {
       case GD, SGD ->
           settings.run().steps().local() != null
@@ -238,7 +236,7 @@ public record TrainingPlan(
   }
 
   /** Estimates the heap that one copy of the algorithm takes, with its temporary vectors. */
-  public long heapBytes() {
+  long heapBytes() {
     LocalSteps local = settings.run().steps().local();
     int width = batches.objective().model().parametersPerFeature();
     long ofReplica =
@@ -246,12 +244,12 @@ public record TrainingPlan(
     return heapBytes(numParameters()) + ofReplica * Double.BYTES * numParameters();
   }
 
-  public long heapBytes(long numWeights) {
+  long heapBytes(long numWeights) {
     return (settings.algorithm().searchesLines() ? 32L : 8L) * Double.BYTES * numWeights;
   }
 
   /** Updates from one trace point to the next, after {@code done} updates. */
-  public long snapshotInterval(long done) {
+  long snapshotInterval(long done) {
     if (settings.algorithm().searchesLines()) {
       return 1;
     }
@@ -271,12 +269,12 @@ public record TrainingPlan(
   }
 
   /** The longest that any sum may take. */
-  public Duration maxWait() {
+  Duration maxWait() {
     return maxWait(batchesPerSum());
   }
 
   /** The bound of a sum: of a wait, and what stragglers are asked to take. */
-  public Duration maxWait(int numBatches) {
+  Duration maxWait(int numBatches) {
     RunSettings run = settings.run();
     long delay = 0;
     for (int worker = 0; worker < run.numWorkers(); worker++) {

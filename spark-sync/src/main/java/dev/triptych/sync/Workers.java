@@ -1,4 +1,4 @@
-package dev.triptych.sync.algorithm;
+package dev.triptych.sync;
 
 import dev.triptych.core.minimizer.Reduction;
 import dev.triptych.core.training.Cores;
@@ -10,7 +10,7 @@ import java.io.Serializable;
  * Where a synchronous algorithm has its sums computed: in Spark jobs ({@code JobWorkers}), in tasks
  * that stay ({@code TaskWorkers}), from partitioned columns ({@code ColumnWorker}), or in a loop.
  */
-public interface Workers {
+interface Workers {
   /**
    * Broadcasts a vector, lets every worker add its part, and adds up the parts of all.
    *

@@ -1,4 +1,4 @@
-package dev.triptych.sync.algorithm;
+package dev.triptych.sync;
 
 import dev.triptych.core.minimizer.Coordinates;
 import dev.triptych.core.minimizer.Evaluation;
@@ -12,7 +12,6 @@ import dev.triptych.core.model.Curvature;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.StopReason;
-import dev.triptych.sync.SyncSettings;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,4 +1,4 @@
-package dev.triptych.sync.algorithm;
+package dev.triptych.sync;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

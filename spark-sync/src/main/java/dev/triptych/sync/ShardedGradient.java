@@ -1,4 +1,4 @@
-package dev.triptych.sync.algorithm;
+package dev.triptych.sync;
 
 import dev.triptych.core.data.BlockSource;
 import dev.triptych.core.data.FeatureMoments;
@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
  * <p>A slice is the weights of a range, followed by a summand of the intercepts. All workers must
  * call each method together. One thread.
  */
-public final class ShardedGradient {
+final class ShardedGradient {
   /** Relative errors up to this come from summing, and make no feature vary. */
   private static final double ROUNDING = 1e-11;
 
@@ -53,8 +53,7 @@ public final class ShardedGradient {
   }
 
   /** Creates one worker's part, for a linear or softmax model over all features. */
-  public ShardedGradient(
-      Model model, BlockSource rows, Reduction peers, int worker, int numWorkers) {
+  ShardedGradient(Model model, BlockSource rows, Reduction peers, int worker, int numWorkers) {
     this.model = model;
     this.rows = rows;
     this.peers = peers;
@@ -65,17 +64,17 @@ public final class ShardedGradient {
   }
 
   /** Returns the position of the slice's first weight in the whole model. */
-  public int firstParameter() {
+  int firstParameter() {
     return from * model.parametersPerFeature();
   }
 
   /** Returns the features of the worker's range. */
-  public int[] features() {
+  int[] features() {
     return IntStream.range(from, to).toArray();
   }
 
   /** Computes what {@link dev.triptych.core.data.FeatureStatistics} would, in three passes. */
-  public FeatureMoments moments() {
+  FeatureMoments moments() {
     double[] totals = new double[2];
     rows.forEach(
         block -> {
@@ -114,7 +113,7 @@ public final class ShardedGradient {
   }
 
   /** Returns all weights, given the worker's slice. The next call overwrites them. */
-  public double[] gather(double[] slice) {
+  double[] gather(double[] slice) {
     int own = (to - from) * model.parametersPerFeature();
     Arrays.fill(weights, 0);
     System.arraycopy(slice, 0, weights, firstParameter(), own);
@@ -124,7 +123,7 @@ public final class ShardedGradient {
   }
 
   /** Returns the loss of all workers' rows times {@code scale}, and writes the slice's gradient. */
-  public double pass(double[] slice, double scale, double[] gradient) {
+  double pass(double[] slice, double scale, double[] gradient) {
     double[] all = gather(slice);
     Arrays.fill(sums, 0);
     rows.forEach(block -> sums[all.length] += model.addLossGradient(block, all, scale, sums));

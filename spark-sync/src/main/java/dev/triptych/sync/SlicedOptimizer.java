@@ -1,4 +1,4 @@
-package dev.triptych.sync.algorithm;
+package dev.triptych.sync;
 
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Derivatives;

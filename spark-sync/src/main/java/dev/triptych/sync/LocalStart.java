@@ -1,9 +1,8 @@
-package dev.triptych.sync.algorithm;
+package dev.triptych.sync;
 
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.sync.SyncSettings;
 import java.io.Serializable;
 
 /**

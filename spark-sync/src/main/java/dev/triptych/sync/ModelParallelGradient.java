@@ -1,4 +1,4 @@
-package dev.triptych.sync.algorithm;
+package dev.triptych.sync;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.minimizer.Reduction;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * Weights and gradients never leave their worker, which applies the optimizer to its slice.
  */
-public final class ModelParallelGradient {
+final class ModelParallelGradient {
   private final AffineScores model;
   private final Reduction peers;
   private final double[] weights;
@@ -40,7 +40,7 @@ public final class ModelParallelGradient {
    * @param gradient is added to; null computes only the loss
    * @param maxExamples per all-reduce, which bounds the memory of a full pass
    */
-  public ModelParallelGradient(
+  ModelParallelGradient(
       Model slice,
       Reduction peers,
       double[] weights,
@@ -54,7 +54,7 @@ public final class ModelParallelGradient {
   }
 
   /** Adds a block's examples with a factor. Every worker must add the same examples. */
-  public void add(ExampleBlock block, double scale) {
+  void add(ExampleBlock block, double scale) {
     for (int from = 0, to; from < block.numRows(); from = to) {
       to = from + Math.min(block.numRows() - from, maxExamples - size);
       batch.add(new Examples(block, from, to, size, scale));
@@ -66,7 +66,7 @@ public final class ModelParallelGradient {
   }
 
   /** Completes the gradient and returns the loss. */
-  public double finish() {
+  double finish() {
     if (size > 0) {
       exchange();
     }

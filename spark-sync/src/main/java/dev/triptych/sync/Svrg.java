@@ -1,4 +1,4 @@
-package dev.triptych.sync.algorithm;
+package dev.triptych.sync;
 
 import dev.triptych.spark.data.WorkerRows;
 import java.util.ArrayList;
