@@ -7,7 +7,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RunSummary;
 import dev.triptych.ml.training.FitClock;
-import dev.triptych.report.Recipe;
+import dev.triptych.report.RunsFile.Recipe;
 import dev.triptych.spark.ProgressListener;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -9,7 +9,6 @@ import dev.triptych.core.plan.Resources;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.report.FitQuality;
-import dev.triptych.report.FitRanking;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.WholeFits;
 import dev.triptych.spark.cluster.LinkProbe;
@@ -96,7 +95,7 @@ final class FitLog {
 
   /** Forgets the fits on all executors that did not run and could not change the advice. */
   void dropHopeless() {
-    FitRanking ranking = ranking();
+    WholeFits ranking = ranking();
     List<Entry> all = List.copyOf(entries);
     double numExecutors = resources.numExecutors();
     for (int k = 0; k < all.size(); k++) {
@@ -132,7 +131,7 @@ final class FitLog {
     }
   }
 
-  FitRanking ranking() {
+  WholeFits ranking() {
     List<WholeFits.Candidate> candidates = new ArrayList<>();
     int position = 0;
     for (Entry entry : entries) {
@@ -146,7 +145,7 @@ final class FitLog {
               List.copyOf(entry.timings)));
       position += entry.bySeed.size();
     }
-    return new FitRanking(candidates);
+    return new WholeFits(candidates, problem.notes().sampleShare());
   }
 
   /** Adds the same variant with a replica on every executor, if its run left some idle. */

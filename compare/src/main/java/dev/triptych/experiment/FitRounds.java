@@ -1,6 +1,6 @@
 package dev.triptych.experiment;
 
-import dev.triptych.report.FitRanking;
+import dev.triptych.report.WholeFits;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ final class FitRounds {
    *     getting faster may also take half of the other seconds.
    */
   static List<Candidate> next(
-      FitRanking ranking, int round, double secondsLeft, double spareSeconds) {
+      WholeFits ranking, int round, double secondsLeft, double spareSeconds) {
     Candidate advised = ranking.advised();
     List<Candidate> all =
         ranking.candidates().stream().filter(each -> isRepeatable(each, round)).toList();
@@ -48,9 +48,8 @@ final class FitRounds {
                     .filter(
                         each ->
                             each.asGiven()
-                                || !FitRanking.beats(advised, each)
-                                || (round > 1
-                                    && FitRanking.ratio(each, advised) < CONTENDING_RATIO))
+                                || !WholeFits.beats(advised, each)
+                                || (round > 1 && WholeFits.ratio(each, advised) < CONTENDING_RATIO))
                     .sorted(
                         Comparator.comparing((Candidate each) -> !each.asGiven())
                             .thenComparingDouble(Candidate::seconds)))
@@ -60,7 +59,7 @@ final class FitRounds {
             || ranking.open().stream().anyMatch(all::contains)
             || (round <= MIN_ROUNDS && close.size() > 1 && !advised.asGiven());
     boolean isUseful =
-        round <= (close.size() > 1 ? FitRanking.MAX_PAIRS : MIN_ROUNDS) || isSpeedingUp(advised);
+        round <= (close.size() > 1 ? WholeFits.MAX_PAIRS : MIN_ROUNDS) || isSpeedingUp(advised);
     List<Candidate> chosen = new ArrayList<>();
     if ((isNeeded || isUseful) && cost(all) <= spareSeconds) {
       chosen.addAll(all);
@@ -80,7 +79,7 @@ final class FitRounds {
   }
 
   /** Returns true if one more warm-up leaves time for two warm fits of each candidate so far. */
-  static boolean affordsAnother(FitRanking ranking, double secondsLeft) {
+  static boolean affordsAnother(WholeFits ranking, double secondsLeft) {
     List<Candidate> warm =
         ranking.candidates().stream().filter(each -> isRepeatable(each, 1)).toList();
     double warmUp = warm.stream().mapToDouble(Candidate::seconds).min().orElse(0);
@@ -88,8 +87,8 @@ final class FitRounds {
   }
 
   /** Returns false if linear scaling to this many times the replicas would not take the lead. */
-  static boolean couldLead(FitRanking ranking, Candidate candidate, double growth) {
-    return FitRanking.ratio(candidate, ranking.advised()) < growth;
+  static boolean couldLead(WholeFits ranking, Candidate candidate, double growth) {
+    return WholeFits.ratio(candidate, ranking.advised()) < growth;
   }
 
   /** A candidate that has missed a round would be colder than the others. */

@@ -2,7 +2,7 @@ package dev.triptych.experiment;
 
 import dev.triptych.core.plan.Choice;
 import dev.triptych.report.FitQuality;
-import dev.triptych.report.Recipe;
+import dev.triptych.report.RunsFile.Recipe;
 import dev.triptych.spark.ProgressListener;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

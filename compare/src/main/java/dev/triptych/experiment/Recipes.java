@@ -6,7 +6,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.experiment.Scope.Role;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
-import dev.triptych.report.Recipe;
+import dev.triptych.report.RunsFile.Recipe;
 import dev.triptych.spark.data.DataSource;
 import java.math.BigDecimal;
 import java.util.ArrayList;

@@ -8,11 +8,11 @@ import dev.triptych.ml.training.ReplicaTraining;
 import dev.triptych.report.Contest;
 import dev.triptych.report.GraphPicture;
 import dev.triptych.report.Level;
-import dev.triptych.report.Protocol;
-import dev.triptych.report.Recipe;
 import dev.triptych.report.Runs;
 import dev.triptych.report.RunsFile;
-import dev.triptych.report.Slowdown;
+import dev.triptych.report.RunsFile.Protocol;
+import dev.triptych.report.RunsFile.Recipe;
+import dev.triptych.report.RunsFile.Slowdown;
 import dev.triptych.report.Verdict;
 import dev.triptych.report.WholeFits;
 import dev.triptych.spark.cluster.TaskSlots;
@@ -251,7 +251,7 @@ final class RunLog {
                 likeForLike,
                 new LinkedHashMap<>(failures)),
         ListUtils.union(whole == null ? List.of() : whole.runs(), runs),
-        whole == null ? null : new WholeFits(candidates, problem.notes().sampleShare()));
+        whole == null ? null : whole.ranking());
   }
 
   private RunsFile.Environment environment() {

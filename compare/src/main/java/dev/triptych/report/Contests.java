@@ -1,6 +1,7 @@
 package dev.triptych.report;
 
 import dev.triptych.report.RunsFile.Run;
+import dev.triptych.report.RunsFile.Slowdown;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

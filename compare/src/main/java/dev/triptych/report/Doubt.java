@@ -3,6 +3,7 @@ package dev.triptych.report;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.report.Contest.Entry;
 import dev.triptych.report.RunsFile.Point;
+import dev.triptych.report.RunsFile.Protocol;
 import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
 import java.util.List;

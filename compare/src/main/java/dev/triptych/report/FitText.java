@@ -1,5 +1,6 @@
 package dev.triptych.report;
 
+import dev.triptych.report.RunsFile.Protocol;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;
 import java.util.ArrayList;
@@ -10,7 +11,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Puts a ranking of whole fits into sentences. */
-record FitText(RunsFile file, FitRanking ranking) {
+record FitText(RunsFile file, WholeFits ranking) {
 
   String headline() {
     Candidate advised = ranking.advised();
@@ -38,7 +39,7 @@ record FitText(RunsFile file, FitRanking ranking) {
     if (next == null) {
       return start + ".";
     }
-    return FitRanking.beats(advised, next)
+    return WholeFits.beats(advised, next)
         ? "%s, versus %s for %s."
             .formatted(
                 start,
@@ -74,7 +75,7 @@ record FitText(RunsFile file, FitRanking ranking) {
   private String remedy() {
     Protocol protocol = file.protocol();
     if (protocol == null || protocol.budgetSeconds() == null || protocol.sample() != null) {
-      return "--seeds %d without a budget should settle it.".formatted(FitRanking.MAX_PAIRS);
+      return "--seeds %d without a budget should settle it.".formatted(WholeFits.MAX_PAIRS);
     }
     double slowest =
         ranking.candidates().stream()
@@ -82,7 +83,7 @@ record FitText(RunsFile file, FitRanking ranking) {
             .filter(Double::isFinite)
             .max()
             .orElseThrow();
-    double more = FitRanking.MAX_PAIRS * (1 + ranking.open().size()) * slowest;
+    double more = WholeFits.MAX_PAIRS * (1 + ranking.open().size()) * slowest;
     return "--budget %dm should settle it."
         .formatted((long) Math.ceil((protocol.budgetSeconds() + more) / 60));
   }
@@ -93,7 +94,7 @@ record FitText(RunsFile file, FitRanking ranking) {
     List<String> sentences = new ArrayList<>();
     Candidate next = runnerUp();
     if (next != null
-        && FitRanking.beats(advised, next)
+        && WholeFits.beats(advised, next)
         && typical(next).share() == typical(advised).share()) {
       Map<String, Double> own = typical(advised).stages();
       typical(next).stages().entrySet().stream()
@@ -118,7 +119,7 @@ record FitText(RunsFile file, FitRanking ranking) {
       if (best != null
           && quality != null
           && other.seconds() < advised.seconds()
-          && (ranking.isWorse(other) || !FitRanking.mayReplace(other, advised))) {
+          && (ranking.isWorse(other) || !WholeFits.mayReplace(other, advised))) {
         sentences.add(
             "%s took less time, but its held-out %s was %s, versus %s."
                 .formatted(

@@ -2,6 +2,7 @@ package dev.triptych.report;
 
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.Phase;
+import dev.triptych.report.RunsFile.Protocol;
 import dev.triptych.report.RunsFile.Run;
 import dev.triptych.sync.ModelParallelTrainer;
 import java.util.ArrayList;

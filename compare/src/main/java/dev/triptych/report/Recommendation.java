@@ -2,6 +2,7 @@ package dev.triptych.report;
 
 import dev.triptych.core.training.LinkBytes;
 import dev.triptych.ml.training.FitClock.Stage;
+import dev.triptych.report.RunsFile.Recipe;
 import dev.triptych.report.RunsFile.Run;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;
@@ -48,7 +49,7 @@ public record Recommendation(
       Map<String, Double> stages) {}
 
   static Recommendation of(
-      RunsFile file, List<Series> all, FitRanking ranking, @Nullable ResultTable sameOptimizer) {
+      RunsFile file, List<Series> all, WholeFits ranking, @Nullable ResultTable sameOptimizer) {
     List<String> first = ranking.first().stream().map(Candidate::label).toList();
     List<Entry> entries = new ArrayList<>();
     List<Map<String, ResultTable.Cell>> cells = new ArrayList<>();

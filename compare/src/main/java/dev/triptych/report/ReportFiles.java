@@ -4,6 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.report.RunsFile.Protocol;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;

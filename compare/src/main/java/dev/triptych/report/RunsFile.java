@@ -8,10 +8,13 @@ import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.Phase;
+import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun.ShardLoad;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -350,4 +353,109 @@ public record RunsFile(
 
   /** Seconds by activity. */
   public record SpanTotals(double computing, double communicating, double waiting) {}
+
+  /**
+   * How a comparison was conducted, where its runs cannot show it.
+   *
+   * @param ending {@value #COMPLETE}, {@value #OUT_OF_TIME} or {@value #INTERRUPTED}
+   * @param budgetSeconds the time that it was allowed, if there was a limit
+   * @param sample which rows were used, if not all
+   * @param approximateOptimum whether the optimum is too rough for the finest level
+   * @param unfinished modes without a single finished run
+   * @param likeForLike a command that compares the modes with one optimizer
+   * @param failures why modes could not train the model, or failed, by their labels
+   */
+  public record Protocol(
+      String ending,
+      @Nullable Double budgetSeconds,
+      @Nullable String sample,
+      boolean approximateOptimum,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> unfinished,
+      @Nullable String likeForLike,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, String> failures) {
+
+    /** All runs that were needed or requested took place. */
+    public static final String COMPLETE = "complete";
+
+    /** More runs were needed or requested than the budget allowed. */
+    public static final String OUT_OF_TIME = "out-of-time";
+
+    /** It was stopped, it failed, or it was still running when the file was written. */
+    public static final String INTERRUPTED = "interrupted";
+
+    /** Ends the label of a run that only compares the architectures. */
+    public static final String SAME_OPTIMIZER_SUFFIX = " (same optimizer)";
+  }
+
+  /**
+   * How to train like one run, without its artificial delays.
+   *
+   * @param command a {@code train} command; absent if the data exists only in one Spark session
+   * @param estimator constructor call in Python; absent if no estimator has this objective
+   * @param commandLineOnly options of the run that estimators have no param for
+   */
+  public record Recipe(
+      @Nullable String command,
+      @Nullable String estimator,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> commandLineOnly) {}
+
+  /**
+   * How the workers of a run were slowed down on purpose.
+   *
+   * @param seconds minimum time of a pass or a mini-batch; absent if workers were not throttled
+   * @param per {@code pass} or {@code batch}
+   * @param factors one for each simulated straggler
+   */
+  public record Slowdown(@Nullable Double seconds, @Nullable String per, List<Double> factors) {
+    static final Slowdown NONE = new Slowdown(null, null, List.of());
+
+    private static final Pattern LEGACY_FACTOR =
+        Pattern.compile("worker \\d+:? (\\d+(?:\\.\\d+)?)x");
+    private static final Pattern LEGACY_DELAY =
+        Pattern.compile("every (pass|batch) >= (?:exp:)?(\\d+(?:\\.\\d+)?) ms");
+
+    /** Returns null if no worker is slowed down. */
+    public static @Nullable Slowdown of(Stragglers stragglers) {
+      if (stragglers.isNone()) {
+        return null;
+      }
+      List<Double> factors = stragglers.factors().values().stream().filter(f -> f > 1).toList();
+      return stragglers.delayNanos() == 0
+          ? new Slowdown(null, null, factors)
+          : new Slowdown(
+              (double) stragglers.delayNanos() / 1e9,
+              stragglers.isPerPass() ? "pass" : "batch",
+              factors);
+    }
+
+    /** Migrates a run of the first releases, which stored only this text. */
+    static Slowdown ofLegacySetting(String text) {
+      List<Double> factors =
+          LEGACY_FACTOR.matcher(text).results().map(slow -> Double.valueOf(slow.group(1))).toList();
+      Matcher delay = LEGACY_DELAY.matcher(text);
+      return delay.find()
+          ? new Slowdown(Double.parseDouble(delay.group(2)) / 1e3, delay.group(1), factors)
+          : new Slowdown(null, null, factors);
+    }
+
+    boolean hasStragglers() {
+      return !factors.isEmpty();
+    }
+
+    /**
+     * Returns text such as {@code a simulated straggler (five times slower)}, or an empty string.
+     */
+    String stragglers() {
+      return switch (factors.size()) {
+        case 0 -> "";
+        case 1 -> "a simulated straggler (" + Words.times(factors.get(0)) + " slower)";
+        default -> factors.size() + " simulated stragglers";
+      };
+    }
+
+    /** Returns text such as {@code throttled to 150 ms per pass}, or an empty string. */
+    String throttle() {
+      return seconds == null ? "" : "throttled to " + Words.seconds(seconds) + " per " + per;
+    }
+  }
 }

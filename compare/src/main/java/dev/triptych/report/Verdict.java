@@ -1,6 +1,8 @@
 package dev.triptych.report;
 
 import dev.triptych.report.Contest.Entry;
+import dev.triptych.report.RunsFile.Protocol;
+import dev.triptych.report.RunsFile.Recipe;
 import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,13 +53,11 @@ public record Verdict(
 
   /** Returns the verdict on some runs. */
   public static Verdict of(RunsFile file) {
-    return file.fits() == null
-        ? ofRace(file)
-        : ofWholeFits(file, new FitRanking(file.fits().candidates()));
+    return file.fits() == null ? ofRace(file) : ofWholeFits(file, file.fits());
   }
 
   /** Whole fits choose their own validation rows, so the other runs alone set the level. */
-  private static Verdict ofWholeFits(RunsFile file, FitRanking ranking) {
+  private static Verdict ofWholeFits(RunsFile file, WholeFits ranking) {
     List<Series> all = Series.of(file.runs());
     List<Run> runs = all.stream().map(Series::representative).toList();
     List<Run> raced =

@@ -2,7 +2,7 @@ package dev.triptych.experiment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.report.FitRanking;
+import dev.triptych.report.WholeFits;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;
 import java.util.List;
@@ -28,7 +28,7 @@ class FitRoundsTest {
   @ParameterizedTest
   @CsvSource({"90, false", "110, true"})
   void warmFitsComeBeforeFurtherCandidates(double left, boolean expected) {
-    FitRanking ranking = new FitRanking(List.of(candidate("a", 60, 1), candidate("b", 20, 1)));
+    WholeFits ranking = new WholeFits(List.of(candidate("a", 60, 1), candidate("b", 20, 1)), null);
 
     assertThat(FitRounds.affordsAnother(ranking, left)).isEqualTo(expected);
   }
@@ -41,7 +41,8 @@ class FitRoundsTest {
         IntStream.range(0, seconds.length)
             .mapToObj(k -> new Timing(k, 1, 1, true, Double.parseDouble(seconds[k]), Map.of()))
             .toList();
-    FitRanking ranking = new FitRanking(List.of(new Candidate("a", true, 0, "", null, timings)));
+    WholeFits ranking =
+        new WholeFits(List.of(new Candidate("a", true, 0, "", null, timings)), null);
 
     assertThat(FitRounds.next(ranking, seconds.length, left, 0)).hasSize(expected);
   }
@@ -62,10 +63,11 @@ class FitRoundsTest {
   })
   void onlyAChallengeToTheGivenFitGetsTimeThatIsNotSpare(
       double second, int round, double left, double spare, String expected) {
-    FitRanking ranking =
-        new FitRanking(
+    WholeFits ranking =
+        new WholeFits(
             List.of(
-                candidate("a", 1, round), candidate("b", second, round), candidate("c", 5, round)));
+                candidate("a", 1, round), candidate("b", second, round), candidate("c", 5, round)),
+            null);
 
     assertThat(
             FitRounds.next(ranking, round, left, spare).stream()
@@ -79,7 +81,7 @@ class FitRoundsTest {
   void onlyWarmTimesRuleOutMoreReplicas(
       double seconds, int numRounds, double growth, boolean expected) {
     Candidate rival = candidate("b", seconds, numRounds);
-    FitRanking ranking = new FitRanking(List.of(candidate("a", 1, 2), rival));
+    WholeFits ranking = new WholeFits(List.of(candidate("a", 1, 2), rival), null);
     assertThat(FitRounds.couldLead(ranking, rival, growth)).isEqualTo(expected);
   }
 }

@@ -4,6 +4,7 @@ import static dev.triptych.report.HandMade.file;
 import static dev.triptych.report.HandMade.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.report.RunsFile.Protocol;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;

@@ -49,8 +49,9 @@ class FitRankingTest {
           """)
   void theGivenFitStaysUnlessAnotherIsClearlyFaster(
       String given, String rival, String advised, boolean isDecided) {
-    FitRanking ranking =
-        new FitRanking(List.of(candidate("given", given, null), candidate("rival", rival, null)));
+    WholeFits ranking =
+        new WholeFits(
+            List.of(candidate("given", given, null), candidate("rival", rival, null)), null);
 
     assertThat(ranking.advised().label()).isEqualTo(advised);
     assertThat(ranking.open().isEmpty()).isEqualTo(isDecided);
@@ -69,11 +70,12 @@ class FitRankingTest {
   })
   void qualityCountsIfTheDifferenceIsNeitherSmallNorNoise(
       String times, double loss, double noise, String advised) {
-    FitRanking ranking =
-        new FitRanking(
+    WholeFits ranking =
+        new WholeFits(
             List.of(
                 candidate("given", "2 2 2", loss(1, 0)),
-                candidate("rival", times, loss(loss, noise))));
+                candidate("rival", times, loss(loss, noise))),
+            null);
 
     assertThat(ranking.advised().label()).isEqualTo(advised);
   }
@@ -82,12 +84,13 @@ class FitRankingTest {
   void aHigherNdcgIsBetterAndMllibIsNotAdvised() {
     FitQuality high = new FitQuality(Metric.NDCG.label, 0.2, List.of());
     FitQuality low = new FitQuality(Metric.NDCG.label, 0.1, List.of());
-    FitRanking ranking =
-        new FitRanking(
+    WholeFits ranking =
+        new WholeFits(
             List.of(
                 candidate("given", "2 2", low),
                 candidate("rival", "3 3", high),
-                candidate("mllib", "1 1", high)));
+                candidate("mllib", "1 1", high)),
+            null);
 
     assertThat(ranking.advised().label()).isEqualTo("rival");
   }

@@ -3,6 +3,7 @@ package dev.triptych.report;
 import static dev.triptych.report.HandMade.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.report.RunsFile.Protocol;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
