@@ -48,7 +48,7 @@ record MiniBatches(
 
   /** A sum over {@code numBatches} mini-batches of every worker, from number {@code first} on. */
   Workers.Round round(int length, long first, int numBatches, Workers.Part part) {
-    return new Workers.Round(length, first, numBatches, batchSize, part);
+    return new Workers.Round(length, first, numBatches, batchSize, 0, part);
   }
 
   /** Adds share · (1/b) Σ c_i ∂ℓ_i over one worker's mini-batch. */

@@ -3,14 +3,13 @@ package dev.triptych.sync;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.training.Cores;
-import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.LocalTrainer;
 import dev.triptych.core.training.MergeRule;
 import dev.triptych.core.training.ModelReplica;
+import dev.triptych.core.training.Steps;
 import dev.triptych.spark.data.WorkerRows;
 import java.io.Serializable;
 import java.util.Arrays;
@@ -53,7 +52,7 @@ final class ReplicaSgd extends AveragedSgd {
     this.roundsPerState = keepsReplicas && numSums > 0 ? ReplicaPlan.EXCHANGES_PER_STATE : 1;
     this.rounds = new Rounds(batches, numSums, workers.cores());
     this.sums = new double[numSums];
-    this.merge = Objects.requireNonNull(batches.run().steps().local()).merge();
+    this.merge = batches.run().steps().local().merge();
     this.velocity = new double[merge.hasVelocity() ? model.numParameters() : 0];
   }
 
@@ -77,10 +76,12 @@ final class ReplicaSgd extends AveragedSgd {
     double[] sum =
         workers.sum(
             next,
-            batches.round(
+            new Workers.Round(
                 sendsSums ? numChanges + numSums : numChanges,
                 round,
                 1,
+                batches.batchSize(),
+                batches.objective().model().parametersPerFeature(),
                 (into, shared, worker, rows) ->
                     each.train(round, start, isInPlace, into, shared, worker, rows)));
     sums = sendsSums ? Arrays.copyOfRange(sum, numChanges, sum.length) : null;
@@ -121,7 +122,7 @@ final class ReplicaSgd extends AveragedSgd {
     private final MiniBatches batches;
     private final int numSums;
     private final transient @Nullable Cores cores;
-    private transient @Nullable Map<Integer, Kept> replicas;
+    private transient @Nullable Map<Integer, Kept> byWorker;
 
     @SuppressWarnings("ArrayRecordComponent")
     private record Kept(LocalTrainer replica, BatchStream rows, double[] sums) {}
@@ -133,19 +134,16 @@ final class ReplicaSgd extends AveragedSgd {
     }
 
     private synchronized Kept of(int worker, WorkerRows rows) {
-      LocalSteps local = Objects.requireNonNull(batches.run().steps().local());
-      replicas = replicas == null ? new HashMap<>() : replicas;
-      return replicas.computeIfAbsent(
+      Steps steps = batches.run().steps();
+      byWorker = byWorker == null ? new HashMap<>() : byWorker;
+      return byWorker.computeIfAbsent(
           worker,
           key -> {
-            Objective objective = batches.objective();
             BatchStream own =
-                new BatchStream(rows, local.steps().batchSize(), batches.run().seed(), worker);
+                new BatchStream(rows, steps.inner().batchSize(), batches.run().seed(), worker);
             Cores used = Objects.requireNonNullElse(cores, Cores.ONE);
             return new Kept(
-                ModelFamily.of(objective.model()).replica(objective, local, own, used),
-                own,
-                new double[numSums]);
+                steps.local().open(batches.objective(), own, used), own, new double[numSums]);
           });
     }
 

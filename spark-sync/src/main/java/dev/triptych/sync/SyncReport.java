@@ -43,7 +43,7 @@ final class SyncReport {
         "bytes",
         settings.aggregation() == Aggregation.TREE
             ? "payload of broadcasts and results: at most 2 x tasks x weights a step"
-            : run.steps().local() != null
+            : run.steps().local().sendsChanges()
                 ? "payload between tasks: the changed rows in float32"
                 : "payload between tasks: 2 x (tasks - 1) x weights a step");
     if (settings.backupWorkers() > 0) {

@@ -49,16 +49,16 @@ final class TaskWorkers implements Workers {
   @Override
   public double[] sum(double[] shared, Round round, Update update) {
     // Replicas exchange too rarely to gain from buffers, and need the memory.
-    double[] sum = hasReplicas() ? new double[round.length()] : cleared(round.length());
+    double[] sum = round.rowWidth() > 0 ? new double[round.length()] : cleared(round.length());
     try {
       if (backups != null) {
         backups.addParts(sum, shared, round);
-        exchange(sum, update);
+        exchange(sum, round, update);
       } else {
         WorkerTimes times = new WorkerTimes(result.busySeconds.length);
         hosted.addParts(sum, shared, round, times);
         long summed = HostClock.nanos();
-        exchange(sum, update);
+        exchange(sum, round, update);
         count(round, times);
         timeline.addExchange(times, summed, HostClock.nanos());
       }
@@ -86,14 +86,9 @@ final class TaskWorkers implements Workers {
     return true;
   }
 
-  private boolean hasReplicas() {
-    return task.plan().settings().run().steps().local() != null;
-  }
-
-  private void exchange(double[] sum, Update update) throws InterruptedException {
-    if (hasReplicas()) {
-      result.bytes +=
-          RowSum.sum(ring, sum, task.plan().batches().objective().model().parametersPerFeature());
+  private void exchange(double[] sum, Round round, Update update) throws InterruptedException {
+    if (round.rowWidth() > 0) {
+      result.bytes += RowSum.sum(ring, sum, round.rowWidth());
       return;
     }
     // Of all tasks together, whatever the vector is cut into.

@@ -12,8 +12,6 @@ import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.LbfgsPlan;
-import dev.triptych.core.training.LocalSteps;
-import dev.triptych.core.training.ModelReplica;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.SummarizedData;
@@ -224,7 +222,7 @@ record TrainingPlan(
   Algorithm on(Workers workers) {
     return switch (settings.algorithm()) {
       case GD, SGD ->
-          settings.run().steps().local() != null
+          settings.run().steps().local().sendsChanges()
               ? new ReplicaSgd(workers, batches, settings.aggregation() != Aggregation.TREE)
               : averages()
                   ? new AveragedSgd(workers, batches)
@@ -237,10 +235,9 @@ record TrainingPlan(
 
   /** Estimates the heap that one copy of the algorithm takes, with its temporary vectors. */
   long heapBytes() {
-    LocalSteps local = settings.run().steps().local();
+
     int width = batches.objective().model().parametersPerFeature();
-    long ofReplica =
-        local == null ? 0 : ModelReplica.numFullGradients(local.cores(), local.isSparse(), width);
+    long ofReplica = settings.run().steps().local().numVectors(width);
     return heapBytes(numParameters()) + ofReplica * Double.BYTES * numParameters();
   }
 

@@ -49,7 +49,7 @@ final class VirtualWorkers extends CountedWorkers {
       last = Math.max(last, began + nanos);
     }
     boolean inJobs = settings.aggregation() == Aggregation.TREE;
-    now = last + (inJobs ? job(shared.length, sum.length) : allReduce(sum));
+    now = last + (inJobs ? job(shared.length, sum.length) : allReduce(sum, round.rowWidth()));
     timeline.addJob(times, began, now);
     schedulingNanos += inJobs ? VirtualCluster.nanos(cluster.software().job()) : 0;
     sumNanos += now - began;
@@ -65,11 +65,9 @@ final class VirtualWorkers extends CountedWorkers {
     return cluster.job(numShared, length);
   }
 
-  private long allReduce(double[] sum) {
+  private long allReduce(double[] sum, int rowWidth) {
     int[] sizes =
-        settings.run().steps().local() == null
-            ? new int[] {sum.length}
-            : RowSum.sizes(blocks.size(), sum, parametersPerFeature);
+        rowWidth == 0 ? new int[] {sum.length} : RowSum.sizes(blocks.size(), sum, rowWidth);
     long nanos = 0;
     for (int size : sizes) {
       bytes += 2L * (blocks.size() - 1) * size * Double.BYTES;

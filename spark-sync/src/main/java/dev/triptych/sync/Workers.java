@@ -74,12 +74,14 @@ interface Workers {
    * @param firstBatch number of every worker's first mini-batch
    * @param numBatches mini-batches of every worker
    * @param batchSize examples in each, 0 for all
+   * @param rowWidth 0 for an exact sum; otherwise only the rows of this width that are not zero
+   *     need to be sent, in float32
    */
-  record Round(int length, long firstBatch, int numBatches, int batchSize, Part part)
+  record Round(int length, long firstBatch, int numBatches, int batchSize, int rowWidth, Part part)
       implements Serializable {
     /** A pass over all examples. */
     static Round pass(int length, long number, Part part) {
-      return new Round(length, number, 1, 0, part);
+      return new Round(length, number, 1, 0, 0, part);
     }
   }
 }

@@ -14,6 +14,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Adam;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.MergeRule;
@@ -246,7 +247,8 @@ class SyncRecoveryIT {
 
   private static SyncSettings replicas() {
     Steps local = new Steps(5, StepSize.constant(0.1), new AveragedAdaGrad(16));
-    Steps rounds = new LocalSteps(local, 4, 1, 1.5, false, MergeRule.MEAN).outer(1);
+    Steps rounds =
+        new LocalSteps(local, 4, 1, 1.5, false, MergeRule.MEAN, ModelFamily.REPLICAS).outer(1);
     return new SyncSettings(run(WORKERS, EPOCHS, rounds), SyncSettings.Algorithm.SGD)
         .with(Aggregation.ALL_REDUCE);
   }

@@ -29,6 +29,11 @@ import org.jspecify.annotations.Nullable;
  * of testing the model's class. The defaults suit a custom model about which nothing is known.
  */
 public interface ModelFamily {
+  /** Creates the {@link #replica} of any model. */
+  LocalTrainer.Factory REPLICAS =
+      (objective, local, batches, cores) ->
+          of(objective.model()).replica(objective, local, batches, cores);
+
   /** A model that brings its own family. */
   interface Member extends Model {
     ModelFamily family();

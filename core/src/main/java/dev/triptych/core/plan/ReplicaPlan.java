@@ -148,7 +148,13 @@ public record ReplicaPlan(
   /** Returns the steps of the trainer. A server applies the replicas' changes one by one. */
   Steps outer(Steps inner) {
     return new LocalSteps(
-            inner, numSteps.value(), replicas.cores().value(), gain, isSparse, merge.value())
+            inner,
+            numSteps.value(),
+            replicas.cores().value(),
+            gain,
+            isSparse,
+            merge.value(),
+            ModelFamily.REPLICAS)
         .outer(replicas.costs().family().usesServers() ? serverGain / count() : 1);
   }
 

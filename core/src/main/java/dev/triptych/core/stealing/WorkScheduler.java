@@ -1,7 +1,6 @@
 package dev.triptych.core.stealing;
 
 import dev.triptych.core.stealing.Share.Cursor;
-import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import java.util.ArrayDeque;
@@ -100,11 +99,11 @@ public final class WorkScheduler {
    */
   public static WorkScheduler of(
       RunSettings run, long[][] rowsPerBlock, int pushEvery, double epochs) {
-    LocalSteps local = run.steps().local();
+
     return new WorkScheduler(
         rowsPerBlock,
         run.steps().inner().batchSize(),
-        local == null ? pushEvery : local.count(),
+        pushEvery * run.steps().local().count(),
         epochs,
         run.seed());
   }

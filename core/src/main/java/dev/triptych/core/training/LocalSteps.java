@@ -2,15 +2,16 @@ package dev.triptych.core.training;
 
 import static dev.triptych.core.Arguments.check;
 
+import dev.triptych.core.data.BatchStream;
+import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.OuterStep;
 import dev.triptych.core.optimizer.StepSize;
-import java.io.Serializable;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a {@link ModelReplica} does between two exchanges.
+ * What a replica does between two exchanges.
  *
  * @param steps the mini-batch, step size and optimizer of one local step
  * @param count of local steps
@@ -19,13 +20,22 @@ import java.util.TreeMap;
  * @param isSparse whether it pays to track the features that a mini-batch touches
  */
 public record LocalSteps(
-    Steps steps, int count, int cores, double gain, boolean isSparse, MergeRule merge)
-    implements Serializable {
+    Steps steps,
+    int count,
+    int cores,
+    double gain,
+    boolean isSparse,
+    MergeRule merge,
+    LocalTrainer.Factory trainers)
+    implements LocalWork {
   /** Keys of a checkpoint's manifest and of a run's settings. */
   public static final String COUNT = "steps-per-exchange";
 
   public static final String CORES = "replica-cores";
   public static final String GAIN = "replica-gain";
+
+  /** Ends the name of a mode's measured costs. */
+  public static final String COSTS_SUFFIX = "-replicas";
 
   public LocalSteps {
     check(
@@ -48,7 +58,37 @@ public record LocalSteps(
         false);
   }
 
-  /** Returns the values by their keys. */
+  @Override
+  public LocalTrainer open(Objective objective, BatchStream batches, Cores lent) {
+    return trainers.create(objective, this, batches, lent);
+  }
+
+  @Override
+  public Steps inner(Steps outer) {
+    return steps;
+  }
+
+  @Override
+  public int perHost(int numSlots) {
+    return 1;
+  }
+
+  @Override
+  public boolean sendsChanges() {
+    return true;
+  }
+
+  @Override
+  public int numVectors(int weightsPerFeature) {
+    return ModelReplica.numFullGradients(cores, isSparse, weightsPerFeature);
+  }
+
+  @Override
+  public String costsName(String mode) {
+    return mode + COSTS_SUFFIX;
+  }
+
+  @Override
   public Map<String, String> inWords() {
     Map<String, String> words = new TreeMap<>(merge.inWords());
     words.put(COUNT, String.valueOf(count));

@@ -2,17 +2,24 @@ package dev.triptych.core.training;
 
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.kernel.Kernels;
+import dev.triptych.core.model.Objective;
+import java.io.Serializable;
 import org.jspecify.annotations.Nullable;
 
-/** Takes the local steps of one replica. Internal; public for the trainers. */
+/** Does the {@link LocalWork} of one worker or replica. Internal; public for the trainers. */
 public interface LocalTrainer {
+  /** Creates the replicas of a model. */
+  interface Factory extends Serializable {
+    LocalTrainer create(Objective objective, LocalSteps local, BatchStream batches, Cores cores);
+  }
+
   /**
    * Takes the steps of a round.
    *
    * @param start the weights; not changed
    * @param sums the optimizer's squared gradients, updated in place
    * @param numRounds that this replica has trained, or that its sums have seen
-   * @param change receives the start minus the trained weights
+   * @param change receives a replica's start minus its trained weights, or a worker's gradient
    */
   void train(
       BatchStream batches,

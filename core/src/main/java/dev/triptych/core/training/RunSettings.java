@@ -171,7 +171,7 @@ public record RunSettings(
     words.put("step-size", String.valueOf(inner.stepSize().initial()));
     words.put("schedule", inner.stepSize().schedule().optionName());
     words.put("optimizer", inner.optimizer().name());
-    words.putAll(steps.localWords());
+    words.putAll(steps.local().inWords());
     if (target() != null) {
       words.put("target", String.valueOf(target()));
     }

@@ -7,8 +7,6 @@ import dev.triptych.core.Setting;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.StepSize;
 import java.io.Serializable;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * How a run steps.
@@ -16,21 +14,17 @@ import org.jspecify.annotations.Nullable;
  * @param batchSize examples per worker and mini-batch; 0 for all local examples
  * @param stepSize schedule
  * @param optimizer rule that applies gradients
- * @param local null unless each worker is a {@link ModelReplica}, whose round is one such step
+ * @param local what a worker does for one such step
  * @param pinsRows whether asynchronous workers train only on their own rows, however slow others
  *     are
  */
 public record Steps(
-    int batchSize,
-    StepSize stepSize,
-    Optimizer optimizer,
-    @Nullable LocalSteps local,
-    boolean pinsRows)
+    int batchSize, StepSize stepSize, Optimizer optimizer, LocalWork local, boolean pinsRows)
     implements Serializable {
 
   /** Creates steps on single mini-batches. */
   public Steps(int batchSize, StepSize stepSize, Optimizer optimizer) {
-    this(batchSize, stepSize, optimizer, null, false);
+    this(batchSize, stepSize, optimizer, LocalWork.GRADIENT, false);
   }
 
   /** Returns the same steps with or without work stealing. */
@@ -40,17 +34,12 @@ public record Steps(
 
   /** Returns the steps on single mini-batches, which replicas take locally. */
   public Steps inner() {
-    return local == null ? this : local.steps();
+    return local.inner(this);
   }
 
   /** Returns the task slots that one step can use. */
   public int cores() {
-    return local == null ? 1 : local.cores();
-  }
-
-  /** Returns the local steps, if any, by their keys in a manifest. */
-  public Map<String, String> localWords() {
-    return local == null ? Map.of() : local.inWords();
+    return local.cores();
   }
 
   /**

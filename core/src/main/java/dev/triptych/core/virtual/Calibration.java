@@ -2,6 +2,7 @@ package dev.triptych.core.virtual;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.training.LocalSteps;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
@@ -29,7 +30,7 @@ public record Calibration(long numWeights, Map<String, Correction> plans) {
 
   /** Returns the name of a plan when replicas take its steps. */
   public static String ofReplicas(String plan) {
-    return plan + "-replicas";
+    return plan + LocalSteps.COSTS_SUFFIX;
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.triptych.core.virtual;
 
 import dev.triptych.core.training.LinkBytes;
+import dev.triptych.core.training.LocalWork;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.virtual.Calibration.Correction;
@@ -71,13 +72,13 @@ public final class VirtualCluster {
 
   /** Returns the cluster of a run. A replica has a host to itself, and its own calibration. */
   public static VirtualCluster of(Costs costs, String plan, RunSettings run, int numServers) {
-    boolean hasReplicas = run.steps().local() != null;
+    LocalWork local = run.steps().local();
     Costs.Network network = costs.network();
     return new VirtualCluster(
-        hasReplicas
-            ? costs.with(new Costs.Network(network.latency(), network.bandwidth(), 1))
-            : costs,
-        hasReplicas ? Calibration.ofReplicas(plan) : plan,
+        costs.with(
+            new Costs.Network(
+                network.latency(), network.bandwidth(), local.perHost(network.workersPerHost()))),
+        local.costsName(plan),
         run.stragglers(),
         run.numWorkers(),
         numServers,

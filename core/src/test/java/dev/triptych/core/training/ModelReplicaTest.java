@@ -135,7 +135,8 @@ class ModelReplicaTest {
       STEPS.optimizer().apply(expected, gradient, 0.2, state);
     }
     Arrays.setAll(expected, j -> start[j] - expected[j]);
-    LocalSteps local = new LocalSteps(STEPS, 5, cores, 2, isSparse, MergeRule.MEAN);
+    LocalSteps local =
+        new LocalSteps(STEPS, 5, cores, 2, isSparse, MergeRule.MEAN, ModelFamily.REPLICAS);
 
     assertThat(change(objective, local, Cores.ONE))
         .containsExactly(expected, within(tolerance))
@@ -144,7 +145,7 @@ class ModelReplicaTest {
 
   @Test
   void aRoundChangesExactlyTheParametersThatItAnnounces() {
-    LocalSteps local = new LocalSteps(STEPS, 5, 2, 1, true, MergeRule.MEAN);
+    LocalSteps local = new LocalSteps(STEPS, 5, 2, 1, true, MergeRule.MEAN, ModelFamily.REPLICAS);
     double[] change = change(objective(0, false), local, Cores.ONE);
 
     assertThat(announced(objective(0, false), local))

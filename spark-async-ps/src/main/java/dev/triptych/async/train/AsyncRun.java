@@ -133,7 +133,8 @@ final class AsyncRun {
   }
 
   private boolean hasUnblockedReplicas() {
-    return run.steps().local() != null && settings.consistency().kind() == Consistency.Kind.ASP;
+    return run.steps().local().sendsChanges()
+        && settings.consistency().kind() == Consistency.Kind.ASP;
   }
 
   private boolean isShortOf(long budget) throws InterruptedException {
@@ -350,7 +351,9 @@ final class AsyncRun {
   private Map<String, String> words(ShardStatus first) throws InterruptedException {
     Map<String, String> words = new LinkedHashMap<>(run.inWords());
     words.put("transport", settings.transport().optionName());
-    words.put("gradients", run.steps().local() == null ? format.words() : "changes of local steps");
+    words.put(
+        "gradients",
+        run.steps().local().sendsChanges() ? "changes of local steps" : format.words());
     parameters.describe(words);
     if (!executorsLeft.isEmpty()) {
       words.put("decommissioned-executors", executorsLeft.toString());

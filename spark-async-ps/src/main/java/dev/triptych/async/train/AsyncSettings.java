@@ -141,7 +141,7 @@ public record AsyncSettings(
     // Several times the change of a replica would overshoot.
     return run.optimizer().averages()
         && !consistency.averagesClocks()
-        && run.steps().local() == null;
+        && !run.steps().local().sendsChanges();
   }
 
   /** Adds what the servers do with gradients, under its names on the command line. */

@@ -5,8 +5,8 @@ import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.stealing.LeasedSteps;
-import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.LocalTrainer;
+import dev.triptych.core.training.LocalWork;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.spark.worker.LentCores;
@@ -14,7 +14,7 @@ import dev.triptych.spark.worker.Worker;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.Objects;
-import java.util.function.LongFunction;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
  * weights that a round touches, takes local steps, and pushes their change (Downpour SGD; Dean et
  * al. 2012). Not thread-safe.
  */
-final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
-  private final LocalSteps local;
+final class ReplicaRounds implements WorkerRounds {
+  private final LocalWork local;
 
   private final LocalTrainer replica;
-  private final BatchStream own;
+
   private final double[] weights;
   private final double[] sums;
   private final double[] velocity;
@@ -38,8 +38,8 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
   private double[] allPulled = {};
 
   /**
-   * Where replicas leave their {@link #state} from one job to the next. Only the servers' state is
-   * durable: a replica that finds none warms its optimizer up again.
+   * Where replicas leave their state from one job to the next. Only the servers' state is durable:
+   * a replica that finds none warms its optimizer up again.
    */
   record Stores(@Nullable BlockStore previous, BlockStore next) implements Serializable {
     double @Nullable [][] saved(int worker) {
@@ -48,29 +48,28 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
   }
 
   ReplicaRounds(Objective objective, RunSettings run, Worker worker, double @Nullable [][] saved) {
-    this.local = Objects.requireNonNull(run.steps().local());
+    this.local = run.steps().local();
 
-    int batchSize = local.steps().batchSize();
-    this.own = new BatchStream(worker.rows(), batchSize, run.seed(), worker.index());
-    ModelFamily family = ModelFamily.of(objective.model());
-    this.replica = family.replica(objective, local, own, new LentCores(run.maxWait()));
+    int batchSize = run.steps().inner().batchSize();
+    BatchStream own = worker.rows().batches(batchSize, run.seed(), worker.index());
+
+    this.replica = local.open(objective, own, new LentCores(run.maxWait()));
 
     this.weights = new double[objective.model().numParameters()];
 
-    boolean hasSums = family.hasLocalOptimizerState();
+    boolean hasSums = ModelFamily.of(objective.model()).hasLocalOptimizerState();
     this.isWarm = saved != null || !hasSums;
     this.sums = saved != null ? saved[0] : new double[hasSums ? weights.length : 0];
     this.velocity =
         saved != null ? saved[1] : new double[local.merge().hasVelocity() ? weights.length : 0];
   }
 
-  /** Returns the rounds on the worker's own rows. */
-  LongFunction<MiniBatch> pinned() {
-    return over(own);
+  @Override
+  public LeasedSteps.Maker<MiniBatch> on(Worker owner) {
+    return this::make;
   }
 
-  @Override
-  public MiniBatch make(BatchStream batches, long position, long round) {
+  private MiniBatch make(BatchStream batches, long position, long round) {
     int[] keys = replica.parametersOf(batches, position);
     nextKeys = keys;
     if (keys == null && allPulled.length == 0) {
@@ -104,8 +103,8 @@ final class ReplicaRounds implements LeasedSteps.Maker<MiniBatch> {
     return change;
   }
 
-  /** Returns the squared gradients and the velocity, which the next job's rounds continue from. */
-  double[][] state() {
-    return new double[][] {sums, velocity};
+  @Override
+  public void save(Consumer<double[][]> store) {
+    store.accept(new double[][] {sums, velocity});
   }
 }

@@ -234,9 +234,7 @@ final class ServedParameters implements Parameters {
   @Override
   public List<List<WorkerTally>> runWorkers(Supervisor supervisor) throws InterruptedException {
     servers.recruit();
-    if (run.steps().local() == null) {
-      return runWorkers(supervisor, null);
-    }
+
     BlockStore obsolete = BlockStore.create(spark());
     try {
       List<List<WorkerTally>> done =
@@ -258,8 +256,8 @@ final class ServedParameters implements Parameters {
     }
   }
 
-  private List<List<WorkerTally>> runWorkers(
-      Supervisor supervisor, ReplicaRounds.@Nullable Stores stores) throws InterruptedException {
+  private List<List<WorkerTally>> runWorkers(Supervisor supervisor, ReplicaRounds.Stores stores)
+      throws InterruptedException {
     List<List<WorkerTally>> done =
         gang.run(
             (workers, launch) -> {

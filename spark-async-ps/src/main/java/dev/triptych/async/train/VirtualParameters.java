@@ -13,7 +13,6 @@ import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Interleaving;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.stealing.LeasedSteps;
 import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.training.RunSettings;
@@ -34,7 +33,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +54,7 @@ final class VirtualParameters implements Parameters {
   private final VirtualShards shards;
   private final @Nullable Interleaving order;
   // By worker, as of its latest job.
-  private final Map<Integer, ReplicaRounds> replicas = new HashMap<>();
+  private final Map<Integer, double[][]> states = new HashMap<>();
   private final @Nullable VirtualStealing stealing;
   private long numJobs;
   private int numWorking;
@@ -172,18 +170,13 @@ final class VirtualParameters implements Parameters {
 
     private LongFunction<MiniBatch> batches() {
       int index = worker.index();
-      if (run.steps().local() != null) {
-        ReplicaRounds earlier = replicas.get(index);
-        ReplicaRounds rounds =
-            new ReplicaRounds(objective, run, worker, earlier == null ? null : earlier.state());
-        replicas.put(index, rounds);
-        return stealing == null ? rounds.pinned() : stealing.steps(index, owner -> rounds);
-      }
-      Function<Worker, LeasedSteps.Maker<MiniBatch>> makers =
-          WorkerTask.miniBatches(objective, run, settings.traffic(), data.numRows(), worker);
+      WorkerRounds rounds =
+          WorkerRounds.of(
+              objective, run, settings.traffic(), data.numRows(), worker, () -> states.get(index));
+      rounds.save(state -> states.put(index, state));
       return stealing == null
-          ? makers.apply(worker).over(sampler)
-          : stealing.steps(index, owner -> makers.apply(workers.get(owner)));
+          ? rounds.pinned(worker, run)
+          : stealing.steps(index, owner -> rounds.on(workers.get(owner)));
     }
 
     /** Goes on in an event of its own: what fails there ends the run. */

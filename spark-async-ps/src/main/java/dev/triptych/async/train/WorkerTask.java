@@ -8,16 +8,13 @@ import dev.triptych.async.client.ShardCalls;
 import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.RunPhase;
 import dev.triptych.async.worker.GradientCompressor;
-import dev.triptych.async.worker.LocalData;
 import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.async.worker.Traffic;
 import dev.triptych.async.worker.WorkerLoop;
 import dev.triptych.core.data.BatchStream;
-import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.model.Interleaving;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Ftrl;
-import dev.triptych.core.stealing.LeasedSteps;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.stealing.StealingClient;
@@ -28,9 +25,7 @@ import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerThreads;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.apache.spark.TaskContext;
 import org.apache.spark.TaskKilledException;
@@ -44,7 +39,6 @@ import org.slf4j.LoggerFactory;
  * @param numRows n
  * @param balanced whether gradients of slow workers count more
  * @param stealing null if the rows stay with their workers
- * @param stores null unless the workers are replicas
  */
 record WorkerTask(
     Objective objective,
@@ -54,7 +48,7 @@ record WorkerTask(
     long numRows,
     boolean balanced,
     @Nullable StealingClient stealing,
-    ReplicaRounds.@Nullable Stores stores)
+    ReplicaRounds.Stores stores)
     implements TaskBody<List<WorkerTally>> {
   // bin/network-faults audits pushes from the trace level, which outlives a lost task.
   private static final Logger LOG = LoggerFactory.getLogger(WorkerTask.class);
@@ -95,16 +89,13 @@ record WorkerTask(
             compressor);
     long firstStep = await(servers.hello(), tally);
     LOG.trace("worker {}, attempt {}: starting at step {}", worker.index(), attempt, firstStep);
-    ReplicaRounds rounds =
-        stores == null
-            ? null
-            : new ReplicaRounds(objective, run, worker, stores.saved(worker.index()));
-    Function<Worker, LeasedSteps.Maker<MiniBatch>> makers =
-        rounds != null ? owner -> rounds : miniBatches(objective, run, traffic, numRows, worker);
+    WorkerRounds rounds =
+        WorkerRounds.of(
+            objective, run, traffic, numRows, worker, () -> stores.saved(worker.index()));
     LongFunction<MiniBatch> batches =
         stealing != null
-            ? stealing.steps(worker, task, endpoint, makers)
-            : rounds != null ? rounds.pinned() : makers.apply(worker).over(sampler);
+            ? stealing.steps(worker, task, endpoint, rounds::on)
+            : rounds.pinned(worker, run);
     Interleaving order = location.order();
     WorkerLoop loop =
         new WorkerLoop(
@@ -140,9 +131,7 @@ record WorkerTask(
     }
     LOG.trace("worker {}, attempt {}: finished", worker.index(), attempt);
     tally.end();
-    if (stores != null && rounds != null) {
-      stores.next().put(worker.index(), rounds.state());
-    }
+    rounds.save(state -> stores.next().put(worker.index(), state));
     return tally;
   }
 
@@ -154,25 +143,6 @@ record WorkerTask(
     } finally {
       tally.waitNanos += System.nanoTime() - start;
     }
-  }
-
-  /** Returns how a worker trains on its own rows and on those of others. */
-  static Function<Worker, LeasedSteps.Maker<MiniBatch>> miniBatches(
-      Objective objective, RunSettings run, Traffic traffic, long numRows, Worker worker) {
-    LocalData data = new LocalData(objective, traffic.pushEvery());
-    if (worker.compact() != null) {
-      return owner -> {
-        CompactBlock compact = Objects.requireNonNull(owner.compact());
-        return data.sparse(compact.features(), compact.frequency());
-      };
-    }
-    LeasedSteps.Maker<MiniBatch> dense =
-        data.dense(
-            run.batchSize() == 0
-                ? (double) worker.rows().numRows() * worker.numWorkers() / numRows
-                : 1,
-            new double[objective.model().numParameters()]);
-    return owner -> dense;
   }
 
   /** λ₁/(2N): what N workers keep back of a weight stays below half of FTRL's threshold. */

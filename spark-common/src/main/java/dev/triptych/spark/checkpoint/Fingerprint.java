@@ -92,7 +92,7 @@ public final class Fingerprint {
     words.put("step-size", String.valueOf(steps.stepSize().initial()));
     words.put("schedule", steps.stepSize().schedule().optionName());
     words.put("batch", String.valueOf(steps.batchSize()));
-    words.putAll(run.steps().localWords());
+    words.putAll(run.steps().local().inWords());
     words.put("epochs", String.valueOf(run.epochs()));
     words.put("seed", String.valueOf(run.seed()));
     words.replaceAll((name, value) -> value.replace('\n', ' '));

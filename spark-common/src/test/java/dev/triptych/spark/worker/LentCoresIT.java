@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.MergeRule;
@@ -57,7 +58,8 @@ class LentCoresIT {
                 4,
                 1,
                 false,
-                MergeRule.MEAN)
+                MergeRule.MEAN,
+                ModelFamily.REPLICAS)
             .outer(1);
     RunSettings run = new RunSettings(1, Budget.of(1, 4), steps, 1, Stragglers.none(), WAIT);
     try {

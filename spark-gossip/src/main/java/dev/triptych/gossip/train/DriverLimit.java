@@ -13,7 +13,7 @@ final class DriverLimit {
 
   static boolean allowsStates(Objective objective, RunSettings run) {
     // Moving the states of replicas would cost more than all their rounds.
-    return run.steps().local() == null && allowsVectors(objective, run, VECTORS_PER_STATE);
+    return !run.steps().local().sendsChanges() && allowsVectors(objective, run, VECTORS_PER_STATE);
   }
 
   static boolean allowsVectors(Objective objective, RunSettings run, int vectorsPerNode) {

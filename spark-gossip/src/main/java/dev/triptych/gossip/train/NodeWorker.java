@@ -29,7 +29,7 @@ abstract class NodeWorker {
     this.segment = segment;
     this.end = end;
     this.number = worker.index();
-    this.gradientOf = new LocalGradient(segment.objective(), segment.run(), worker);
+    this.gradientOf = new LocalGradient(segment.run(), worker);
     this.tally = new NodeTally(number);
     this.snapshots = segment.snapshots().schedule();
   }

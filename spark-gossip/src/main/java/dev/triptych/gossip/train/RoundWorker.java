@@ -21,16 +21,14 @@ final class RoundWorker extends NodeWorker {
   RoundWorker(Segment segment, SegmentEnd end, Worker worker) {
     super(segment, end, worker);
 
-    this.node =
-        segment.roundNode(
-            loadState(), segment.run().steps().local() == null ? gradientOf : localSteps(worker));
+    this.node = segment.roundNode(loadState(), localWork(worker));
     // The segment before has a snapshot of its last round, which is where this one begins.
     this.lastSnapshot = segment.first() == 0 ? -1 : segment.first();
   }
 
-  private GossipNode.Gradient localSteps(Worker worker) {
+  private GossipNode.Gradient localWork(Worker worker) {
     GossipNode.Gradient steps =
-        LocalGradient.ofReplica(
+        LocalGradient.ofRounds(
             segment,
             worker.rows(),
             number,

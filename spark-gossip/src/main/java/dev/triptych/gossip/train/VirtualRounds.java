@@ -33,16 +33,13 @@ final class VirtualRounds extends VirtualNodes.Node {
     this.nodes = nodes;
     this.neighbourhood = neighbourhood;
     this.algorithm = (RoundAlgorithm) segment.settings().algorithm();
-    this.node =
-        segment.roundNode(
-            segment.state(number),
-            segment.run().steps().local() == null ? this::gradient : localSteps());
+    this.node = segment.roundNode(segment.state(number), localWork());
     this.inbox = neighbourhood.inbox(number);
     this.lastSnapshot = segment.first() == 0 ? -1 : segment.first();
   }
 
-  private GossipNode.Gradient localSteps() {
-    return LocalGradient.ofReplica(
+  private GossipNode.Gradient localWork() {
+    return LocalGradient.ofRounds(
         segment, WorkerRows.of(block), number, Cores.ONE, () -> node.state());
   }
 

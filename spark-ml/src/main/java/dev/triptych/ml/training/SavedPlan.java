@@ -152,7 +152,7 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement, double @Nul
     Map<String, String> words =
         new LinkedHashMap<>(
             Checkpoints.origin(data.blocks().context().applicationId(), plan.numTrainers()));
-    words.putAll(plan.trainerSteps().localWords());
+    words.putAll(plan.trainerSteps().local().inWords());
     if (plan.validation() != null || plan.safeguards().considersValidation()) {
       words.put(Checkpoints.VALIDATION, String.valueOf(plan.safeguards().heldOut().value()));
     }

@@ -9,6 +9,7 @@ import dev.triptych.core.data.TokenRows;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.optimizer.OuterStep;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.MergeRule;
@@ -55,7 +56,7 @@ class SkipGramReplicaTest {
     SkipGramReplica replica =
         new SkipGramReplica(
             model,
-            new LocalSteps(steps, 2, numCores, gain, false, MergeRule.MEAN),
+            new LocalSteps(steps, 2, numCores, gain, false, MergeRule.MEAN, ModelFamily.REPLICAS),
             (double) batchSize / share,
             cores);
     double[] weights = model.initialWeights(1).toArray(model.numParameters());
@@ -90,7 +91,10 @@ class SkipGramReplicaTest {
     Steps steps = new Steps(512, StepSize.constant(0.025), new OuterStep());
     SkipGramReplica replica =
         new SkipGramReplica(
-            model, new LocalSteps(steps, 2, 2, 1, false, MergeRule.MEAN), 0.125, Cores.ONE);
+            model,
+            new LocalSteps(steps, 2, 2, 1, false, MergeRule.MEAN, ModelFamily.REPLICAS),
+            0.125,
+            Cores.ONE);
     BatchStream batches = new BatchStream(BlockSource.of(sentences), 512, 1, 0);
     double[] weights = model.initialWeights(1).toArray(model.numParameters());
     double[] expected = new double[weights.length];

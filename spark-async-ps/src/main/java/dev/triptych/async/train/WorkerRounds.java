@@ -1,0 +1,57 @@
+package dev.triptych.async.train;
+
+import dev.triptych.async.worker.LocalData;
+import dev.triptych.async.worker.MiniBatch;
+import dev.triptych.async.worker.Traffic;
+import dev.triptych.core.data.CompactBlock;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.stealing.LeasedSteps;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.spark.worker.Worker;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** What a worker computes between a pull and a push. */
+interface WorkerRounds {
+  /** Returns the rounds on the rows of this or another worker. */
+  LeasedSteps.Maker<MiniBatch> on(Worker owner);
+
+  /** Passes on the state, if any, that the next job's rounds continue from. */
+  default void save(Consumer<double[][]> store) {}
+
+  /** Returns the rounds on the worker's own rows. */
+  default LongFunction<MiniBatch> pinned(Worker worker, RunSettings run) {
+    int batchSize = run.steps().inner().batchSize();
+    return on(worker).over(worker.rows().batches(batchSize, run.seed(), worker.index()));
+  }
+
+  /** Creates the rounds of a job; {@code saved} finds the state of the previous one. */
+  static WorkerRounds of(
+      Objective objective,
+      RunSettings run,
+      Traffic traffic,
+      long numRows,
+      Worker worker,
+      Supplier<double @Nullable [][]> saved) {
+    if (run.steps().local().sendsChanges()) {
+      return new ReplicaRounds(objective, run, worker, saved.get());
+    }
+    LocalData data = new LocalData(objective, traffic.pushEvery());
+    if (worker.compact() != null) {
+      return owner -> {
+        CompactBlock compact = Objects.requireNonNull(owner.compact());
+        return data.sparse(compact.features(), compact.frequency());
+      };
+    }
+    LeasedSteps.Maker<MiniBatch> dense =
+        data.dense(
+            run.batchSize() == 0
+                ? (double) worker.rows().numRows() * worker.numWorkers() / numRows
+                : 1,
+            new double[objective.model().numParameters()]);
+    return owner -> dense;
+  }
+}
