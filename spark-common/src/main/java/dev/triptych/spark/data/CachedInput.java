@@ -1,7 +1,6 @@
 package dev.triptych.spark.data;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.spark.input.Input;
 import dev.triptych.spark.read.Holdout;
 import java.util.Objects;
 import org.apache.spark.api.java.JavaRDD;

@@ -14,8 +14,6 @@ import dev.triptych.core.plan.TouchedFeatures;
 import dev.triptych.spark.cluster.LinkProbe;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.cluster.TreeReduction;
-import dev.triptych.spark.input.Input;
-import dev.triptych.spark.input.InputIndex;
 import dev.triptych.spark.read.InternalRows;
 import java.util.Iterator;
 import java.util.Map;

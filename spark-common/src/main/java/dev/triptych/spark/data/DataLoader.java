@@ -10,8 +10,6 @@ import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.PenaltySearch;
-import dev.triptych.spark.input.Input;
-import dev.triptych.spark.input.InputIndex;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.ReadFailure;
 import java.util.List;

@@ -4,9 +4,6 @@ import static dev.triptych.core.Arguments.check;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
-import dev.triptych.spark.input.InputBlock;
-import dev.triptych.spark.input.InputIndex;
-import dev.triptych.spark.input.RowNumbers;
 import dev.triptych.spark.rdd.GroupedRdd;
 import java.lang.ref.SoftReference;
 import java.util.Collections;

@@ -1,7 +1,6 @@
 package dev.triptych.spark.data;
 
 import dev.triptych.core.data.IndexPermutation;
-import dev.triptych.spark.input.RowChecksum;
 import dev.triptych.spark.rdd.GroupedRdd;
 import java.util.Iterator;
 import java.util.List;

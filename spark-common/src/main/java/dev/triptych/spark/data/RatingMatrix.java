@@ -8,7 +8,6 @@ import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.cluster.TreeReduction;
-import dev.triptych.spark.input.RowChecksum;
 import dev.triptych.spark.rdd.GroupedRdd;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -2,7 +2,6 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.spark.input.Input;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.table.InputSchema;
 import dev.triptych.spark.table.RatingsEncoder;

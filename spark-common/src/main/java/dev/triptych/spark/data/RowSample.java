@@ -3,7 +3,6 @@ package dev.triptych.spark.data;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
 import dev.triptych.spark.cluster.UnboundedCollect;
-import dev.triptych.spark.input.RowNumbers;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;

@@ -10,7 +10,6 @@ import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.plan.DataSummary;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.spark.cluster.TreeReduction;
-import dev.triptych.spark.input.BlockSummarizer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -3,7 +3,6 @@ package dev.triptych.spark.data;
 import dev.triptych.core.conditioning.RowSplitting;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.spark.cluster.TreeReduction;
-import dev.triptych.spark.input.BlockSummarizer;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.HeapReservation;
 import java.io.Reader;

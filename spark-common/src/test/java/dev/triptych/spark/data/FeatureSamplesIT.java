@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.spark.input.Input;
 import dev.triptych.testing.SparkSessions;
 import java.util.List;
 import org.apache.spark.api.java.JavaSparkContext;

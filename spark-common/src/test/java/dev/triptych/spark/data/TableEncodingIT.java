@@ -10,8 +10,6 @@ import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.spark.input.Input;
-import dev.triptych.spark.input.LibsvmInput;
 import dev.triptych.spark.read.DataFiles;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InputNotes;

@@ -1,4 +1,4 @@
-package dev.triptych.spark.input;
+package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.BlockBuilder;
@@ -19,7 +19,7 @@ import org.apache.spark.sql.types.StructField;
  * Makes examples of rows in Spark's internal form: a label, a weight, and then doubles, arrays of
  * doubles or vectors, which are concatenated.
  */
-public final class TableRows implements InputBlocks.RecordParser {
+final class TableRows implements InputBlocks.RecordParser {
   private static final int LABEL = 0;
   private static final int WEIGHT = 1;
 
@@ -36,7 +36,7 @@ public final class TableRows implements InputBlocks.RecordParser {
   }
 
   /** Reads a table with such columns. */
-  public static Input input(String name, Dataset<Row> table, LabelRule rule) {
+  static Input input(String name, Dataset<Row> table, LabelRule rule) {
     StructField[] fields = table.schema().fields();
     return new Input(
         name,

@@ -1,4 +1,4 @@
-package dev.triptych.spark.input;
+package dev.triptych.spark.data;
 
 import dev.triptych.core.data.ExampleBlock;
 import java.io.Serializable;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Consecutive rows of one input file as they were read. A plain final class, as {@link Summary} is:
  * Spark's Kryo serializer cannot read records.
  */
-public final class InputBlock implements Serializable {
+final class InputBlock implements Serializable {
   final ExampleBlock rows;
   final Summary summary;
   final RowChecksum checksum;
@@ -32,7 +32,7 @@ public final class InputBlock implements Serializable {
   }
 
   /** What the driver has to know of a block, or of consecutive ones. */
-  public static final class Summary implements Serializable {
+  static final class Summary implements Serializable {
     /** Address of the file; empty for rows that come from no file. */
     final String file;
 
@@ -51,13 +51,13 @@ public final class InputBlock implements Serializable {
     int numFeatures;
 
     /** The first label 0 or −1 that the task met, if that was in this block, else NaN. */
-    public double negativeLabel = Double.NaN;
+    double negativeLabel = Double.NaN;
 
     /** Records of this block before that label. */
     long negativeLabelAt;
 
     /** Why reading stopped behind these rows; null when it did not. */
-    public @Nullable String error;
+    @Nullable String error;
 
     /** The different labels, ascending; only 0 where rows are not dealt by label. */
     double[] labels = {0};

@@ -1,11 +1,11 @@
-package dev.triptych.spark.input;
+package dev.triptych.spark.data;
 
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelReader;
-import dev.triptych.spark.input.InputBlock.Summary;
+import dev.triptych.spark.data.InputBlock.Summary;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.PlainCollect;
 import dev.triptych.spark.read.ReadFailure;
@@ -32,7 +32,7 @@ import org.apache.spark.rdd.DeterministicLevel;
  * @param isOrdered whether a recomputed partition has its rows in the same order
  */
 @SuppressWarnings("ArrayRecordComponent")
-public record InputIndex(
+record InputIndex(
     List<List<Summary>> partitions,
     List<Summary> ordered,
     long[] rowsPerLabel,
@@ -48,7 +48,7 @@ public record InputIndex(
    * @param byLabel whether rows will be dealt by label
    * @throws InvalidInputException for the first bad record, or if there are no rows
    */
-  public static InputIndex of(Input input, JavaRDD<InputBlock> blocks, boolean byLabel) {
+  static InputIndex of(Input input, JavaRDD<InputBlock> blocks, boolean byLabel) {
     InputIndex index =
         ReadFailure.unwrapped(() -> scan(blocks, byLabel, IteratorUtils::size, count -> {}));
     requireGood(input, index.ordered);
@@ -56,7 +56,7 @@ public record InputIndex(
   }
 
   /** Indexes the blocks without validation, and summarizes each partition in the same job. */
-  public static <T> InputIndex scan(
+  static <T> InputIndex scan(
       JavaRDD<InputBlock> blocks,
       boolean byLabel,
       BlockSummarizer<T> summarizer,
@@ -86,7 +86,7 @@ public record InputIndex(
   }
 
   /** Maps each partition together with its rows' numbers. A task fails if its rows have changed. */
-  public <T> JavaRDD<T> mapNumbered(
+  <T> JavaRDD<T> mapNumbered(
       JavaRDD<InputBlock> blocks,
       Function2<Iterator<ExampleBlock>, RowNumbers, Iterator<T>> function) {
     RowChecksum.Match match = isOrdered ? RowChecksum.Match.ORDER : RowChecksum.Match.CONTENT;
@@ -105,20 +105,20 @@ public record InputIndex(
         .toJavaRDD();
   }
 
-  public long[] rowsPerPartition() {
+  long[] rowsPerPartition() {
     return checksums.stream().mapToLong(checksum -> checksum.numRows).toArray();
   }
 
-  public long numRows() {
+  long numRows() {
     return ordered.stream().mapToLong(s -> s.numRows).sum();
   }
 
-  public long numEntries() {
+  long numEntries() {
     return ordered.stream().mapToLong(s -> s.numEntries).sum();
   }
 
   /** Largest feature number that any block names. */
-  public int numFeatures() {
+  int numFeatures() {
     return ordered.stream().mapToInt(s -> s.numFeatures).max().orElse(0);
   }
 

@@ -1,4 +1,4 @@
-package dev.triptych.spark.input;
+package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;
@@ -9,11 +9,11 @@ import org.apache.commons.collections4.iterators.LazyIteratorChain;
 import org.jspecify.annotations.Nullable;
 
 /** Identifies a sequence of rows, however it is cut into blocks. */
-public final class RowChecksum implements Serializable {
+final class RowChecksum implements Serializable {
   private static final long serialVersionUID = 1L;
 
   /** What must not change when Spark recomputes a partition; each includes the previous ones. */
-  public enum Match {
+  enum Match {
     COUNT,
     CONTENT,
     ORDER
@@ -45,7 +45,7 @@ public final class RowChecksum implements Serializable {
   }
 
   /** Returns the non-empty blocks, and fails at the end unless they match this checksum. */
-  public Iterator<ExampleBlock> verify(Iterator<InputBlock> blocks, Match match) {
+  Iterator<ExampleBlock> verify(Iterator<InputBlock> blocks, Match match) {
     RowChecksum seen = new RowChecksum();
     return new LazyIteratorChain<>() {
       @Override
@@ -67,7 +67,7 @@ public final class RowChecksum implements Serializable {
     };
   }
 
-  public static void requireUnchanged(boolean condition) {
+  static void requireUnchanged(boolean condition) {
     if (!condition) {
       throw new InvalidInputException(
           "the training data changed when Spark recomputed a partition; expected the same rows on every read. Write a nondeterministic query to files or checkpoint it first");

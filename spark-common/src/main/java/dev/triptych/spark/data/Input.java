@@ -1,4 +1,4 @@
-package dev.triptych.spark.input;
+package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;

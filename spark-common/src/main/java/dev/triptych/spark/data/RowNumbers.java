@@ -1,7 +1,7 @@
-package dev.triptych.spark.input;
+package dev.triptych.spark.data;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.spark.input.InputBlock.Summary;
+import dev.triptych.spark.data.InputBlock.Summary;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
@@ -10,7 +10,7 @@ import java.util.List;
  * Gives the rows of an input partition their numbers in the whole input. A recomputed partition
  * must get the same numbers, or a shuffle would duplicate some rows and drop others.
  */
-public interface RowNumbers {
+interface RowNumbers {
   /** Returns the number of the partition's next row. */
   long next(ExampleBlock block, int row);
 

@@ -1,7 +1,7 @@
-package dev.triptych.spark.input;
+package dev.triptych.spark.data;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.spark.input.InputBlock.Summary;
+import dev.triptych.spark.data.InputBlock.Summary;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Iterator;

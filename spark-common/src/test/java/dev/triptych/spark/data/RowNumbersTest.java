@@ -1,4 +1,4 @@
-package dev.triptych.spark.input;
+package dev.triptych.spark.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

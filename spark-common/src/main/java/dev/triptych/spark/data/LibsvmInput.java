@@ -1,4 +1,4 @@
-package dev.triptych.spark.input;
+package dev.triptych.spark.data;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -26,16 +26,16 @@ import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
 
 /** Reads LIBSVM files. Spark's own reader rejects zero-based, unsorted and qid lines. */
-public final class LibsvmInput {
+final class LibsvmInput {
   private static final LabelRule ANY_LABEL = LabelRule.of(LabelKind.REAL);
 
   private LibsvmInput() {}
 
   /** What only a pass over all lines can tell. Labels are listed up to the limit on classes. */
-  public record Survey(boolean hasIndexZero, List<String> labels) {}
+  record Survey(boolean hasIndexZero, List<String> labels) {}
 
   /** Takes the arguments of {@link LibsvmParser}. */
-  public static Input of(
+  static Input of(
       String name,
       Dataset<Row> lines,
       LabelRule labels,
@@ -51,7 +51,7 @@ public final class LibsvmInput {
         true);
   }
 
-  public static Survey survey(String name, Dataset<Row> lines) {
+  static Survey survey(String name, Dataset<Row> lines) {
     // With only the feature at index 0 kept, the blocks hold little more than the labels.
     Input input = of(name, lines, ANY_LABEL, 1, true, 0);
     JavaRDD<InputBlock> blocks = input.blocks().persist(StorageLevel.MEMORY_AND_DISK());
@@ -74,8 +74,7 @@ public final class LibsvmInput {
   }
 
   /** Reads labels and vectors of a given size; larger indices are ignored. */
-  public static RawTable table(
-      SparkSession spark, DataFiles files, int numFeatures, int indexBase) {
+  static RawTable table(SparkSession spark, DataFiles files, int numFeatures, int indexBase) {
     Input input = of(files.name(), files.lines(), ANY_LABEL, numFeatures, true, indexBase);
     InputIndex unused = InputIndex.of(input, input.blocks(), false);
     JavaRDD<Row> rows =

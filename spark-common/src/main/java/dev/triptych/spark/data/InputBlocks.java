@@ -1,4 +1,4 @@
-package dev.triptych.spark.input;
+package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.BlockBuilder;
@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  * with a block that carries the error as data: nothing is thrown in a task, so Spark neither
  * retries nor logs, and the driver can name the line. A read error fails the task.
  */
-public final class InputBlocks implements Iterator<InputBlock> {
+final class InputBlocks implements Iterator<InputBlock> {
   // Small, because a Java serialization stream retains 100 blocks while Spark spills them. Just
   // below a power of two, so that the arrays fill the regions of the G1 collector.
   private static final int MAX_ENTRIES = 120_000;
   private static final int MAX_ROWS = 1 << 14;
 
   /** Makes examples of the records of one file, or of one part of it. */
-  public interface RecordParser {
+  interface RecordParser {
     /**
      * Adds the record's example, if it holds one.
      *
@@ -45,7 +45,7 @@ public final class InputBlocks implements Iterator<InputBlock> {
   }
 
   /** Makes a parser for each part of a file. */
-  public interface Parsers extends Serializable {
+  interface Parsers extends Serializable {
     RecordParser open();
   }
 
@@ -59,7 +59,7 @@ public final class InputBlocks implements Iterator<InputBlock> {
   private UTF8String file = UTF8String.fromString("");
   private long start = -1;
 
-  public InputBlocks(Iterator<InternalRow> records, Parsers parsers, boolean tracksFiles) {
+  InputBlocks(Iterator<InternalRow> records, Parsers parsers, boolean tracksFiles) {
     this.tracksFiles = tracksFiles;
     this.records = records;
     this.parsers = parsers;
