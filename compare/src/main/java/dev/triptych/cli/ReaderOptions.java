@@ -1,9 +1,9 @@
 package dev.triptych.cli;
 
-import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.DecimalMark;
 import dev.triptych.spark.read.FileFormat;
 import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.read.ReadOptions.DateOrder;
 import java.nio.charset.Charset;
 import java.util.List;
 import java.util.Map;

@@ -3,6 +3,7 @@ package dev.triptych.datasets;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.data.LabelRule;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -117,10 +118,11 @@ public record Fetch(Path folder, @Nullable String mirror, Duration maxSilence, P
     require(
         !dataset.files().isEmpty(),
         "%s: cannot be downloaded because its license is %s; get it from %s and give the"
-            + " file's path to --data",
+            + " file's path to %s",
         name,
         dataset.licence(),
-        dataset.source());
+        dataset.source(),
+        Setting.DATA);
     List<String> splits = dataset.files().stream().map(DataFile::split).toList();
     int index = splits.indexOf(split);
     require(index >= 0, "%s: no split \"%s\", it has %s", name, split, String.join(", ", splits));

@@ -4,6 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.OptionName;
+import dev.triptych.core.Setting;
 import dev.triptych.core.Suggestion;
 import dev.triptych.core.data.ExampleGenerator;
 import java.util.Arrays;
@@ -44,7 +45,7 @@ public record SyntheticSpec(Kind kind, Map<String, Number> values) {
         "rows,test,features,condition,noise,classes,seed"),
     HETEROGENEOUS(
         "GROUPS dense clusters at the distance SHIFT from the origin, nine tenths of each"
-            + " with one label: with --partition by-label the data is non-IID",
+            + " with one label: with %s by-label the data is non-IID".formatted(Setting.PARTITION),
         "rows,test,features,groups,shift,seed"),
     INTERACTIONS(
         "one feature of each of GROUPS fields; labels depend on pairs of features only,"
@@ -53,7 +54,7 @@ public record SyntheticSpec(Kind kind, Map<String, Number> values) {
         "rows,test,features,groups,noise,classes,seed"),
     RATINGS(
         "ratings of USERS and ITEMS: 3.5 + biases + a product of FACTORS numbers each + NOISE z, so that"
-            + " the best reachable RMSE is NOISE; for --problem mf",
+            + " the best reachable RMSE is NOISE; for %s mf".formatted(Setting.PROBLEM),
         "rows,test,users,items,factors,noise,seed");
 
     private final String description;

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.spark.read.Notation;
+import dev.triptych.spark.read.RawTable.Notation;
 import dev.triptych.spark.table.CellRules;
 import dev.triptych.spark.table.DateParts;
 import dev.triptych.spark.table.InputSchema;

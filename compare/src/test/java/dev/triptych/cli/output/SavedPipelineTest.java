@@ -2,7 +2,7 @@ package dev.triptych.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.spark.read.DateOrder;
+import dev.triptych.spark.read.ReadOptions.DateOrder;
 import dev.triptych.spark.table.FeatureColumn;
 import dev.triptych.spark.table.InputSchema;
 import java.io.IOException;

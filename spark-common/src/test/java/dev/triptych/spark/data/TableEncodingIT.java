@@ -77,7 +77,7 @@ class TableEncodingIT {
     InputLoader loader =
         loader(
             LabelKind.CLASS,
-            new ReadOptions(null, null, false, null, null, null, null, List.of("-999"), null),
+            new ReadOptions(null, null, false, null, null, null, null, List.of("-999"), null, null),
             new ColumnOptions("5", null, "2", List.of("1"), List.of("3"), null, null, null),
             null);
     Path file = files.write("f.csv", "11,1,7,2,cat\n12,3,7.0,-999.0,dog\n13,2,8,4,ant");

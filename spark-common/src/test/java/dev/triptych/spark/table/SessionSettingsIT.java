@@ -189,6 +189,7 @@ class SessionSettingsIT {
                 null,
                 null,
                 List.of(UNKNOWN, "nicht verfügbar"),
+                null,
                 null),
             new ColumnOptions(null, null, null, List.of(), List.of(categorical), null, null, null),
             LabelKind.REAL,

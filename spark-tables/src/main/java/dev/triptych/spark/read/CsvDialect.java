@@ -4,6 +4,7 @@ import com.univocity.parsers.common.TextParsingException;
 import com.univocity.parsers.csv.CsvParser;
 import com.univocity.parsers.csv.CsvParserSettings;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.read.RawTable.Notation;
 import java.io.StringReader;
 import java.util.Arrays;
 import java.util.Collection;

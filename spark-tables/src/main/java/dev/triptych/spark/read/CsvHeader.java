@@ -2,6 +2,7 @@ package dev.triptych.spark.read;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.Setting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -68,35 +69,31 @@ record CsvHeader(int numTitleRows, List<String> names, int width) {
     String row = "row %d (%s)".formatted(start + 1, InputNotes.quoted(String.join(",", first)));
     require(
         verdict != Verdict.AMBIGUOUS,
-        "%s: cannot tell whether %s is a header or data; set --header true or --header false",
+        "%1$s: cannot tell whether %2$s is a header or data; set %3$s true or %3$s false",
         file,
-        row);
+        row,
+        Setting.HEADER);
     if (verdict == Verdict.PROBABLY_HEADER) {
       notes.warn(
-          "%s: reading %s as a header; if it is data, set --header false".formatted(file, row));
+          "%s: reading %s as a header; if it is data, set %s false"
+              .formatted(file, row, Setting.HEADER));
     } else if (verdict == Verdict.PROBABLY_DATA) {
       notes.warn(
-          "%s: reading %s as data; if it is a header, set --header true".formatted(file, row));
+          "%s: reading %s as data; if it is a header, set %s true"
+              .formatted(file, row, Setting.HEADER));
     }
     if (verdict == Verdict.HEADER || verdict == Verdict.PROBABLY_HEADER) {
       return new CsvHeader(start, List.copyOf(first), first.size());
     }
     // Without a header below them, sparse rows are data rather than titles.
     int width = CsvDialect.usualWidth(rows.subList(start, rows.size()));
-    int skipped =
-        requested != null
-            ? start
-            : (int)
-                rows.stream()
-                    .limit(start)
-                    .takeWhile(
-                        each ->
-                            each.size() != width
-                                && (each.get(0).startsWith("#")
-                                    || each.get(0).startsWith("sep=")
-                                    || each.size() == 1))
-                    .count();
-    return new CsvHeader(skipped, List.of(), width);
+    long numRemarks = rows.stream().limit(start).takeWhile(each -> isRemark(each, width)).count();
+    return new CsvHeader(requested != null ? start : (int) numRemarks, List.of(), width);
+  }
+
+  private static boolean isRemark(List<String> row, int width) {
+    return row.size() != width
+        && (row.size() == 1 || StringUtils.startsWithAny(row.get(0), "#", "sep="));
   }
 
   /** Counts the leading rows that are comments, or start with text and are mostly empty. */

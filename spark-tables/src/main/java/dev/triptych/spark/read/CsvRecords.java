@@ -2,6 +2,7 @@ package dev.triptych.spark.read;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.Setting;
 import java.io.Serializable;
 import java.net.URI;
 import java.util.Arrays;
@@ -170,13 +171,14 @@ record CsvRecords(
 
   private @Nullable String error(Object[] fields, @Nullable String malformed) {
     if (malformed != null) {
-      return "expected %d columns, got %s; %s"
-          .formatted(
-              width,
-              InputNotes.quoted(malformed.strip()),
-              StringUtils.countMatches(malformed, '"') % 2 == 1
-                  ? "close the quote, or set --multiline if fields contain line breaks"
-                  : "repair the row, or check --separator and --skip-rows");
+      String wayOut =
+          StringUtils.countMatches(malformed, '"') % 2 == 1
+              ? "close the quote, or set %s if fields contain line breaks"
+                  .formatted(Setting.MULTILINE)
+              : "repair the row, or check %s and %s"
+                  .formatted(Setting.SEPARATOR, Setting.SKIP_ROWS);
+      return "expected %s columns, got %s; %s"
+          .formatted(width, InputNotes.quoted(malformed.strip()), wayOut);
     }
     for (int c = 0; c < width; c++) {
       if (fields[c] instanceof UTF8String field
@@ -185,7 +187,7 @@ record CsvRecords(
         return "expected a closing quote after %s, but the field contains the following rows; remove the stray quote%s"
             .formatted(
                 InputNotes.quoted(text(field).lines().findFirst().orElse("")),
-                trustsQuotes ? "" : ", or set --multiline if it is meant");
+                trustsQuotes ? "" : ", or set " + Setting.MULTILINE + " if it is meant");
       }
     }
     return null;

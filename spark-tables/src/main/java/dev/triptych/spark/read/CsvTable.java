@@ -2,6 +2,8 @@ package dev.triptych.spark.read;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.spark.read.CsvRecords.Layout;
+import dev.triptych.spark.read.RawTable.Notation;
 import java.io.IOException;
 import java.net.URI;
 import java.security.PrivilegedAction;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -40,9 +43,9 @@ final class CsvTable {
       @Nullable Notation trained,
       InputNotes notes)
       throws IOException {
-    files.checkLineLengths();
-    ReadOptions options = files.options();
-    FileSample sample = files.sample();
+    LineLimit.check(files);
+    ReadOptions options = files.options;
+    FileSample sample = files.sample;
     CsvDialect detected = CsvDialect.detect(files.name(), sample.text(), options.separator());
     CsvDialect dialect =
         trained == null || options.separator() != null
@@ -80,36 +83,27 @@ final class CsvTable {
       reader.option("maxCharsPerColumn", LineLimit.MAX_BYTES);
     }
     Dataset<Row> parsed =
-        dialect.isWhitespace() ? reader.csv(collapsedLines(files)) : reader.csv(files.paths());
+        dialect.isWhitespace() ? reader.csv(collapsedLines(files)) : reader.csv(files.paths);
     // The threads of a parallel stream would open the files as the login user, not a proxy user.
     UserGroupInformation user = UserGroupInformation.getCurrentUser();
-    Map<String, CsvRecords.Layout> layouts =
-        files.files().parallelStream()
-            .collect(
-                Collectors.toMap(
-                    CsvRecords::key,
-                    file ->
-                        user.doAs(
-                            (PrivilegedAction<CsvRecords.Layout>)
-                                () -> layout(files, file, dialect, header, rows)),
-                    (a, b) -> a));
-    Dataset<Row> records =
-        InternalRows.toTable(
-            files.spark(),
-            InternalRows.of(parsed)
-                .mapPartitions(
-                    new CsvRecords(
-                        header.width(),
-                        header.names(),
-                        dialect.separator(),
-                        options.multiline() != null,
-                        multiline ? CsvRecords.categories(rows, header.width()) : Map.of(),
-                        partitions,
-                        layouts,
-                        new SplitEncoding(
-                            sample.encoding().name(),
-                            new SerializableConfiguration(files.hadoop())))),
-            strings(header.width() + partitions.size(), RawTable.STATUS));
+    Function<String, Layout> layout =
+        file ->
+            user.doAs((PrivilegedAction<Layout>) () -> layout(files, file, dialect, header, rows));
+    Map<String, Layout> layouts =
+        files.files.parallelStream()
+            .collect(Collectors.toMap(CsvRecords::key, layout, (a, b) -> a));
+    CsvRecords ordered =
+        new CsvRecords(
+            header.width(),
+            header.names(),
+            dialect.separator(),
+            options.multiline() != null,
+            multiline ? CsvRecords.categories(rows, header.width()) : Map.of(),
+            partitions,
+            layouts,
+            new SplitEncoding(
+                sample.encoding().name(), new SerializableConfiguration(files.hadoop)));
+    StructType schema = strings(header.width() + partitions.size(), RawTable.STATUS);
     String description =
         String.join(
                 ", ",
@@ -129,7 +123,7 @@ final class CsvTable {
         ListUtils.union(
             hasHeader ? header.names() : Collections.nCopies(header.width(), ""), partitions),
         hasHeader,
-        records);
+        InternalRows.toTable(files.spark, InternalRows.of(parsed).mapPartitions(ordered), schema));
   }
 
   private static StructType strings(int width, String last) {
@@ -140,18 +134,16 @@ final class CsvTable {
   }
 
   private static Dataset<String> collapsedLines(DataFiles files) {
-    String encoding = files.sample().encoding().name();
+    String encoding = files.sample.encoding().name();
     JavaRDD<String> lines =
         InternalRows.of(files.lines())
-            .map(
-                row ->
-                    CsvDialect.collapseBlanks(
-                        new String(row.getUTF8String(0).getBytes(), encoding)));
-    return files.spark().createDataset(lines.rdd(), Encoders.STRING());
+            .map(row -> new String(row.getUTF8String(0).getBytes(), encoding))
+            .map(CsvDialect::collapseBlanks);
+    return files.spark.createDataset(lines.rdd(), Encoders.STRING());
   }
 
   /** Finds the header of one file, which may order the columns differently or be absent. */
-  private static CsvRecords.Layout layout(
+  private static Layout layout(
       DataFiles files,
       String file,
       CsvDialect dialect,
@@ -159,33 +151,31 @@ final class CsvTable {
       List<List<String>> sampled) {
     List<Integer> unchanged = List.of();
     if (header.numRows() == 0) {
-      return new CsvRecords.Layout(0, unchanged);
+      return new Layout(0, unchanged);
     }
     String shown = DataFiles.shown(URI.create(file));
     List<List<String>> rows =
         dialect.parse(shown, files.headOf(file).text(), header.numRows() + 10);
     if (header.names().isEmpty()) {
-      int end =
-          files.options().skipRows() != null
-              ? header.numRows()
-              : (int)
-                  rows.stream()
-                      .limit(header.numRows())
-                      .takeWhile(row -> row.size() != header.width())
-                      .count();
-      return CsvRecords.Layout.below(rows, end, unchanged);
+      boolean isRequested = files.options.skipRows() != null;
+      long numTitles =
+          rows.stream()
+              .limit(header.numRows())
+              .takeWhile(row -> isRequested || row.size() != header.width())
+              .count();
+      return Layout.below(rows, (int) numTitles, unchanged);
     }
     List<String> names = lowerCase(sampled.get(header.numTitleRows()));
     Set<String> distinctNames = new HashSet<>(names);
     for (int r = 0; r < rows.size() && (r == 0 || header.numTitleRows() > 0); r++) {
       List<String> row = lowerCase(rows.get(r));
       if (row.equals(names)) {
-        return CsvRecords.Layout.below(rows, r + 1, unchanged);
+        return Layout.below(rows, r + 1, unchanged);
       }
       if (row.size() == header.width()
           && distinctNames.size() == header.width()
           && distinctNames.equals(new HashSet<>(row))) {
-        return CsvRecords.Layout.below(rows, r + 1, names.stream().map(row::indexOf).toList());
+        return Layout.below(rows, r + 1, names.stream().map(row::indexOf).toList());
       }
     }
     List<String> top =
@@ -198,7 +188,7 @@ final class CsvTable {
         shown,
         InputNotes.list(header.names()),
         InputNotes.list(top));
-    return new CsvRecords.Layout(0, unchanged);
+    return new Layout(0, unchanged);
   }
 
   private static List<String> lowerCase(List<String> cells) {

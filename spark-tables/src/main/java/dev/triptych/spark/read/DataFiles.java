@@ -3,22 +3,27 @@ package dev.triptych.spark.read;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.read.RawTable.Notation;
 import java.io.File;
 import java.io.IOException;
+import java.io.Serializable;
 import java.net.URI;
 import java.nio.charset.Charset;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.BiFunction;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
+import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.AnalysisException;
 import org.apache.spark.sql.DataFrameReader;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.util.SerializableConfiguration;
 import org.jspecify.annotations.Nullable;
 
 /** The files behind some paths, and their detected format. */
@@ -26,15 +31,21 @@ public final class DataFiles {
   private static final int SAMPLE_BYTES = 1 << 20;
   private static final int HEADER_SAMPLE_BYTES = 1 << 14;
 
-  private final SparkSession spark;
-  private final Configuration hadoop;
-  private final String[] paths;
+  final SparkSession spark;
+  final Configuration hadoop;
+  final ReadOptions options;
+  final String[] paths;
+
+  /** The URIs of all files, sorted. */
+  final List<String> files;
+
+  final FileSample sample;
   private final boolean isGlob;
-  private final ReadOptions options;
   private final Dataset<Row> lines;
-  private final List<String> files;
-  private final FileSample sample;
   private final FileFormat format;
+
+  /** Returns what is wrong with an item, or an empty string. */
+  interface Check<T> extends BiFunction<T, Configuration, String>, Serializable {}
 
   private DataFiles(SparkSession session, List<String> names, ReadOptions options, Notation trained)
       throws IOException {
@@ -48,7 +59,7 @@ public final class DataFiles {
     this.lines = reader().text(paths);
     this.files = Arrays.stream(lines.inputFiles()).sorted().toList();
     require(!files.isEmpty(), "%s: expected data files, found none", name());
-    TableFolder.requireOutside(spark, hadoop, name(), files);
+    TableFolder.requireOutside(this);
 
     int first = 0;
     FileSample head = FileSample.read(files.get(0), hadoop, options.encoding(), SAMPLE_BYTES);
@@ -163,7 +174,7 @@ public final class DataFiles {
         "%s: expected UTF-8 text, got %s; save it as UTF-8",
         name(),
         sample.encoding());
-    checkLineLengths();
+    LineLimit.check(this);
     return lines.select("value");
   }
 
@@ -185,8 +196,10 @@ public final class DataFiles {
       throws IOException {
     return switch (format) {
       case CSV -> CsvTable.read(this, names, trained, notes);
-      case JSON -> TypedTables.json(this).with(new Notation(",", sample.encoding().name()));
-      case PARQUET, ORC -> TypedTables.columnar(this, notes);
+      case JSON ->
+          TypedTables.json(this).described("JSON", new Notation(",", sample.encoding().name()));
+      case PARQUET -> TypedTables.columnar(this, notes).described("Parquet", Notation.USUAL);
+      case ORC -> TypedTables.columnar(this, notes).described("ORC", Notation.USUAL);
       case LIBSVM -> throw new IllegalStateException("LIBSVM has no columns");
     };
   }
@@ -206,19 +219,19 @@ public final class DataFiles {
   /** Returns the options for a list of values, unless it is a table with this column. */
   public ReadOptions optionsForList(String column) {
     if (format != FileFormat.CSV && format != FileFormat.LIBSVM) {
-      return options();
+      return options;
     }
     // A list of numbers is also a LIBSVM file without features.
-    CsvDialect dialect = CsvDialect.detect(name(), sample().text(), options().separator());
+    CsvDialect dialect = CsvDialect.detect(name(), sample.text(), options.separator());
     boolean valuesHaveSpaces =
-        options().separator() == null
+        options.separator() == null
             && dialect.isWhitespace()
-            && dialect.parse(name(), sample().text(), Integer.MAX_VALUE).stream()
+            && dialect.parse(name(), sample.text(), Integer.MAX_VALUE).stream()
                     .filter(
                         row -> row.size() > 1 && row.stream().anyMatch(column::equalsIgnoreCase))
                     .count()
                 != 1;
-    return options().asCsv(valuesHaveSpaces ? "\t" : options().separator());
+    return options.asCsv(valuesHaveSpaces ? "\t" : options.separator());
   }
 
   /** Returns the columns that Spark finds in the names of folders such as {@code zone=east}. */
@@ -226,38 +239,25 @@ public final class DataFiles {
     return Arrays.stream(lines.columns()).skip(1).toList();
   }
 
-  void checkLineLengths() {
-    LineLimit.check(spark, files, hadoop);
-  }
-
   DataFrameReader reader() {
     // A name with brackets is not a glob if such a file exists.
     return spark.read().option("__globPaths__", isGlob);
   }
 
-  SparkSession spark() {
-    return spark;
-  }
-
-  Configuration hadoop() {
-    return hadoop;
-  }
-
-  String[] paths() {
-    return paths.clone();
-  }
-
-  /** Returns the URIs of all files, sorted. */
-  List<String> files() {
-    return files;
-  }
-
-  ReadOptions options() {
-    return options;
-  }
-
-  FileSample sample() {
-    return sample;
+  /**
+   * Checks items on this thread or in a Spark job. Returns the first problem, or an empty string.
+   */
+  <T extends Serializable> String firstProblem(List<T> items, boolean onDriver, Check<T> check) {
+    SerializableConfiguration shared = new SerializableConfiguration(hadoop);
+    JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
+    List<String> problems =
+        onDriver
+            ? items.stream().map(item -> check.apply(item, hadoop)).toList()
+            : context
+                .parallelize(items, Math.min(items.size(), 4 * context.defaultParallelism()))
+                .map(item -> check.apply(item, shared.value()))
+                .collect();
+    return problems.stream().filter(problem -> !problem.isEmpty()).findFirst().orElse("");
   }
 
   /** Reads just enough of one file to find its header. */

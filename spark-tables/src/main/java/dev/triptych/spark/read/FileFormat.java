@@ -3,6 +3,7 @@ package dev.triptych.spark.read;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.OptionName;
+import dev.triptych.core.Setting;
 import java.net.URI;
 import java.util.List;
 import java.util.Locale;
@@ -98,7 +99,8 @@ public enum FileFormat implements OptionName {
     reject(
         isBinary && named == null,
         file,
-        "binary data; convert it, or set --format, or --encoding for UTF-16");
+        "binary data; convert it, or set %s, or %s for UTF-16"
+            .formatted(Setting.FORMAT, Setting.ENCODING));
     reject(
         VOWPAL_WABBIT_LINE.matcher(StringUtils.left(lines.get(0), 1000)).matches()
             && lines.get(0).contains(":"),

@@ -2,6 +2,7 @@ package dev.triptych.spark.read;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.data.IndexPermutation;
 import java.io.Serializable;
 import java.util.HashMap;
@@ -34,12 +35,15 @@ public record Holdout(double share, long seed, boolean isAlwaysRandom) {
 
   /** The message for an input, by its name, that differs between two reads. */
   public static final String CHANGED =
-      "%s: --holdout expected the same rows on every read, but they changed; train on a copy that nothing writes to";
+      "%s: "
+          + Setting.HOLDOUT
+          + " expected the same rows on every read, but they changed; train on a copy that nothing writes to";
 
   public Holdout {
     require(
         share > 0 && share < 1,
-        "--holdout: expected a share between 0 and 1 such as 0.2, got %s",
+        "%s: expected a share between 0 and 1 such as 0.2, got %s",
+        Setting.HOLDOUT,
         share);
   }
 
@@ -58,7 +62,8 @@ public record Holdout(double share, long seed, boolean isAlwaysRandom) {
     long numHeldOut = Math.round(share * numRows);
     require(
         numHeldOut > 0 && numHeldOut < numRows,
-        "--holdout %s: expected rows on both sides of the split, but %d of %d would be held out",
+        "%s %s: expected rows on both sides of the split, but %d of %d would be held out",
+        Setting.HOLDOUT,
         share,
         numHeldOut,
         numRows);

@@ -15,7 +15,6 @@ import org.apache.hadoop.fs.FSDataInputStream;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.io.compress.CompressionCodec;
 import org.apache.hadoop.io.compress.CompressionCodecFactory;
-import org.apache.spark.sql.SparkSession;
 
 /**
  * Rejects overlong lines before Spark's line reader buffers them and runs out of memory. Hadoop's
@@ -50,11 +49,12 @@ final class LineLimit {
   private LineLimit() {}
 
   /** Checks files, and makes the session check what can only be seen while reading them. */
-  static void check(SparkSession spark, List<String> files, Configuration hadoop) {
+  static void check(DataFiles data) {
+    Configuration hadoop = data.hadoop;
     CompressionCodecFactory codecs = new CompressionCodecFactory(hadoop);
-    Set<Class<?>> guarded = LineLimitCodecs.install(spark, hadoop, codecs);
+    Set<Class<?>> guarded = LineLimitCodecs.install(data.spark, hadoop, codecs);
     List<Part> parts = new ArrayList<>();
-    for (String file : files) {
+    for (String file : data.files) {
       Path path = new Path(URI.create(file));
       CompressionCodec codec = codecs.getCodec(path);
       if (codec != null && guarded.contains(codec.getClass())) {
@@ -62,7 +62,7 @@ final class LineLimit {
         parts.add(new Part(file, 0, 1));
       } else if (codec != null
           || file.matches("(?i).*\\.(gzip|zstd)")
-          || files.size() > MAX_PARTS_ON_DRIVER) {
+          || data.files.size() > MAX_PARTS_ON_DRIVER) {
         parts.add(new Part(file, 0, Long.MAX_VALUE));
       } else {
         long length =
@@ -77,7 +77,7 @@ final class LineLimit {
     boolean onDriver =
         parts.size() <= MAX_PARTS_ON_DRIVER
             && parts.stream().allMatch(part -> part.to < Long.MAX_VALUE);
-    String problem = FileTasks.firstProblem(spark, hadoop, parts, onDriver, LineLimit::problem);
+    String problem = data.firstProblem(parts, onDriver, LineLimit::problem);
     require(problem.isEmpty(), "%s", problem);
   }
 

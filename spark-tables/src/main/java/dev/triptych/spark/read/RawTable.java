@@ -38,6 +38,17 @@ public record RawTable(
 
   static final int MAX_COLUMNS = 100_000;
 
+  /**
+   * How the training files were written. Later files are read in the same way, unless their content
+   * contradicts it.
+   *
+   * @param separator between CSV fields; a comma for other formats
+   * @param encoding the name of a charset
+   */
+  public record Notation(String separator, String encoding) {
+    public static final Notation USUAL = new Notation(",", "UTF-8");
+  }
+
   public RawTable {
     require(names.size() <= MAX_COLUMNS, "%s", tooManyColumns(name));
     names = unique(names);
@@ -65,16 +76,9 @@ public record RawTable(
         IntStream.rangeClosed(0, width)
             .mapToObj(c -> c == width ? STATUS : column(c))
             .toArray(String[]::new);
-    String description =
-        format == null ? "Spark table" : format == FileFormat.PARQUET ? "Parquet" : format.name();
+    List<String> names = List.of(table.columns()).subList(0, width);
     return new RawTable(
-        name,
-        format,
-        description,
-        Notation.USUAL,
-        List.of(table.columns()).subList(0, width),
-        true,
-        table.toDF(positional));
+        name, format, "Spark table", Notation.USUAL, names, true, table.toDF(positional));
   }
 
   static String tooManyColumns(String name) {
@@ -141,7 +145,7 @@ public record RawTable(
     return new RawTable(name, format, description, notation, names, hasHeader, subset);
   }
 
-  RawTable with(Notation other) {
-    return new RawTable(name, format, description, other, names, hasHeader, records);
+  RawTable described(String text, Notation written) {
+    return new RawTable(name, format, text, written, names, hasHeader, records);
   }
 }

@@ -2,6 +2,8 @@ package dev.triptych.spark.read;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.OptionName;
+import dev.triptych.core.Setting;
 import java.nio.charset.Charset;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,52 +30,36 @@ public record ReadOptions(
     List<String> missingValues,
     @Nullable Integer indexBase,
     @Nullable DateOrder dateOrder) {
+  /** The order of day and month in dates such as 03/04/2024. */
+  public enum DateOrder implements OptionName {
+    DMY,
+    MDY
+  }
+
   /** Detects everything. */
   public static final ReadOptions DETECT =
-      new ReadOptions(null, null, null, null, null, null, null, List.of(), null);
+      new ReadOptions(null, null, null, null, null, null, null, List.of(), null, null);
 
   public ReadOptions {
     missingValues = List.copyOf(missingValues);
     require(
         separator == null || separator.matches("[^\"\\\\\\p{Alnum}\r\n]+"),
-        "--separator: expected tab, space or punctuation such as ';', got \"%s\"",
+        "%s: expected tab, space or punctuation such as ';', got \"%s\"",
+        Setting.SEPARATOR,
         separator);
-    require(skipRows == null || skipRows >= 0, "--skip-rows: expected 0 or more, got %s", skipRows);
+    require(
+        skipRows == null || skipRows >= 0,
+        "%s: expected 0 or more, got %s",
+        Setting.SKIP_ROWS,
+        skipRows);
     require(
         indexBase == null || indexBase == 0 || indexBase == 1,
-        "--index-base: expected 0 or 1, got %s",
+        "%s: expected 0 or 1, got %s",
+        Setting.INDEX_BASE,
         indexBase);
   }
 
-  /** Detects the order of day and month. */
-  public ReadOptions(
-      @Nullable FileFormat format,
-      @Nullable String separator,
-      @Nullable Boolean header,
-      @Nullable Integer skipRows,
-      @Nullable Charset encoding,
-      @Nullable Boolean multiline,
-      @Nullable DecimalMark decimal,
-      List<String> missingValues,
-      @Nullable Integer indexBase) {
-    this(
-        format,
-        separator,
-        header,
-        skipRows,
-        encoding,
-        multiline,
-        decimal,
-        missingValues,
-        indexBase,
-        null);
-  }
-
   /** Returns the same options for a file that is known to be CSV. */
-  public ReadOptions asCsv() {
-    return asCsv(separator);
-  }
-
   ReadOptions asCsv(@Nullable String between) {
     return new ReadOptions(
         FileFormat.CSV,

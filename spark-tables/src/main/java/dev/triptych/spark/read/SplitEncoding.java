@@ -1,6 +1,7 @@
 package dev.triptych.spark.read;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import java.io.IOException;
 import java.io.Serializable;
 import java.net.URI;
@@ -23,8 +24,8 @@ import org.apache.spark.util.SerializableConfiguration;
 record SplitEncoding(String charset, SerializableConfiguration hadoop) implements Serializable {
   /** Returns the message for bytes that are not in this encoding. */
   static String expected(String charset) {
-    return "expected %s text, got other bytes; set --encoding to the file's, such as windows-1252 or UTF-16, or save it as UTF-8"
-        .formatted(charset);
+    return "expected %s text, got other bytes; set %s to the file's, such as windows-1252 or UTF-16, or save it as UTF-8"
+        .formatted(charset, Setting.ENCODING);
   }
 
   /** Reads the split again. */

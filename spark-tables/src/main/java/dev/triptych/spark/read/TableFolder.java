@@ -3,6 +3,7 @@ package dev.triptych.spark.read;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.read.RawTable.Notation;
 import java.io.File;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -35,11 +36,11 @@ public final class TableFolder {
   private enum Format {
     DELTA(
         "Delta",
-        "--packages io.delta:delta-spark_2.13:VERSION"
+        " io.delta:delta-spark_2.13:VERSION"
             + " --conf spark.sql.extensions=io.delta.sql.DeltaSparkSessionExtension"
             + " --conf spark.sql.catalog.spark_catalog=org.apache.spark.sql.delta.catalog.DeltaCatalog"),
-    ICEBERG("Iceberg", "--packages org.apache.iceberg:iceberg-spark-runtime-SPARK_2.13:VERSION"),
-    HUDI("Hudi", "--packages org.apache.hudi:hudi-sparkSPARK-bundle_2.13:VERSION");
+    ICEBERG("Iceberg", " org.apache.iceberg:iceberg-spark-runtime-SPARK_2.13:VERSION"),
+    HUDI("Hudi", " org.apache.hudi:hudi-sparkSPARK-bundle_2.13:VERSION");
 
     private final String title;
     private final String setup;
@@ -72,16 +73,8 @@ public final class TableFolder {
             || hasMetadata(root, hadoop, file -> file.matches("v\\d+\\..*metadata\\.json.*")),
         "%s: only its catalog knows the current version of this Iceberg table; use table:NAME",
         name);
-    Dataset<Row> rows = load(spark, name, format, root);
-    RawTable table = RawTable.of(name, rows);
-    return new RawTable(
-        name,
-        null,
-        format.title + " table",
-        table.notation(),
-        table.names(),
-        true,
-        table.records());
+    return RawTable.of(name, load(spark, name, format, root))
+        .described(format.title + " table", Notation.USUAL);
   }
 
   private static Optional<Path> folder(String name, Configuration hadoop) throws IOException {
@@ -110,7 +103,7 @@ public final class TableFolder {
           e instanceof SparkThrowable known && "DATA_SOURCE_NOT_FOUND".equals(known.getCondition());
       throw InvalidInputException.of(
           e,
-          "%s: expected a working connector for this %s table, got %s; use spark-submit %s, or export the table to Parquet",
+          "%s: expected a working connector for this %s table, got %s; use spark-submit --packages %s, or export the table to Parquet",
           name,
           format.title,
           isAbsent ? "none" : '"' + InvalidInputException.firstLine(e) + '"',
@@ -119,10 +112,9 @@ public final class TableFolder {
   }
 
   /** Refuses data files that are anywhere below the root folder of a table. */
-  static void requireOutside(
-      SparkSession spark, Configuration hadoop, String name, List<String> files) {
+  static void requireOutside(DataFiles data) {
     Set<String> folders = new LinkedHashSet<>();
-    for (String file : files) {
+    for (String file : data.files) {
       Path folder =
           file.matches(".*\\.(parquet|orc)") ? new Path(URI.create(file)).getParent() : null;
       while (folder != null && folders.add(folder.toUri().toString())) {
@@ -130,9 +122,7 @@ public final class TableFolder {
       }
     }
     String table =
-        FileTasks.firstProblem(
-            spark,
-            hadoop,
+        data.firstProblem(
             List.copyOf(folders),
             folders.size() <= MAX_FOLDERS_ON_DRIVER,
             (folder, settings) -> {
@@ -143,7 +133,7 @@ public final class TableFolder {
     require(
         table.isEmpty(),
         "%s: expected plain data files, got files of the %s, which may hold deleted rows; name that folder alone, or select rows in a view and use table:NAME",
-        name,
+        data.name(),
         table);
   }
 

@@ -2,6 +2,7 @@ package dev.triptych.spark.read;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.Setting;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -35,7 +36,7 @@ final class TypedTables {
 
   /** Reads JSON Lines, or one array of objects per file. */
   static RawTable json(DataFiles files) throws IOException {
-    FileSample sample = files.sample();
+    FileSample sample = files.sample;
     String first = sample.text().stripLeading().lines().findFirst().orElse("").strip();
     String second =
         sample.text().lines().filter(line -> !line.isBlank()).skip(1).findFirst().orElse("{");
@@ -55,12 +56,12 @@ final class TypedTables {
           "%s: expected JSON Lines in UTF-8, got %s; save it as UTF-8",
           files.name(),
           sample.encoding());
-      files.checkLineLengths();
+      LineLimit.check(files);
     }
     if (!sample.encoding().equals(StandardCharsets.UTF_8) && !sample.hasWideEncoding()) {
       reader.option("encoding", sample.encoding().name()).option("lineSep", "\n");
     }
-    Dataset<Row> table = reader.json(files.paths());
+    Dataset<Row> table = reader.json(files.paths);
     List<String> names = new ArrayList<>(List.of(table.columns()));
     require(!names.isEmpty(), "%s: no examples (empty)", files.name());
     if (!names.remove(CORRUPT)) {
@@ -68,8 +69,9 @@ final class TypedTables {
     }
     require(
         !names.isEmpty(),
-        "%s: expected one JSON object per line or one array of objects, got malformed JSON; repair it, or set --encoding if it is not UTF-8",
-        files.name());
+        "%s: expected one JSON object per line or one array of objects, got malformed JSON; repair it, or set %s if it is not UTF-8",
+        files.name(),
+        Setting.ENCODING);
     Column status =
         functions
             .when(
@@ -86,8 +88,8 @@ final class TypedTables {
 
   private static void checkDocumentSizes(DataFiles files) throws IOException {
     long limit = Runtime.getRuntime().maxMemory() / HEAP_PER_DOCUMENT_BYTE;
-    for (String file : files.files()) {
-      try (InputStream in = FileSample.open(file, files.hadoop())) {
+    for (String file : files.files) {
+      try (InputStream in = FileSample.open(file, files.hadoop)) {
         require(
             IOUtils.skip(in, limit) < limit,
             "%s: expected a JSON array of less than %d MiB with this heap; write one object per line instead",
@@ -102,19 +104,19 @@ final class TypedTables {
     Map<String, Boolean> nanos =
         files.format() == FileFormat.PARQUET ? nanosecondColumns(files) : Map.of();
     if (!nanos.isEmpty()) {
-      files.spark().conf().set(NANOS_AS_LONG, true);
+      files.spark.conf().set(NANOS_AS_LONG, true);
     }
     DataFrameReader reader = files.reader().format(files.format().optionName());
-    Dataset<Row> table = reader.load(files.paths());
-    if (files.files().size() > 1) {
+    Dataset<Row> table = reader.load(files.paths);
+    if (files.files.size() > 1) {
       List<String> ofOneFile = List.of(table.columns());
-      table = reader.option("mergeSchema", true).load(files.paths());
+      table = reader.option("mergeSchema", true).load(files.paths);
       List<String> added =
           Arrays.stream(table.columns()).filter(name -> !ofOneFile.contains(name)).toList();
       if (!added.isEmpty()) {
         notes.warn(
-            "%s: the files differ: only some have the columns %s, which count as missing in the others; --ignore-columns leaves them out"
-                .formatted(files.name(), InputNotes.list(added)));
+            "%s: the files differ: only some have the columns %s, which count as missing in the others; %s leaves them out"
+                .formatted(files.name(), InputNotes.list(added), Setting.IGNORE_COLUMNS));
       }
     }
     for (String name : nanos.keySet()) {
@@ -135,10 +137,10 @@ final class TypedTables {
    * Maps each name to true for instants, and to false for local times.
    */
   private static Map<String, Boolean> nanosecondColumns(DataFiles files) throws IOException {
-    Path first = new Path(URI.create(files.files().get(0)));
+    Path first = new Path(URI.create(files.files.get(0)));
     Map<String, Boolean> columns = new HashMap<>();
     try (ParquetFileReader footer =
-        ParquetFileReader.open(HadoopInputFile.fromPath(first, files.hadoop()))) {
+        ParquetFileReader.open(HadoopInputFile.fromPath(first, files.hadoop))) {
       for (Type field : footer.getFileMetaData().getSchema().getFields()) {
         if (field.getLogicalTypeAnnotation()
                 instanceof LogicalTypeAnnotation.TimestampLogicalTypeAnnotation time

@@ -1,8 +1,8 @@
 package dev.triptych.spark.table;
 
 import dev.triptych.spark.read.Cells;
-import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.DecimalMark;
+import dev.triptych.spark.read.ReadOptions.DateOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;

@@ -1,7 +1,7 @@
 package dev.triptych.spark.table;
 
-import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.read.ReadOptions.DateOrder;
 import dev.triptych.spark.table.TableProfile.Shape;
 import java.util.LinkedHashMap;
 import java.util.List;

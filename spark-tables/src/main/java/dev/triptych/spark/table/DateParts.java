@@ -1,7 +1,7 @@
 package dev.triptych.spark.table;
 
 import dev.triptych.core.OptionName;
-import dev.triptych.spark.read.DateOrder;
+import dev.triptych.spark.read.ReadOptions.DateOrder;
 import java.time.temporal.ChronoField;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package dev.triptych.spark.table;
 
-import dev.triptych.spark.read.DateOrder;
+import dev.triptych.spark.read.ReadOptions.DateOrder;
 import dev.triptych.spark.read.RecordCursor;
 import java.io.Serializable;
 import java.time.LocalDateTime;

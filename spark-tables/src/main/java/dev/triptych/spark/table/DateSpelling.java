@@ -1,6 +1,6 @@
 package dev.triptych.spark.table;
 
-import dev.triptych.spark.read.DateOrder;
+import dev.triptych.spark.read.ReadOptions.DateOrder;
 import java.time.LocalDate;
 import java.time.YearMonth;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.triptych.spark.table;
 
 import dev.triptych.spark.read.DecimalMark;
-import dev.triptych.spark.read.Notation;
+import dev.triptych.spark.read.RawTable.Notation;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,9 +1,9 @@
 package dev.triptych.spark.table;
 
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.read.ReadOptions.DateOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -6,8 +6,8 @@ import static dev.triptych.spark.table.FeatureColumn.Kind.TEXT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.read.ReadOptions.DateOrder;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Path;

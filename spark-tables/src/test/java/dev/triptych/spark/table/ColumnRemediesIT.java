@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.spark.read.DateOrder;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.read.ReadOptions.DateOrder;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.triptych.spark.table;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.triptych.spark.read.DateOrder;
+import dev.triptych.spark.read.ReadOptions.DateOrder;
 import dev.triptych.testing.SparkSessions;
 import java.time.Instant;
 import java.util.List;
