@@ -4,9 +4,6 @@ import static dev.triptych.cli.output.Text.text;
 
 import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.async.train.Durability;
-import dev.triptych.cli.measure.Calibrator;
-import dev.triptych.cli.measure.Measurement;
-import dev.triptych.cli.measure.NetworkProbe;
 import dev.triptych.cli.output.ModelFiles;
 import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.cli.output.SparseModelFiles;

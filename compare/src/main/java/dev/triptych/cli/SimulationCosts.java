@@ -1,8 +1,5 @@
 package dev.triptych.cli;
 
-import dev.triptych.cli.measure.Calibrator;
-import dev.triptych.cli.measure.Measurement;
-import dev.triptych.cli.measure.NetworkProbe;
 import dev.triptych.cli.progress.ConsoleProgress;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.virtual.Calibration;

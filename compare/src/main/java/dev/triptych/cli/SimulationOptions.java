@@ -4,7 +4,6 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
-import dev.triptych.cli.measure.Measurement;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.Mode;

@@ -10,13 +10,9 @@ import dev.triptych.async.train.Durability;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Suggestion;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.gossip.algorithm.Compressor;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
-import dev.triptych.gossip.algorithm.GossipAlgorithms.GossipParameters;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
-import dev.triptych.gossip.algorithm.SinglePrecision;
-import dev.triptych.gossip.algorithm.TrainingConditions;
 import dev.triptych.gossip.mixing.MixingSequence;
 import dev.triptych.gossip.train.GossipGraph;
 import dev.triptych.gossip.train.GossipSettings;
@@ -151,7 +147,7 @@ public final class GossipOptions extends OptionGroup {
     }
     for (GossipAlgorithm algorithm : algorithms) {
       if (run.optimizer != null) {
-        TrainingConditions.checkOptimizer(algorithm, run.stochasticOptimizer());
+        algorithm.checkOptimizer(run.stochasticOptimizer());
       }
     }
     checkGraph(run.workers);
@@ -180,24 +176,15 @@ public final class GossipOptions extends OptionGroup {
   }
 
   GossipAlgorithm algorithm(String name) {
-    GossipParameters usual = GossipParameters.DEFAULT;
     GossipAlgorithm algorithm =
-        GossipAlgorithms.byName(
-            name,
-            new GossipParameters(
-                compression == null ? usual.compressor() : Compressor.byName(compression),
-                consensusStepSize,
-                momentum == null ? usual.momentum() : momentum));
-    return wire == ValueFormat.FLOAT32 && algorithm instanceof RoundAlgorithm inRounds
-        ? new SinglePrecision(inRounds)
-        : algorithm;
+        GossipAlgorithms.byName(name, compression, consensusStepSize, momentum);
+    return wire == ValueFormat.FLOAT32 ? algorithm.inSinglePrecision() : algorithm;
   }
 
   /** Throws {@link InvalidInputException} unless all algorithms can run on this many nodes. */
   void checkGraph(int numNodes) {
     for (GossipAlgorithm algorithm : algorithms()) {
-      GossipGraph graph = graph(numNodes, algorithm.name());
-      TrainingConditions.checkGraph(algorithm, graph.topology(), graph.mixing(), allowDisconnected);
+      graph(numNodes, algorithm.name()).check(algorithm, allowDisconnected);
     }
   }
 

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.triptych.cli.measure.Measurement;
 import dev.triptych.core.training.LinkBytes;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.virtual.Costs;

@@ -2,8 +2,8 @@ package dev.triptych.simulation.gossip;
 
 import dev.triptych.core.virtual.VirtualTime;
 import dev.triptych.gossip.rounds.EpochReply;
-import dev.triptych.gossip.rounds.EpochSettings;
 import dev.triptych.gossip.rounds.MembershipEpochs;
+import dev.triptych.gossip.rounds.MembershipEpochs.EpochSettings;
 import dev.triptych.simulation.Network;
 import dev.triptych.simulation.Process;
 

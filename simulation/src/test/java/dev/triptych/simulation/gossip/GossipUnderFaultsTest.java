@@ -133,7 +133,7 @@ class GossipUnderFaultsTest {
       assertThat(simulation.epochs().stopReason()).as(what).isNull();
       Epoch last = simulation.epochs().epoch();
       assertThat(last).as(what).isNotNull();
-      MixingSequence mixing = last.mixing(scenario.mixing());
+      MixingSequence mixing = scenario.mixing().among(last.members());
       assertThat(IntStream.range(0, mixing.period()))
           .as(what)
           .allMatch(round -> mixing.at(round).isDoublyStochastic());

@@ -12,9 +12,4 @@ record AdaptThenCombine(String name) implements RoundAlgorithm {
     node.adapt(adapted, gradient, stepSize);
     return DenseMessage.of(adapted);
   }
-
-  @Override
-  public void finish(NodeState node, double[] mixed, double[] gradient, double stepSize) {
-    node.finishRound(mixed);
-  }
 }

@@ -49,7 +49,8 @@ record Choco(String name, Compressor compressor, double consensusStepSize)
   }
 
   @Override
-  public void finish(NodeState node, double[] mixed, double[] gradient, double stepSize) {
+  public void finish(NodeState node, Mix mix, double[] gradient, double stepSize) {
+    double[] mixed = mix.sum();
     double[] estimate = node.keptOrZeros(ESTIMATE);
     double[] sum = node.keptOrZeros(MIXED_ESTIMATES);
     double[] adapted = node.keptOrZeros(ADAPTED);

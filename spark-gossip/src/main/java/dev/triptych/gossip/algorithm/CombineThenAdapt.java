@@ -17,7 +17,8 @@ record CombineThenAdapt(String name) implements RoundAlgorithm {
   }
 
   @Override
-  public void finish(NodeState node, double[] mixed, double[] gradient, double stepSize) {
+  public void finish(NodeState node, Mix mix, double[] gradient, double stepSize) {
+    double[] mixed = mix.sum();
     node.adapt(mixed, gradient, stepSize);
     node.finishRound(mixed);
   }

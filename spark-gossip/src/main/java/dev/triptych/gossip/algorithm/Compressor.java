@@ -1,8 +1,11 @@
 package dev.triptych.gossip.algorithm;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.core.InvalidInputException;
 import java.io.Serializable;
 import java.util.Arrays;
+import org.apache.commons.lang3.math.NumberUtils;
 
 /**
  * What to leave out of a vector v before it travels: Q of Koloskova, Stich, Jaggi 2019 (assumption
@@ -11,7 +14,7 @@ import java.util.Arrays;
  *
  * @param fraction of the components that a sparse message keeps; 1 for the others
  */
-public record Compressor(Form form, double fraction) implements Serializable {
+record Compressor(Form form, double fraction) implements Serializable {
   private static final double DEFAULT_FRACTION = 0.1;
 
   /** The forms of compressed messages. */
@@ -41,7 +44,7 @@ public record Compressor(Form form, double fraction) implements Serializable {
    *
    * @throws InvalidInputException if there is none, or its fraction is not between 0 and 1
    */
-  public static Compressor byName(String text) {
+  static Compressor byName(String text) {
     String[] parts = text.split(":", 2);
     Form form =
         Arrays.stream(Form.values())
@@ -56,22 +59,17 @@ public record Compressor(Form form, double fraction) implements Serializable {
     if (parts.length == 1) {
       return new Compressor(form, form.isSparse() ? DEFAULT_FRACTION : 1);
     }
-    double fraction;
-    try {
-      fraction = Double.parseDouble(parts[1]);
-    } catch (NumberFormatException e) {
-      fraction = Double.NaN;
-    }
-    if (!(fraction > 0 && fraction <= 1)) {
-      throw new InvalidInputException(
-          "compression '%s': expected a fraction above 0 and at most 1, got %s"
-              .formatted(text, parts[1]));
-    }
+    double fraction = NumberUtils.toDouble(parts[1], Double.NaN);
+    require(
+        fraction > 0 && fraction <= 1,
+        "compression '%s': expected a fraction above 0 and at most 1, got %s",
+        text,
+        parts[1]);
     return new Compressor(form, fraction);
   }
 
   /** As on the command line, {@code top-k:0.1}. */
-  public String name() {
+  String name() {
     return form.isSparse() ? form.word + ":" + fraction : form.word;
   }
 
@@ -80,7 +78,7 @@ public record Compressor(Form form, double fraction) implements Serializable {
    *
    * @param vector read only
    */
-  public Message compress(double[] vector, long seed) {
+  Message compress(double[] vector, long seed) {
     int count = (int) Math.ceil(fraction * vector.length);
     return switch (form) {
       case TOP_K -> SparseMessage.largest(vector, count);
@@ -96,7 +94,7 @@ public record Compressor(Form form, double fraction) implements Serializable {
    * 2,000 in the paper, diverges on d = 40. Less for random-k, which does not know where the
    * differences are.
    */
-  public double consensusStepSize() {
+  double consensusStepSize() {
     return switch (form) {
       case TOP_K -> Math.min(1, 2 * fraction);
       case RANDOM_K -> Math.min(1, 1.6 * fraction);

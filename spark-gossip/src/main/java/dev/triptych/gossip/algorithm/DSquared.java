@@ -26,7 +26,7 @@ record DSquared(String name) implements RoundAlgorithm {
 
   @Override
   public @Nullable String obstacle(MixingSequence mixing) {
-    String unsafe = Obstacles.unsafeForD2(mixing, mixing.smallestEigenvalue());
+    String unsafe = Obstacles.unsafeForD2(mixing);
     return unsafe == null ? null : "D2 may diverge: " + unsafe;
   }
 
@@ -42,10 +42,5 @@ record DSquared(String name) implements RoundAlgorithm {
     }
     node.keep(BEFORE, step);
     return DenseMessage.of(message);
-  }
-
-  @Override
-  public void finish(NodeState node, double[] mixed, double[] gradient, double stepSize) {
-    node.finishRound(mixed);
   }
 }

@@ -29,12 +29,7 @@ public record DenseMessage(Values vector) implements Message {
 
   @Override
   public void addTo(double weight, double[] sum) {
-    addTo(weight, sum, 0, sum.length);
-  }
-
-  /** sum ← sum + weight · this, for the components from {@code begin} to before {@code end}. */
-  public void addTo(double weight, double[] sum, int begin, int end) {
-    addTo(weight, 0, sum, begin, end);
+    addTo(weight, 0, sum, 0, sum.length);
   }
 
   /** Adds weight · this[offset + p] to sum[p] for p in [begin, end). */

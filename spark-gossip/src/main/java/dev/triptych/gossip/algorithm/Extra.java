@@ -31,7 +31,7 @@ record Extra(String name) implements RoundAlgorithm {
 
   @Override
   public @Nullable String obstacle(MixingSequence mixing) {
-    String unsafe = Obstacles.unsafeForExtra(mixing, mixing.smallestEigenvalue());
+    String unsafe = Obstacles.unsafeForExtra(mixing);
     return unsafe == null ? null : "EXTRA may diverge: " + unsafe;
   }
 
@@ -41,7 +41,8 @@ record Extra(String name) implements RoundAlgorithm {
   }
 
   @Override
-  public void finish(NodeState node, double[] mixed, double[] gradient, double stepSize) {
+  public void finish(NodeState node, Mix mix, double[] gradient, double stepSize) {
+    double[] mixed = mix.sum();
     double[] x = node.weights();
     double[] before = node.kept(BEFORE);
     double[] after = new double[x.length];

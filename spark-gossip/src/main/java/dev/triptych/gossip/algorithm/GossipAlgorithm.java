@@ -1,5 +1,10 @@
 package dev.triptych.gossip.algorithm;
 
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.Setting;
+import dev.triptych.core.optimizer.Optimizer;
+import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.gossip.mixing.MixingSequence;
 import dev.triptych.gossip.mixing.Obstacles;
 import dev.triptych.gossip.topology.Topology;
@@ -41,5 +46,26 @@ public interface GossipAlgorithm extends Serializable {
   /** Parameters of its own, by their names on the command line. */
   default Map<String, String> inWords() {
     return Map.of();
+  }
+
+  /** Returns this algorithm with its dense messages rounded to floats, if it has rounds. */
+  default GossipAlgorithm inSinglePrecision() {
+    return this;
+  }
+
+  /** Refuses an optimizer that cannot gossip, or that this algorithm would not use. */
+  default void checkOptimizer(Optimizer optimizer) {
+    require(
+        !optimizer.ownsWeights(),
+        "%s %s: gossip averages weights, which this optimizer derives from its accumulators; choose another one, or train sync or async",
+        Setting.OPTIMIZER,
+        optimizer.name());
+    require(
+        usesOptimizer() || optimizer instanceof Sgd,
+        "%s %s takes plain gradient steps: expected %s sgd, got %s",
+        Setting.GOSSIP_ALGORITHM,
+        name(),
+        Setting.OPTIMIZER,
+        optimizer.name());
   }
 }

@@ -1,14 +1,35 @@
 package dev.triptych.gossip.algorithm;
 
+import static dev.triptych.core.InvalidInputException.require;
+import static java.util.Objects.requireNonNullElse;
+
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The algorithms by name. A new algorithm is a new record and one line here. */
 public final class GossipAlgorithms {
+  private static final String COMPRESSION = "top-k";
+  private static final double MOMENTUM = 0.9;
+
   private GossipAlgorithms() {}
 
-  private static List<GossipAlgorithm> all(GossipParameters parameters) {
+  private static List<GossipAlgorithm> all(
+      @Nullable String compression, @Nullable Double consensusStepSize, @Nullable Double momentum) {
+    Compressor compressor = Compressor.byName(requireNonNullElse(compression, COMPRESSION));
+    double gamma = requireNonNullElse(consensusStepSize, compressor.consensusStepSize());
+    double beta = requireNonNullElse(momentum, MOMENTUM);
+    require(
+        gamma > 0 && gamma <= 1,
+        "%s: expected a number above 0 and at most 1, got %s",
+        Setting.CONSENSUS_STEP_SIZE,
+        gamma);
+    require(
+        beta >= 0 && beta < 1,
+        "%s: expected a number from 0 to below 1, got %s",
+        Setting.GOSSIP_MOMENTUM,
+        beta);
     return List.of(
         new CombineThenAdapt("dpsgd"),
         new AdaptThenCombine("dpsgd-atc"),
@@ -17,67 +38,40 @@ public final class GossipAlgorithms {
         new Extra("extra"),
         new DSquared("d2"),
         new PushSum("push-sum"),
-        new Choco("choco", parameters.compressor(), parameters.gamma()),
-        new QuasiGlobalMomentum("quasi-global-momentum", parameters.momentum()));
+        new Choco("choco", compressor, gamma),
+        new QuasiGlobalMomentum("quasi-global-momentum", beta));
   }
 
   /** Names in the order of the documentation. */
   public static List<String> names() {
-    return all(GossipParameters.DEFAULT).stream().map(GossipAlgorithm::name).toList();
+    return all(null, null, null).stream().map(GossipAlgorithm::name).toList();
   }
 
   /** The algorithm called {@code name} with its usual parameters. */
   public static GossipAlgorithm byName(String name) {
-    return byName(name, GossipParameters.DEFAULT);
+    return byName(name, null, null, null);
   }
 
   /**
-   * The algorithm called {@code name}.
+   * The algorithm called {@code name}. A parameter that is null has its usual value.
    *
-   * @throws InvalidInputException if there is none
-   */
-  public static GossipAlgorithm byName(String name, GossipParameters parameters) {
-    return all(parameters).stream()
-        .filter(algorithm -> algorithm.name().equals(name))
-        .findFirst()
-        .orElseThrow(
-            () ->
-                new InvalidInputException(
-                    "unknown gossip algorithm '%s': expected one of %s"
-                        .formatted(name, String.join(", ", names()))));
-  }
-
-  /**
-   * Parameters that single algorithms have.
-   *
-   * @param compressor of {@code choco}
-   * @param consensusStepSize γ of {@code choco}, in (0, 1]; null for the compressor's own
+   * @param compression of {@code choco}, such as {@code top-k:0.01} or {@code sign}
+   * @param consensusStepSize γ of {@code choco}, in (0, 1]
    * @param momentum β of {@code quasi-global-momentum}, in [0, 1)
+   * @throws InvalidInputException if there is none, or a parameter is out of its range
    */
-  public record GossipParameters(
-      Compressor compressor, @Nullable Double consensusStepSize, double momentum) {
-    /** What holds when nothing is asked for. */
-    public static final GossipParameters DEFAULT =
-        new GossipParameters(Compressor.byName("top-k"), null, 0.9);
-
-    /**
-     * @throws InvalidInputException if a number is out of its range
-     */
-    public GossipParameters {
-      if (consensusStepSize != null && !(consensusStepSize > 0 && consensusStepSize <= 1)) {
-        throw new InvalidInputException(
-            "--consensus-step-size: expected a number above 0 and at most 1, got "
-                + consensusStepSize);
-      }
-      if (!(momentum >= 0 && momentum < 1)) {
-        throw new InvalidInputException(
-            "--gossip-momentum: expected a number from 0 to below 1, got " + momentum);
+  public static GossipAlgorithm byName(
+      String name,
+      @Nullable String compression,
+      @Nullable Double consensusStepSize,
+      @Nullable Double momentum) {
+    for (GossipAlgorithm algorithm : all(compression, consensusStepSize, momentum)) {
+      if (algorithm.name().equals(name)) {
+        return algorithm;
       }
     }
-
-    /** γ. */
-    double gamma() {
-      return consensusStepSize == null ? compressor.consensusStepSize() : consensusStepSize;
-    }
+    throw new InvalidInputException(
+        "unknown gossip algorithm '%s': expected one of %s"
+            .formatted(name, String.join(", ", names())));
   }
 }

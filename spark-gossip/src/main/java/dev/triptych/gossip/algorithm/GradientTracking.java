@@ -45,22 +45,12 @@ record GradientTracking(String name) implements RoundAlgorithm {
     return DenseMessage.of(message);
   }
 
-  @Override
-  public void finish(NodeState node, double[] mixed, double[] gradient, double stepSize) {
-    int length = gradient.length;
-    System.arraycopy(mixed, length, node.keptOrZeros(MIXED_TRACKER), 0, length);
-    node.finishRound(Arrays.copyOf(mixed, length));
-  }
-
   /** Mixes each half of the messages directly into its destination. */
   @Override
-  public void mixAndFinish(
-      NodeState node, double[] weights, Message[] messages, double[] gradient, double stepSize) {
+  public void finish(NodeState node, Mix mix, double[] gradient, double stepSize) {
     double[] tracker = node.keptOrZeros(MIXED_TRACKER);
     Arrays.fill(tracker, 0);
-    Mixing.addDense(weights, messages, tracker.length, tracker);
-    double[] x = new double[tracker.length];
-    Mixing.addDense(weights, messages, 0, x);
-    node.finishRound(x);
+    mix.addDense(tracker.length, tracker);
+    node.finishRound(mix.addDense(0, new double[tracker.length]));
   }
 }

@@ -1,15 +1,10 @@
 package dev.triptych.gossip.algorithm;
 
-import dev.triptych.core.message.RecordCodec;
-
 /**
  * A vector on its way from a node to its neighbours. Never changed once it was sent, because nodes
  * of one process hand it over without a copy. Its form decides its bytes, its length does not.
  */
 public sealed interface Message permits DenseMessage, SparseMessage, SignMessage, QuantizedMessage {
-  /** Bytes of messages. */
-  RecordCodec<Message> CODEC = RecordCodec.of(Message.class);
-
   /** Number of components of the vector. */
   int length();
 

@@ -39,7 +39,8 @@ record PushSum(String name) implements RoundAlgorithm {
   }
 
   @Override
-  public void finish(NodeState node, double[] mixed, double[] gradient, double stepSize) {
+  public void finish(NodeState node, Mix mix, double[] gradient, double stepSize) {
+    double[] mixed = mix.sum();
     int length = gradient.length;
     double weight = mixed[length];
     double[] numerator = Arrays.copyOf(mixed, length);

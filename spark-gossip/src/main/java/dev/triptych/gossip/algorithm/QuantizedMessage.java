@@ -1,14 +1,14 @@
 package dev.triptych.gossip.algorithm;
 
 /** Components as whole multiples, −127 to 127, of one step: one byte each, and the step. */
-public record QuantizedMessage(double step, byte[] multiples) implements Message {
+record QuantizedMessage(double step, byte[] multiples) implements Message {
   private static final int LEVELS = 127;
 
   /**
    * Rounds to the nearest multiple of max|v|/127. No component moves further than to zero, so the
    * rest is always smaller than the vector.
    */
-  public static QuantizedMessage of(double[] vector) {
+  static QuantizedMessage of(double[] vector) {
     double largest = 0;
     for (double v : vector) {
       largest = Math.max(largest, Math.abs(v));

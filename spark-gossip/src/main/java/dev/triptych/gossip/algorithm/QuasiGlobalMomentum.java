@@ -34,7 +34,8 @@ record QuasiGlobalMomentum(String name, double momentum) implements RoundAlgorit
   }
 
   @Override
-  public void finish(NodeState node, double[] mixed, double[] gradient, double stepSize) {
+  public void finish(NodeState node, Mix mix, double[] gradient, double stepSize) {
+    double[] mixed = mix.sum();
     double[] x = node.weights();
     double[] m = node.keptOrZeros(MOMENTUM);
     for (int p = 0; p < x.length; p++) {

@@ -1,11 +1,13 @@
 package dev.triptych.gossip.algorithm;
 
+import java.util.Arrays;
+
 /**
  * One node's part of a round t: compute the gradient g = g_i(x_i(t)), send a message to the
- * neighbours, average the messages of the round with the mixing matrix's weights, and finish with
+ * neighbors, average the messages of the round with the mixing matrix's weights, and finish with
  * x_i(t+1). Stateless; what a node remembers lives in its {@link NodeState}.
  *
- * <p>The shell calls {@link #message} and then {@link #finish}, once per round. When {@link
+ * <p>A node calls {@link #message} and then {@link #finish}, once per round. When {@link
  * #sendsBeforeGradient} it may call {@code message} before it computes the gradient, so that
  * sending and computing overlap.
  */
@@ -16,7 +18,7 @@ public interface RoundAlgorithm extends GossipAlgorithm {
   }
 
   /**
-   * What the node tells its neighbours in this round, itself included.
+   * What the node tells its neighbors in this round, itself included.
    *
    * @param gradient at {@code node.weights()}, read only
    * @param stepSize α of this round
@@ -25,19 +27,51 @@ public interface RoundAlgorithm extends GossipAlgorithm {
   Message message(NodeState node, double[] gradient, double stepSize);
 
   /**
-   * Ends the round.
+   * Ends the round, by default with the average of the messages as the new weights.
    *
-   * @param mixed Σ_j w_ij · message of j, handed over
    * @param gradient as given to {@link #message}, read only
    */
-  void finish(NodeState node, double[] mixed, double[] gradient, double stepSize);
+  default void finish(NodeState node, Mix mix, double[] gradient, double stepSize) {
+    node.finishRound(mix.sum());
+  }
+
+  @Override
+  default RoundAlgorithm inSinglePrecision() {
+    return new SinglePrecision(this);
+  }
 
   /**
-   * Calls {@link #finish} with the weighted sum of the messages. An override may avoid allocating
-   * that sum, but must give the same result.
+   * Σ_k weights[k] · messages[k], added in this order, so that the result repeats bit for bit.
+   *
+   * @param weights w_ij in ascending order of j, at least one
+   * @param messages the messages of the same nodes, all of one length; read only
    */
-  default void mixAndFinish(
-      NodeState node, double[] weights, Message[] messages, double[] gradient, double stepSize) {
-    finish(node, Mixing.mix(weights, messages), gradient, stepSize);
+  @SuppressWarnings("ArrayRecordComponent")
+  record Mix(double[] weights, Message[] messages) {
+    // Values that stay in a core's first cache while all messages are added to them.
+    private static final int BLOCK = 2048;
+
+    /** Returns the sum as a new vector. */
+    double[] sum() {
+      double[] sum = new double[messages[0].length()];
+      if (sum.length > BLOCK && Arrays.stream(messages).allMatch(DenseMessage.class::isInstance)) {
+        return addDense(0, sum);
+      }
+      for (int k = 0; k < weights.length; k++) {
+        messages[k].addTo(weights[k], sum);
+      }
+      return sum;
+    }
+
+    /** Adds component offset + p of dense messages to each sum[p], and returns {@code sum}. */
+    double[] addDense(int offset, double[] sum) {
+      for (int begin = 0; begin < sum.length; begin += BLOCK) {
+        int end = Math.min(sum.length, begin + BLOCK);
+        for (int k = 0; k < weights.length; k++) {
+          ((DenseMessage) messages[k]).addTo(weights[k], offset, sum, begin, end);
+        }
+      }
+      return sum;
+    }
   }
 }

@@ -5,11 +5,11 @@ package dev.triptych.gossip.algorithm;
  *
  * @param negative bit p of word p/64 is set where component p is negative
  */
-public record SignMessage(int length, double scale, long[] negative) implements Message {
+record SignMessage(int length, double scale, long[] negative) implements Message {
   /**
    * @throws IllegalArgumentException if there are not as many bits as components
    */
-  public SignMessage {
+  SignMessage {
     if (length < 0 || negative.length != words(length)) {
       throw new IllegalArgumentException(
           length + " components and " + negative.length + " words of signs");
@@ -17,7 +17,7 @@ public record SignMessage(int length, double scale, long[] negative) implements 
   }
 
   /** (‖v‖₁/d) sign(v), where the sign of 0 is +; δ = ‖v‖₁²/(d‖v‖²) (Karimireddy et al. 2019). */
-  public static SignMessage of(double[] vector) {
+  static SignMessage of(double[] vector) {
     double norm = 0;
     long[] negative = new long[words(vector.length)];
     for (int p = 0; p < vector.length; p++) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * to the next message (error feedback, Seide et al. 2014); algorithms that add up differences of
  * rounds, as D² does, would else drift away with the sum of all roundings.
  */
-public record SinglePrecision(RoundAlgorithm algorithm) implements RoundAlgorithm {
+record SinglePrecision(RoundAlgorithm algorithm) implements RoundAlgorithm {
   private static final String ROUNDED_OFF = "rounded-off";
 
   @Override
@@ -65,19 +65,11 @@ public record SinglePrecision(RoundAlgorithm algorithm) implements RoundAlgorith
   }
 
   @Override
-  public void finish(NodeState node, double[] mixed, double[] gradient, double stepSize) {
-    algorithm.finish(node, mixed, gradient, stepSize);
-  }
-
-  @Override
-  public void mixAndFinish(
-      NodeState node, double[] weights, Message[] messages, double[] gradient, double stepSize) {
+  public void finish(NodeState node, Mix mix, double[] gradient, double stepSize) {
     if (worksInPlace(node)) {
-      double[] mixed = node.recycledWeights();
-      Mixing.addDense(weights, messages, 0, mixed);
-      finish(node, mixed, gradient, stepSize);
+      node.finishRound(mix.addDense(0, node.recycledWeights()));
     } else {
-      algorithm.mixAndFinish(node, weights, messages, gradient, stepSize);
+      algorithm.finish(node, mix, gradient, stepSize);
     }
   }
 

@@ -1,6 +1,9 @@
 package dev.triptych.gossip.algorithm;
 
+import static dev.triptych.core.Arguments.check;
+
 import java.util.SplittableRandom;
+import org.apache.commons.math3.util.KthSelector;
 
 /**
  * Some components of a vector, 12 bytes each; the others are zero.
@@ -9,15 +12,14 @@ import java.util.SplittableRandom;
  * @param indices ascending, each below {@code length}
  * @param kept the components at these indices
  */
-public record SparseMessage(int length, int[] indices, double[] kept) implements Message {
-  /**
-   * @throws IllegalArgumentException if the components do not fit together
-   */
-  public SparseMessage {
-    if (length < 0 || indices.length != kept.length) {
-      throw new IllegalArgumentException(
-          "%d indices and %d values of %d".formatted(indices.length, kept.length, length));
-    }
+record SparseMessage(int length, int[] indices, double[] kept) implements Message {
+  SparseMessage {
+    check(
+        length >= 0 && indices.length == kept.length,
+        "%d indices and %d values of %d",
+        indices.length,
+        kept.length,
+        length);
     for (int k = 0; k < indices.length; k++) {
       if (indices[k] <= (k == 0 ? -1 : indices[k - 1]) || indices[k] >= length) {
         throw new IllegalArgumentException("index " + indices[k] + " must ascend below " + length);
@@ -31,7 +33,10 @@ public record SparseMessage(int length, int[] indices, double[] kept) implements
     for (int p = 0; p < moduli.length; p++) {
       moduli[p] = Math.abs(vector[p]);
     }
-    double threshold = count == 0 ? Double.POSITIVE_INFINITY : kthLargest(moduli, count);
+    double threshold =
+        count == 0
+            ? Double.POSITIVE_INFINITY
+            : new KthSelector().select(moduli, null, moduli.length - count);
     int ties = count;
     for (double v : vector) {
       ties -= Math.abs(v) > threshold ? 1 : 0;
@@ -69,39 +74,6 @@ public record SparseMessage(int length, int[] indices, double[] kept) implements
       kept[k] = vector[indices[k]];
     }
     return new SparseMessage(vector.length, indices, kept);
-  }
-
-  /** Hoare's quickselect; reorders the values, none of which is NaN. */
-  private static double kthLargest(double[] values, int k) {
-    int wanted = values.length - k;
-    int low = 0;
-    int high = values.length - 1;
-    while (low < high) {
-      double pivot = values[low + (high - low) / 2];
-      int i = low;
-      int j = high;
-      while (i <= j) {
-        while (values[i] < pivot) {
-          i++;
-        }
-        while (values[j] > pivot) {
-          j--;
-        }
-        if (i <= j) {
-          double swap = values[i];
-          values[i++] = values[j];
-          values[j--] = swap;
-        }
-      }
-      if (wanted <= j) {
-        high = j;
-      } else if (wanted >= i) {
-        low = i;
-      } else {
-        return pivot;
-      }
-    }
-    return values[wanted];
   }
 
   @Override

@@ -1,10 +1,10 @@
 package dev.triptych.gossip.exchange;
 
-import dev.triptych.gossip.rounds.Complaint;
 import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.EpochReply;
 import dev.triptych.gossip.rounds.EpochReply.Answer;
 import dev.triptych.gossip.rounds.EpochRequest;
+import dev.triptych.gossip.rounds.EpochRequest.Complaint;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.ConnectionLostException;
 import dev.triptych.spark.transport.DeskAddress;

@@ -1,6 +1,6 @@
 package dev.triptych.gossip.exchange;
 
-import dev.triptych.gossip.rounds.Complaint;
+import dev.triptych.gossip.rounds.EpochRequest.Complaint;
 
 /** A neighbour was waited for in vain; the message names run and nodes. */
 public final class NeighbourTimeoutException extends RuntimeException {

@@ -3,7 +3,7 @@ package dev.triptych.gossip.exchange;
 import dev.triptych.gossip.exchange.NodeMessage.OfPair;
 import dev.triptych.gossip.pairing.PairMessage;
 import dev.triptych.gossip.pairing.PairingNode;
-import dev.triptych.gossip.rounds.Complaint;
+import dev.triptych.gossip.rounds.EpochRequest.Complaint;
 import dev.triptych.spark.transport.Address;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,7 +4,7 @@ import dev.triptych.gossip.algorithm.Message;
 import dev.triptych.gossip.exchange.NodeMessage.AreYouNear;
 import dev.triptych.gossip.exchange.NodeMessage.OfRound;
 import dev.triptych.gossip.exchange.NodeMessage.Stop;
-import dev.triptych.gossip.rounds.Complaint;
+import dev.triptych.gossip.rounds.EpochRequest.Complaint;
 import dev.triptych.gossip.rounds.Neighbourhood;
 import dev.triptych.gossip.rounds.RoundInbox;
 import dev.triptych.spark.transport.CallTimeoutException;

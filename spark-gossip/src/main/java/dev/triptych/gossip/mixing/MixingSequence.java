@@ -1,12 +1,14 @@
 package dev.triptych.gossip.mixing;
 
+import static dev.triptych.core.Arguments.check;
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.gossip.topology.Topology;
 import java.io.Serializable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -44,16 +46,12 @@ public final class MixingSequence implements Serializable {
    * @throws IllegalArgumentException if they do not fit together
    */
   public static MixingSequence periodic(List<MixingMatrix> rounds) {
-    if (rounds.isEmpty()) {
-      throw new IllegalArgumentException("a sequence needs at least one mixing matrix");
-    }
+    check(!rounds.isEmpty(), "a sequence needs at least one mixing matrix");
     for (MixingMatrix mixing : rounds) {
-      if (mixing.numNodes() != rounds.get(0).numNodes()) {
-        throw new IllegalArgumentException("the rounds' matrices differ in size");
-      }
-      if (rounds.size() > 1 && !mixing.countsEveryNodeItself()) {
-        throw new IllegalArgumentException("some node lacks a self-loop in some round");
-      }
+      check(mixing.numNodes() == rounds.get(0).numNodes(), "the rounds' matrices differ in size");
+      check(
+          rounds.size() == 1 || mixing.countsEveryNodeItself(),
+          "some node lacks a self-loop in some round");
     }
     return new MixingSequence(rounds.get(0).rule(), rounds.toArray(MixingMatrix[]::new));
   }
@@ -109,12 +107,19 @@ public final class MixingSequence implements Serializable {
 
   private static MixingMatrix[] selfCounting(MixingMatrix... rounds) {
     for (MixingMatrix mixing : rounds) {
-      if (!mixing.countsEveryNodeItself()) {
-        throw new InvalidInputException(
-            mixing.rule() + " weights: expected every node to have a self-loop in every round");
-      }
+      require(
+          mixing.countsEveryNodeItself(),
+          "%s weights: expected every node to have a self-loop in every round",
+          mixing.rule());
     }
     return rounds;
+  }
+
+  /** Returns the weights that are left to some of the nodes; the others keep their values. */
+  public MixingSequence among(List<Integer> members) {
+    boolean[] present = new boolean[numNodes()];
+    members.forEach(member -> present[member] = true);
+    return SurvivingMixing.of(this, present);
   }
 
   /** Tells sequences of other weights apart: a CRC32C of all of them, in hexadecimal. */
@@ -160,11 +165,7 @@ public final class MixingSequence implements Serializable {
 
   /** Whether every round's matrix is symmetric. */
   public boolean isSymmetric() {
-    return all(MixingMatrix::isSymmetric);
-  }
-
-  private boolean all(Predicate<MixingMatrix> property) {
-    return Arrays.stream(rounds).distinct().allMatch(property);
+    return Arrays.stream(rounds).distinct().allMatch(MixingMatrix::isSymmetric);
   }
 
   /** By node, whom it ever listens to, itself included where it does; do not change. */

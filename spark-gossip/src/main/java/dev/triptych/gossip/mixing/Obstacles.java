@@ -12,11 +12,7 @@ public final class Obstacles {
 
   /** Why information does not reach every node, or oscillates for ever. */
   public static @Nullable String disconnected(Topology topology, MixingSequence mixing) {
-    return disconnected(topology, mixing, Connectivity.of(mixing.sources()));
-  }
-
-  static @Nullable String disconnected(
-      Topology topology, MixingSequence mixing, Connectivity connectivity) {
+    Connectivity connectivity = Connectivity.of(mixing.sources());
     if (!connectivity.isStronglyConnected()) {
       int[] component = connectivity.component();
       int other = 0;
@@ -72,44 +68,34 @@ public final class Obstacles {
       MixingMatrix round = mixing.at(t);
       double[] columns = round.columnSums();
       OptionalInt column = MixingMatrix.firstNotOne(columns);
-      if (column.isPresent() || round.hasNegativeWeight()) {
-        return topology.name()
-            + " with "
-            + mixing.rule()
-            + " weights "
-            + (column.isEmpty()
-                ? "has negative weights"
-                : ("does not preserve the sum (column %d adds up to %s): push-sum needs"
-                        + " column-stochastic weights")
-                    .formatted(column.getAsInt(), columns[column.getAsInt()]));
+      String weights = topology.name() + " with " + mixing.rule() + " weights";
+      if (column.isPresent()) {
+        return "%s does not preserve the sum (column %d adds up to %s): push-sum needs column-stochastic weights"
+            .formatted(weights, column.getAsInt(), columns[column.getAsInt()]);
+      } else if (round.hasNegativeWeight()) {
+        return weights + " has negative weights";
       }
     }
     return null;
   }
 
-  /**
-   * Why D² (Tang et al. 2018) may diverge: it needs a fixed symmetric W with λ_min &gt; −1/3.
-   *
-   * @param smallest {@link MixingSequence#smallestEigenvalue}
-   */
-  public static @Nullable String unsafeForD2(MixingSequence mixing, @Nullable Double smallest) {
+  /** Why D² (Tang et al. 2018) may diverge: it needs a fixed symmetric W with λ_min &gt; −1/3. */
+  public static @Nullable String unsafeForD2(MixingSequence mixing) {
     // A large W's eigenvalue is approached from above.
     double margin = mixing.numNodes() <= Spectrum.DENSE_LIMIT ? 1e-9 : 1e-5;
-    return notAbove(-1.0 / 3 + margin, "-1/3", mixing, smallest);
+    return notAbove(-1.0 / 3 + margin, "-1/3", mixing);
   }
 
   /**
    * Why EXTRA (Shi et al. 2015) may diverge: it needs a fixed symmetric W with λ_min &gt; −1, and a
    * step size below (1 + λ_min)/L.
-   *
-   * @param smallest {@link MixingSequence#smallestEigenvalue}
    */
-  public static @Nullable String unsafeForExtra(MixingSequence mixing, @Nullable Double smallest) {
-    return notAbove(-1 + 1e-9, "-1", mixing, smallest);
+  public static @Nullable String unsafeForExtra(MixingSequence mixing) {
+    return notAbove(-1 + 1e-9, "-1", mixing);
   }
 
-  private static @Nullable String notAbove(
-      double bound, String inWords, MixingSequence mixing, @Nullable Double smallest) {
+  private static @Nullable String notAbove(double bound, String inWords, MixingSequence mixing) {
+    Double smallest = mixing.smallestEigenvalue();
     if (mixing.isTimeVarying()) {
       return "the weights change from round to round";
     } else if (smallest == null) {

@@ -24,18 +24,14 @@ import java.util.stream.IntStream;
  *
  * <p>Missing nodes keep their value: their rows are those of the identity.
  */
-public final class SurvivingMixing {
+final class SurvivingMixing {
   private SurvivingMixing() {}
 
   /**
    * @param mixing of all nodes
    * @param members whether a node is still there, by node
    */
-  public static MixingSequence of(MixingSequence mixing, boolean[] members) {
-    if (members.length != mixing.numNodes()) {
-      throw new IllegalArgumentException(
-          members.length + " members of " + mixing.numNodes() + " nodes");
-    }
+  static MixingSequence of(MixingSequence mixing, boolean[] members) {
     if (IntStream.range(0, members.length).allMatch(i -> members[i])) {
       return mixing;
     }

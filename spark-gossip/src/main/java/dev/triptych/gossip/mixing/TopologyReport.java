@@ -78,15 +78,14 @@ public record TopologyReport(
   public static TopologyReport of(Topology topology, MixingSequence mixing) {
     Connectivity connectivity = Connectivity.of(mixing.sources());
     String biased = Obstacles.biased(topology, mixing);
-    String reason =
-        biased != null ? biased : Obstacles.disconnected(topology, mixing, connectivity);
+    String reason = biased != null ? biased : Obstacles.disconnected(topology, mixing);
     int exactAfter = reason == null ? mixing.exactAfter() : 0;
     boolean symmetric = mixing.isSymmetric();
     // Exactly 1 where a doubly stochastic W cannot reach consensus.
     double rho = reason != null && biased == null ? 1 : mixing.secondEigenvalue();
     Double smallest = reason == null ? mixing.smallestEigenvalue() : null;
-    String d2Reason = reason != null ? reason : Obstacles.unsafeForD2(mixing, smallest);
-    String extraReason = reason != null ? reason : Obstacles.unsafeForExtra(mixing, smallest);
+    String d2Reason = reason != null ? reason : Obstacles.unsafeForD2(mixing);
+    String extraReason = reason != null ? reason : Obstacles.unsafeForExtra(mixing);
     return new TopologyReport(
         topology.name(),
         mixing.rule(),

@@ -1,13 +1,13 @@
 package dev.triptych.gossip.rounds;
 
 import dev.triptych.gossip.mixing.MixingSequence;
-import dev.triptych.gossip.mixing.SurvivingMixing;
 import dev.triptych.gossip.topology.Topology;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /**
  * A stretch of rounds with the same members. Immutable and thread-safe.
@@ -59,32 +59,13 @@ public record Epoch(int number, long firstRound, List<Integer> members, List<Han
       }
       int before = near.size();
       for (int known : List.copyOf(near)) {
-        for (int other : union.senders(known)) {
-          near.add(other);
-        }
-        for (int other : union.receivers(known)) {
-          near.add(other);
-        }
+        IntStream.of(union.senders(known)).forEach(near::add);
+        IntStream.of(union.receivers(known)).forEach(near::add);
       }
       if (near.size() == before) {
         near.addAll(candidates); // none can be reached
       }
     }
-  }
-
-  /** The averaging weights of this epoch's rounds. */
-  public MixingSequence mixing(MixingSequence ofAll) {
-    return mixing(ofAll, members);
-  }
-
-  /** The averaging weights that are left to some nodes. */
-  static MixingSequence mixing(MixingSequence ofAll, List<Integer> members) {
-    if (members.size() == ofAll.numNodes()) {
-      return ofAll;
-    }
-    boolean[] present = new boolean[ofAll.numNodes()];
-    members.forEach(member -> present[member] = true);
-    return SurvivingMixing.of(ofAll, present);
   }
 
   /** No node's state has survived, so training can only start again. */

@@ -1,5 +1,9 @@
 package dev.triptych.gossip.rounds;
 
+import static dev.triptych.core.Arguments.check;
+
+import java.util.List;
+
 /**
  * What a task says to the driver. A task is known by its life, a number that grows with every task
  * that Spark starts, and by the last epoch that it knows of, 0 if none.
@@ -37,4 +41,12 @@ public sealed interface EpochRequest {
 
   /** The run has diverged, or failed: there is no further epoch. */
   record Stops(long life, int epoch, String reason) implements EpochRequest {}
+
+  /** A node has waited in vain for {@code others} in a round. */
+  record Complaint(int node, long round, List<Integer> others) {
+    public Complaint {
+      check(!others.isEmpty(), "node %d reported no missing neighbors", node);
+      others = List.copyOf(others);
+    }
+  }
 }

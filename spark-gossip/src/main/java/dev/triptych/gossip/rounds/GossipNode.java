@@ -5,6 +5,7 @@ import dev.triptych.gossip.algorithm.DenseMessage;
 import dev.triptych.gossip.algorithm.Message;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
+import dev.triptych.gossip.algorithm.RoundAlgorithm.Mix;
 import dev.triptych.gossip.mixing.MixingMatrix;
 import dev.triptych.gossip.mixing.MixingSequence;
 import java.util.function.LongToDoubleFunction;
@@ -111,8 +112,8 @@ public final class GossipNode {
       messages[k] = sources[k] == state.node() ? own : heard[next++];
     }
     own = NO_MESSAGE; // frees it before the next one is allocated
-    algorithm.mixAndFinish(
-        state, weights.weights(state.node()), messages, gradient, stepSize.applyAsDouble(round));
+    Mix mix = new Mix(weights.weights(state.node()), messages);
+    algorithm.finish(state, mix, gradient, stepSize.applyAsDouble(round));
     boolean finite = DivergenceRule.isFinite(state.weights());
     round += finite ? 1 : 0;
     return finite;
@@ -120,7 +121,7 @@ public final class GossipNode {
 
   /** Goes on with the members of an epoch, from its first round. */
   public void join(Epoch epoch) {
-    mixing = epoch.mixing(mixingOfAll);
+    mixing = mixingOfAll.among(epoch.members());
     firstRound = epoch.firstRound();
     handover = !epoch.handovers().isEmpty();
     if (round == Epoch.NO_ROUND && !handover) {

@@ -1,10 +1,14 @@
 package dev.triptych.gossip.rounds;
 
+import static dev.triptych.core.Arguments.check;
+
+import dev.triptych.gossip.mixing.MixingSequence;
 import dev.triptych.gossip.rounds.Epoch.Handover;
 import dev.triptych.gossip.rounds.EpochReply.Answer;
 import dev.triptych.gossip.rounds.EpochRequest.Alive;
 import dev.triptych.gossip.rounds.EpochRequest.Arrived;
 import dev.triptych.gossip.rounds.EpochRequest.Complains;
+import dev.triptych.gossip.rounds.EpochRequest.Complaint;
 import dev.triptych.gossip.rounds.EpochRequest.Ready;
 import dev.triptych.gossip.rounds.EpochRequest.Stops;
 import dev.triptych.gossip.topology.Connectivity;
@@ -37,6 +41,31 @@ import org.jspecify.annotations.Nullable;
 public final class MembershipEpochs {
   private static final long ABSENT = -2;
 
+  /**
+   * What holds for all epochs of a run.
+   *
+   * @param mixing averaging weights of all nodes
+   * @param mayFallApart whether to go on when the remaining nodes no longer reach each other
+   * @param firstRound of the first epoch
+   * @param endRound the round before which the last epoch ends
+   * @param maxWaitNanos longest time between two epochs
+   * @param silenceNanos after which a task that says nothing counts as lost
+   * @param graceNanos how long a node's complaint waits for the news that its neighbor is lost
+   */
+  public record EpochSettings(
+      MixingSequence mixing,
+      boolean mayFallApart,
+      long firstRound,
+      long endRound,
+      long maxWaitNanos,
+      long silenceNanos,
+      long graceNanos) {
+    public EpochSettings {
+      check(firstRound >= 0 && endRound > firstRound, "rounds [%d, %d)", firstRound, endRound);
+      check(maxWaitNanos > 0 && silenceNanos > 0 && graceNanos > 0, "timeouts must be positive");
+    }
+  }
+
   private enum Phase {
     GATHERING,
     OPENING,
@@ -58,7 +87,8 @@ public final class MembershipEpochs {
   /** A run whose tasks have not come yet. */
   public MembershipEpochs(EpochSettings settings) {
     this.settings = settings;
-    this.nodes = IntStream.range(0, settings.numNodes()).mapToObj(Node::new).toArray(Node[]::new);
+    this.nodes =
+        IntStream.range(0, settings.mixing().numNodes()).mapToObj(Node::new).toArray(Node[]::new);
   }
 
   /**
@@ -423,8 +453,7 @@ public final class MembershipEpochs {
 
   /** The nodes that reach each other, island by island, ascending. */
   private Collection<List<Integer>> islands(List<Integer> members) {
-    int[] component =
-        Connectivity.of(Epoch.mixing(settings.mixing(), members).sources()).component();
+    int[] component = Connectivity.of(settings.mixing().among(members).sources()).component();
     return members.stream()
         .collect(
             Collectors.groupingBy(node -> component[node], LinkedHashMap::new, Collectors.toList()))

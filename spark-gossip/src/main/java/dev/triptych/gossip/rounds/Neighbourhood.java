@@ -42,7 +42,7 @@ public final class Neighbourhood {
    * @param mixing of all nodes
    */
   public static Neighbourhood of(Epoch epoch, MixingSequence mixing) {
-    return new Neighbourhood(epoch.mixing(mixing), epoch.handovers(), epoch.firstRound());
+    return new Neighbourhood(mixing.among(epoch.members()), epoch.handovers(), epoch.firstRound());
   }
 
   /** The inbox of a node for all that it will hear. */

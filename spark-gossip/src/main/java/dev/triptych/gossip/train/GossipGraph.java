@@ -4,12 +4,14 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
+import dev.triptych.core.SettingMessage;
 import dev.triptych.core.Suggestion;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.mixing.MixingRules;
 import dev.triptych.gossip.mixing.MixingRules.MixingRule;
 import dev.triptych.gossip.mixing.MixingSequence;
 import dev.triptych.gossip.mixing.MixingSequences;
+import dev.triptych.gossip.mixing.Obstacles;
 import dev.triptych.gossip.topology.Topologies;
 import dev.triptych.gossip.topology.Topology;
 import dev.triptych.gossip.topology.TopologyFile;
@@ -73,6 +75,22 @@ public record GossipGraph(Topology topology, MixingSequence mixing) implements S
         : of(nameOrFile, numNodes, "symmetrized");
   }
 
+  /**
+   * Refuses weights that the algorithm cannot use, and graphs that cannot reach consensus.
+   *
+   * @param allowDisconnected train although the graph cannot reach consensus
+   */
+  public void check(GossipAlgorithm algorithm, boolean allowDisconnected) {
+    String unusable = algorithm.obstacle(topology, mixing);
+    require(unusable == null, "%s cannot train here: %s", algorithm.name(), unusable);
+    String disconnected = Obstacles.disconnected(topology, mixing);
+    require(
+        disconnected == null || allowDisconnected,
+        "gossip cannot reach consensus: %s%s",
+        disconnected,
+        new SettingMessage(" (%s trains anyway)", Setting.ALLOW_DISCONNECTED));
+  }
+
   private static Topology fixed(String nameOrFile, @Nullable Integer numNodes) {
     if (Topologies.isName(nameOrFile)) {
       return Topologies.byName(nameOrFile, needed(nameOrFile, numNodes));
@@ -88,7 +106,8 @@ public record GossipGraph(Topology topology, MixingSequence mixing) implements S
 
   private static int needed(String name, @Nullable Integer numNodes) {
     if (numNodes == null || numNodes == 0) {
-      throw new InvalidInputException("--nodes: the topology " + name + " needs a number of nodes");
+      throw InvalidInputException.of(
+          null, "%s: the topology %s needs a number of nodes", Setting.NODES, name);
     }
     return numNodes;
   }

@@ -4,7 +4,6 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
-import dev.triptych.gossip.algorithm.TrainingConditions;
 import dev.triptych.gossip.rounds.Epoch.StatesLostException;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
@@ -62,11 +61,7 @@ public final class GossipTrainer implements Trainer<GossipSettings> {
               "the data is partitioned for %d workers and the settings ask for %d",
               data.numWorkers(), settings.run().numWorkers()));
     }
-    TrainingConditions.checkOptimizer(settings.algorithm(), settings.run().optimizer());
-    TrainingConditions.checkGraph(
-        settings.algorithm(),
-        settings.graph().topology(),
-        settings.graph().mixing(),
-        settings.allowDisconnected());
+    settings.algorithm().checkOptimizer(settings.run().optimizer());
+    settings.graph().check(settings.algorithm(), settings.allowDisconnected());
   }
 }

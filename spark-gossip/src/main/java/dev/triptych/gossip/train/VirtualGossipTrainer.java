@@ -2,6 +2,7 @@ package dev.triptych.gossip.train;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TrainingRun;
@@ -25,7 +26,9 @@ public record VirtualGossipTrainer(Costs costs) implements Trainer<GossipSetting
     GossipTrainer.check(data, settings);
     require(
         settings.checkpoints() == null && settings.resumeFrom() == null,
-        "--checkpoint-dir, --resume: a simulation is not saved");
+        "%s, %s: a simulation is not saved",
+        Setting.CHECKPOINT_DIR,
+        Setting.RESUME);
     RunSettings run = settings.run();
     VirtualCluster cluster = VirtualCluster.of(costs, Calibration.GOSSIP, run, 1);
     return new GossipRun(

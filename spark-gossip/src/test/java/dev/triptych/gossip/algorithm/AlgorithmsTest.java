@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.within;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.optimizer.Sgd;
-import dev.triptych.gossip.algorithm.GossipAlgorithms.GossipParameters;
+import dev.triptych.gossip.algorithm.RoundAlgorithm.Mix;
 import dev.triptych.gossip.mixing.MixingMatrix;
 import dev.triptych.gossip.mixing.MixingRules;
 import dev.triptych.gossip.mixing.MixingSequence;
@@ -65,10 +65,7 @@ class AlgorithmsTest {
   @Test
   void anOptimizerThatOwnsTheWeightsCannotGossip() {
     for (String name : GossipAlgorithms.names()) {
-      assertThatThrownBy(
-              () ->
-                  TrainingConditions.checkOptimizer(
-                      GossipAlgorithms.byName(name), new Ftrl(1, 0, 0)))
+      assertThatThrownBy(() -> GossipAlgorithms.byName(name).checkOptimizer(new Ftrl(1, 0, 0)))
           .as(name)
           .isInstanceOf(InvalidInputException.class)
           .hasMessageContaining("--optimizer ftrl: gossip averages weights");
@@ -208,9 +205,9 @@ class AlgorithmsTest {
   @ValueSource(strings = {"top-k:0.1", "random-k:0.1", "sign", "int8"})
   void compressedGossipReachesTheMeanOfTheStarts(String compression) {
     int length = 40;
-    GossipParameters parameters = new GossipParameters(Compressor.byName(compression), null, 0);
     Lockstep nodes =
-        new Lockstep(GossipAlgorithms.byName("choco", parameters), mixing("ring"), length);
+        new Lockstep(
+            GossipAlgorithms.byName("choco", compression, null, null), mixing("ring"), length);
     for (int i = 0; i < NODES; i++) {
       double[] start = new double[length];
       for (int p = 0; p < length; p++) {
@@ -231,10 +228,11 @@ class AlgorithmsTest {
   @Test
   void quasiGlobalMomentumOnTheCompleteGraphIsHeavyBallMomentum() {
     // With x(t+1) = x − α(βm + ḡ): m ← βm + (1 − β)(βm + ḡ).
-    GossipParameters parameters = new GossipParameters(Compressor.byName("sign"), null, 0.8);
     Lockstep nodes =
         new Lockstep(
-            GossipAlgorithms.byName("quasi-global-momentum", parameters), mixing("complete"), 1);
+            GossipAlgorithms.byName("quasi-global-momentum", null, null, 0.8),
+            mixing("complete"),
+            1);
     double x = 0;
     double m = 0;
     for (int t = 0; t < 60; t++) {
@@ -286,10 +284,9 @@ class AlgorithmsTest {
       for (int t = 0; t < 3; t++) {
         Message message = algorithm.message(node, gradient, STEP);
         double[] before = message.values().clone();
-        double[] mixed = new double[message.length()];
-        message.addTo(1, mixed);
+        Mix mix = new Mix(new double[] {1}, new Message[] {message});
 
-        algorithm.finish(node, mixed, gradient, STEP);
+        algorithm.finish(node, mix, gradient, STEP);
         algorithm.message(node, gradient, STEP);
 
         assertThat(message.values()).as(name).containsExactly(before);

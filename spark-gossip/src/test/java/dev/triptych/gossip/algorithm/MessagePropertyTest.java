@@ -3,6 +3,7 @@ package dev.triptych.gossip.algorithm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.triptych.core.message.RecordCodec;
 import java.nio.ByteBuffer;
 import java.util.List;
 import net.jqwik.api.Example;
@@ -13,13 +14,14 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
 class MessagePropertyTest {
+  private static final RecordCodec<Message> CODEC = RecordCodec.of(Message.class);
 
   @Property(tries = 200, seed = "1")
   void everyFormComesBackWithTheSameBitsAndItsAnnouncedBytes(
       @ForAll @Size(max = 150) List<@DoubleRange(min = -1e9, max = 1e9) Double> drawn) {
     double[] vector = drawn.stream().mapToDouble(Double::doubleValue).toArray();
     for (Message message : forms(vector)) {
-      Message read = Message.CODEC.decode(Message.CODEC.encode(message));
+      Message read = CODEC.decode(CODEC.encode(message));
 
       assertThat(read).hasSameClassAs(message);
       assertThat(read.payloadBytes()).isEqualTo(message.payloadBytes());
@@ -34,17 +36,16 @@ class MessagePropertyTest {
       @ForAll @IntRange(min = 0, max = 200) int cut) {
     double[] vector = drawn.stream().mapToDouble(Double::doubleValue).toArray();
     Message message = forms(vector).get(form);
-    ByteBuffer bytes = Message.CODEC.encode(message);
+    ByteBuffer bytes = CODEC.encode(message);
     ByteBuffer part = bytes.slice(0, Math.min(cut, bytes.remaining() - 1));
 
-    assertThatThrownBy(() -> Message.CODEC.decode(part))
-        .isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> CODEC.decode(part)).isInstanceOf(IllegalArgumentException.class);
   }
 
   @Property(tries = 300, seed = "1")
   void anyBytesAreAMessageOrRefused(@ForAll @Size(max = 60) byte[] bytes) {
     try {
-      assertThat(Message.CODEC.decode(ByteBuffer.wrap(bytes)).length()).isNotNegative();
+      assertThat(CODEC.decode(ByteBuffer.wrap(bytes)).length()).isNotNegative();
     } catch (IllegalArgumentException e) {
       assertThat(e)
           .hasMessageMatching("Message: .*|.* (items announced|of signs|of -?\\d+|kind|below) ?.*");
@@ -55,7 +56,7 @@ class MessagePropertyTest {
   void bytesPerValueAreThoseOfTheForm() {
     double[] vector = new double[1000];
     assertThat(DenseMessage.of(vector).payloadBytes()).isEqualTo(8000);
-    assertThat(FloatMessages.rounded(vector).payloadBytes()).isEqualTo(4000);
+    assertThat(LossyMessages.rounded(vector).payloadBytes()).isEqualTo(4000);
     assertThat(SignMessage.of(vector).payloadBytes()).isEqualTo(8 + 16 * 8);
     assertThat(QuantizedMessage.of(vector).payloadBytes()).isEqualTo(8 + 1000);
   }
@@ -69,7 +70,7 @@ class MessagePropertyTest {
     }
     return List.of(
         DenseMessage.of(vector),
-        FloatMessages.rounded(vector),
+        LossyMessages.rounded(vector),
         new SparseMessage(vector.length, indices, values),
         SignMessage.of(vector),
         QuantizedMessage.of(vector));

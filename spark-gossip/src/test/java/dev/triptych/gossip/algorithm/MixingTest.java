@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.optimizer.Sgd;
+import dev.triptych.gossip.algorithm.RoundAlgorithm.Mix;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -17,14 +18,14 @@ class MixingTest {
       double[] expected = new double[length];
       for (int k = 0; k < messages.length; k++) {
         double[] values = random.doubles(length).toArray();
-        messages[k] = k == 1 ? FloatMessages.rounded(values) : DenseMessage.of(values);
+        messages[k] = k == 1 ? LossyMessages.rounded(values) : DenseMessage.of(values);
         double[] sent = messages[k].values();
         for (int p = 0; p < length; p++) {
           expected[p] += weights[k] * sent[p];
         }
       }
 
-      assertThat(Mixing.mix(weights, messages)).isEqualTo(expected);
+      assertThat(new Mix(weights, messages).sum()).isEqualTo(expected);
     }
   }
 

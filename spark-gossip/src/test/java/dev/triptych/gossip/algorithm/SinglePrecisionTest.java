@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.optimizer.OuterStep;
 import dev.triptych.core.optimizer.Sgd;
+import dev.triptych.gossip.algorithm.RoundAlgorithm.Mix;
 import org.junit.jupiter.api.Test;
 
 /** The rounds of a replica, which reuse its arrays. */
@@ -17,9 +18,9 @@ class SinglePrecisionTest {
   private static void round(NodeState node) {
     double[] change = {0.3, 0.01};
     Message[] messages = {
-      ALGORITHM.message(node, change, 1), FloatMessages.rounded(new double[] {1, 2})
+      ALGORITHM.message(node, change, 1), LossyMessages.rounded(new double[] {1, 2})
     };
-    ALGORITHM.mixAndFinish(node, new double[] {0.75, 0.25}, messages, change, 1);
+    ALGORITHM.finish(node, new Mix(new double[] {0.75, 0.25}, messages), change, 1);
   }
 
   @Test

@@ -3,10 +3,7 @@ package dev.triptych.gossip.exchange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.triptych.gossip.algorithm.FloatMessages;
-import dev.triptych.gossip.algorithm.QuantizedMessage;
-import dev.triptych.gossip.algorithm.SignMessage;
-import dev.triptych.gossip.algorithm.SparseMessage;
+import dev.triptych.gossip.algorithm.LossyMessages;
 import dev.triptych.gossip.exchange.NodeMessage.Announced;
 import dev.triptych.gossip.exchange.NodeMessage.AreYouNear;
 import dev.triptych.gossip.exchange.NodeMessage.Envelope;
@@ -23,10 +20,10 @@ class NodeMessageTest {
   static final List<NodeMessage> SAMPLES =
       List.of(
           new OfRound(Long.MAX_VALUE, Vectors.message(VALUES)),
-          new OfRound(0, FloatMessages.rounded(VALUES)),
-          new OfRound(1, new SparseMessage(9, new int[] {2, 8}, new double[] {1, 2})),
-          new OfRound(2, SignMessage.of(new double[] {1, -2})),
-          new OfRound(3, QuantizedMessage.of(new double[] {1, -2})),
+          new OfRound(0, LossyMessages.rounded(VALUES)),
+          new OfRound(1, LossyMessages.compressed("top-k:0.5", 0, 1, 0, 2)),
+          new OfRound(2, LossyMessages.compressed("sign", 1, -2)),
+          new OfRound(3, LossyMessages.compressed("int8", 1, -2)),
           new Announced(7, Double.BYTES, 1 << 20),
           new AreYouNear(8),
           new Stop(9),

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.gossip.algorithm.DenseMessage;
-import dev.triptych.gossip.algorithm.FloatMessages;
+import dev.triptych.gossip.algorithm.LossyMessages;
 import dev.triptych.gossip.algorithm.Message;
 import dev.triptych.gossip.mixing.MixingMatrix;
 import dev.triptych.gossip.mixing.MixingRules;
@@ -99,7 +99,7 @@ class RoundExchangeIT {
     Task there = open(WAIT, 2, 3);
     connect(here, there);
     double[] vector = new Random(7).doubles(300_001).toArray();
-    List<Message> sent = List.of(DenseMessage.of(vector), FloatMessages.rounded(vector));
+    List<Message> sent = List.of(DenseMessage.of(vector), LossyMessages.rounded(vector));
 
     for (int round = 0; round < 20; round++) {
       for (int node = 0; node < 4; node++) {

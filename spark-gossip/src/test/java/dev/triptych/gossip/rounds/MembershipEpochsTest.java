@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.triptych.gossip.mixing.MixingRules;
 import dev.triptych.gossip.mixing.MixingSequence;
 import dev.triptych.gossip.rounds.EpochReply.Answer;
+import dev.triptych.gossip.rounds.EpochRequest.Complaint;
+import dev.triptych.gossip.rounds.MembershipEpochs.EpochSettings;
 import dev.triptych.gossip.topology.Topologies;
 import dev.triptych.gossip.topology.Topology;
 import java.util.List;

@@ -19,7 +19,6 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
-import dev.triptych.gossip.algorithm.SinglePrecision;
 import dev.triptych.gossip.mixing.MixingRules;
 import dev.triptych.gossip.mixing.MixingSequence;
 import dev.triptych.gossip.mixing.MixingSequences;
@@ -107,7 +106,7 @@ final class GossipProblems {
                     new GossipSettings(
                         settings(8, 6, 0, 0.1, new Sgd(), null),
                         new GossipGraph(mixing.union(graph), mixing),
-                        single ? new SinglePrecision(algorithm) : algorithm,
+                        single ? algorithm.inSinglePrecision() : algorithm,
                         false));
 
             assertThat(trained.updates()).isEqualTo(6);

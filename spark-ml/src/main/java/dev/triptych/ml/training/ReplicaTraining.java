@@ -9,8 +9,6 @@ import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.MergeRule;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
-import dev.triptych.gossip.algorithm.RoundAlgorithm;
-import dev.triptych.gossip.algorithm.SinglePrecision;
 import dev.triptych.gossip.train.GossipGraph;
 import dev.triptych.gossip.train.GossipSettings;
 import dev.triptych.spark.checkpoint.Checkpoints;
@@ -60,8 +58,7 @@ public final class ReplicaTraining {
               .andThen(each -> each.withTraffic(each.traffic().withValues(ValueFormat.INT8))));
     } else if (given instanceof TrainingMethod.Gossip gossip) {
       GossipAlgorithm algorithm =
-          new SinglePrecision(
-              (RoundAlgorithm) GossipAlgorithms.byName(ReplicaPlan.GOSSIP_ALGORITHM));
+          GossipAlgorithms.byName(ReplicaPlan.GOSSIP_ALGORITHM).inSinglePrecision();
       return new TrainingMethod.Gossip(
           gossip.trainer(),
           gossip

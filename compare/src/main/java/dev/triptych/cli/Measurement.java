@@ -1,4 +1,4 @@
-package dev.triptych.cli.measure;
+package dev.triptych.cli;
 
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.AsyncSettings;
@@ -47,9 +47,9 @@ import org.jspecify.annotations.Nullable;
  * two messages workers sleep, so that threads have to wake up as they do when gradients take their
  * time. That sleep, and what the network takes, which is measured by itself, are taken off.
  */
-public final class Measurement {
+final class Measurement {
   /** As measured on a machine with 2 cores; the network is that of one room. */
-  public static final Costs USUAL =
+  static final Costs USUAL =
       new Costs(
           new Costs.Compute(2e-7, 3e-9, Scatter.NONE),
           new Costs.Software(2e-2, 7e-5, 6e-4, 1.4e-4, 3.5e-5, 8e-9),
@@ -88,7 +88,7 @@ public final class Measurement {
    * @param hosts where each of at least 2 workers is
    * @param minSeconds that it shall take, for JVMs that have just started
    */
-  public static Costs costs(JavaSparkContext spark, List<String> hosts, double minSeconds)
+  static Costs costs(JavaSparkContext spark, List<String> hosts, double minSeconds)
       throws IOException {
     int numWorkers = hosts.size();
     Costs.@Nullable Network found = NetworkProbe.run(spark, hosts);
@@ -99,13 +99,12 @@ public final class Measurement {
   }
 
   /** Returns the measured network between these hosts, or the usual one if there is none. */
-  public static Costs.Network network(JavaSparkContext spark, List<String> hosts)
-      throws IOException {
+  static Costs.Network network(JavaSparkContext spark, List<String> hosts) throws IOException {
     return Objects.requireNonNullElse(NetworkProbe.run(spark, hosts), USUAL.network());
   }
 
   /** Returns false if the costs were measured on a single host. */
-  public static boolean hasNetwork(Costs costs) {
+  static boolean hasNetwork(Costs costs) {
     return !costs.network().equals(USUAL.network());
   }
 

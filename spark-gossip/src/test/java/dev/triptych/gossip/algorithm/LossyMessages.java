@@ -2,9 +2,9 @@ package dev.triptych.gossip.algorithm;
 
 import dev.triptych.spark.transport.Values;
 
-/** Builds dense messages in single precision. */
-public final class FloatMessages {
-  private FloatMessages() {}
+/** Builds rounded and compressed messages. */
+public final class LossyMessages {
+  private LossyMessages() {}
 
   public static DenseMessage rounded(double[] values) {
     float[] floats = new float[values.length];
@@ -12,5 +12,9 @@ public final class FloatMessages {
       floats[p] = (float) values[p];
     }
     return new DenseMessage(new Values.Floats(floats));
+  }
+
+  public static Message compressed(String compression, double... values) {
+    return Compressor.byName(compression).compress(values, 0);
   }
 }

@@ -1,4 +1,4 @@
-package dev.triptych.cli.measure;
+package dev.triptych.cli;
 
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.spark.transport.PortRange;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Latency and bandwidth between the driver's host and an executor's: a plain socket, since Spark's
  * own part of a message is measured by itself.
  */
-public final class NetworkProbe {
+final class NetworkProbe {
   private static final int PINGS = 50;
   private static final int BYTES = 16 << 20;
   private static final int CONNECT_MILLIS = 10_000;
@@ -62,7 +62,7 @@ public final class NetworkProbe {
   }
 
   /** Where Spark has the worker of each part of the data. */
-  public static List<String> hosts(JavaRDD<?> data) {
+  static List<String> hosts(JavaRDD<?> data) {
     return data.mapPartitions(
             part -> List.of(SparkEnv.get().blockManager().blockManagerId().host()).iterator())
         .collect();

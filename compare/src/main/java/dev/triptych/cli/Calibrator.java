@@ -1,4 +1,4 @@
-package dev.triptych.cli.measure;
+package dev.triptych.cli;
 
 import static java.util.stream.Collectors.groupingBy;
 
@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
  * @param costs of the cluster that the runs were made on
  * @param measuresMessages false if the runs' messages were not those of the simulated cluster
  */
-public record Calibrator(RunsFile file, Model model, Costs costs, boolean measuresMessages) {
+record Calibrator(RunsFile file, Model model, Costs costs, boolean measuresMessages) {
   private static final String TREE = Calibration.sync("tree");
   private static final String ALL_REDUCE = Calibration.sync("all-reduce");
   private static final Costs.Software NO_SOFTWARE = new Costs.Software(0, 0, 0, 0, 0, 0);
 
   /** Returns null if no run had a core for each worker and no artificial delays. */
-  public @Nullable Calibration calibration() {
+  @Nullable Calibration calibration() {
     Map<String, Correction> plans = new HashMap<>();
     file.runs().stream()
         .filter(this::isUsable)
