@@ -1,7 +1,7 @@
 package dev.triptych.sync;
 
 import dev.triptych.spark.transport.Desk;
-import dev.triptych.spark.transport.Question;
+import dev.triptych.spark.transport.Desk.Question;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

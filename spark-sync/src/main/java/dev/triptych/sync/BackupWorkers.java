@@ -1,8 +1,8 @@
 package dev.triptych.sync;
 
+import dev.triptych.spark.transport.Desk.Question;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
-import dev.triptych.spark.transport.Question;
 import dev.triptych.spark.worker.TaskWait;
 import dev.triptych.spark.worker.Worker;
 import java.time.Duration;

@@ -2,9 +2,9 @@ package dev.triptych.sync;
 
 import dev.triptych.spark.allreduce.RingAllReduce.AllReduceException;
 import dev.triptych.spark.rdd.Decommissioning;
-import dev.triptych.spark.transport.CallTimeoutException;
-import dev.triptych.spark.transport.RemoteFailureException;
 import dev.triptych.spark.transport.TransportException;
+import dev.triptych.spark.transport.TransportException.CallTimeoutException;
+import dev.triptych.spark.transport.TransportException.RemoteFailureException;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 
 /** Why a long-running task has failed, which decides whether the run restarts. */

@@ -14,7 +14,7 @@ import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.transport.Desk;
-import dev.triptych.spark.transport.Question;
+import dev.triptych.spark.transport.Desk.Question;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerThreads;
 import java.util.List;

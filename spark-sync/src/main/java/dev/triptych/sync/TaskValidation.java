@@ -5,7 +5,7 @@ import dev.triptych.core.training.Progress;
 import dev.triptych.spark.allreduce.RingAllReduce;
 import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.transport.Desk;
-import dev.triptych.spark.transport.Question;
+import dev.triptych.spark.transport.Desk.Question;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

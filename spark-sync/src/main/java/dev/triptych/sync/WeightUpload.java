@@ -2,7 +2,7 @@ package dev.triptych.sync;
 
 import dev.triptych.spark.allreduce.RingAllReduce;
 import dev.triptych.spark.transport.Desk;
-import dev.triptych.spark.transport.Question;
+import dev.triptych.spark.transport.Desk.Question;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -2,8 +2,8 @@ package dev.triptych.async.server;
 
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Message;
-import dev.triptych.spark.transport.RemoteFailureException;
-import dev.triptych.spark.transport.Reply;
+import dev.triptych.spark.transport.RequestHandler.Reply;
+import dev.triptych.spark.transport.TransportException.RemoteFailureException;
 import java.nio.ByteBuffer;
 import java.nio.DoubleBuffer;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package dev.triptych.async.server;
 
-import dev.triptych.spark.transport.Reply;
+import dev.triptych.spark.transport.RequestHandler.Reply;
 import java.nio.ByteBuffer;
 
 /** Takes the answers that nobody waits for: those of a backup. */

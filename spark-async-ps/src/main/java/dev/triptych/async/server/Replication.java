@@ -9,7 +9,7 @@ import dev.triptych.async.protocol.Message;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.ShardId;
 import dev.triptych.async.replica.Replica;
-import dev.triptych.spark.transport.Reply;
+import dev.triptych.spark.transport.RequestHandler.Reply;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashSet;

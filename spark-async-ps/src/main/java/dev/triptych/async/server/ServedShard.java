@@ -9,7 +9,7 @@ import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.shard.PagedVector;
 import dev.triptych.async.shard.ShardMachine;
 import dev.triptych.async.shard.ShardMachine.ShardReply;
-import dev.triptych.spark.transport.Reply;
+import dev.triptych.spark.transport.RequestHandler.Reply;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;

@@ -8,7 +8,7 @@ import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.ShardId;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.spark.transport.Reply;
+import dev.triptych.spark.transport.RequestHandler.Reply;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -9,7 +9,7 @@ import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.state.DamagedStateException;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
-import dev.triptych.spark.transport.Reply;
+import dev.triptych.spark.transport.RequestHandler.Reply;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import com.codahale.metrics.Timer;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Message;
 import dev.triptych.async.protocol.Request;
-import dev.triptych.spark.transport.Reply;
+import dev.triptych.spark.transport.RequestHandler.Reply;
 import java.nio.ByteBuffer;
 
 /** A reply that tells the metrics how long its request took, from arrival to answer. */

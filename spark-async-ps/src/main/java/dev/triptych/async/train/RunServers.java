@@ -16,7 +16,7 @@ import dev.triptych.core.model.Interleaving;
 import dev.triptych.spark.rdd.Decommissioning;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Endpoint;
-import dev.triptych.spark.transport.Reply;
+import dev.triptych.spark.transport.RequestHandler.Reply;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;

@@ -88,7 +88,10 @@ class StandaloneSecurityIT {
               step -> {
                 SplittableRandom random = new SplittableRandom(SEED + step);
                 assertThatThrownBy(
-                        () -> hostile.call(server.address(), brokenMessage(random), LONG).get())
+                        () ->
+                            hostile
+                                .call(server.address(), "a request", brokenMessage(random), LONG)
+                                .get())
                     .as("seed %d", SEED + step)
                     .hasMessageContaining("malformed message");
               });

@@ -5,9 +5,8 @@ import static dev.triptych.core.Arguments.check;
 import dev.triptych.spark.allreduce.Ring.Piece;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Endpoint;
-import dev.triptych.spark.transport.Reply;
 import dev.triptych.spark.transport.RequestHandler;
-import dev.triptych.spark.transport.UploadSink;
+import dev.triptych.spark.transport.RequestHandler.Reply;
 import dev.triptych.spark.transport.Values;
 import dev.triptych.spark.transport.ValuesSink;
 import dev.triptych.spark.transport.ValuesSource;
@@ -384,7 +383,7 @@ public final class RingAllReduce implements AutoCloseable {
 
     /** Values go straight into the node's array if it has begun, else into a buffer. */
     @Override
-    public UploadSink upload(ByteBuffer bytes) {
+    public ValuesSink upload(ByteBuffer bytes) {
       PieceHeader at = PieceHeader.CODEC.decode(bytes);
       if (!at.runId().equals(runId) || at.receiver(numNodes) != node) {
         throw new IllegalArgumentException(

@@ -6,7 +6,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.PeerRows;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.transport.Desk;
-import dev.triptych.spark.transport.Question;
+import dev.triptych.spark.transport.Desk.Question;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;

@@ -1,9 +1,11 @@
 package dev.triptych.spark.transport;
 
+import dev.triptych.spark.transport.TransportException.CallTimeoutException;
+import dev.triptych.spark.transport.TransportException.ConnectionLostException;
+import dev.triptych.spark.transport.TransportException.RemoteFailureException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.apache.spark.network.buffer.NioManagedBuffer;
 import org.apache.spark.network.client.RpcResponseCallback;
@@ -20,11 +22,10 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
   private final Address peer;
   private final String what;
   private final ByteBuffer request;
-  private final @Nullable UploadSource body;
+  private final @Nullable ValuesSource body;
   private final Duration timeout;
   private final long deadline;
-  private final LongAdder bytesSent;
-  private final LongAdder bytesReceived;
+
   private final Function<ByteBuffer, T> reader;
   private final CompletableFuture<T> future = new CompletableFuture<>();
   private volatile @Nullable Connection connection;
@@ -35,11 +36,9 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
       Address peer,
       String what,
       ByteBuffer request,
-      @Nullable UploadSource body,
+      @Nullable ValuesSource body,
       Duration timeout,
-      Function<ByteBuffer, T> reader,
-      LongAdder bytesSent,
-      LongAdder bytesReceived) {
+      Function<ByteBuffer, T> reader) {
     this.peer = peer;
     this.what = what;
     this.request = request.slice();
@@ -47,8 +46,6 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
     this.timeout = timeout;
     this.deadline = System.nanoTime() + timeout.toNanos();
     this.reader = reader;
-    this.bytesSent = bytesSent;
-    this.bytesReceived = bytesReceived;
   }
 
   CompletableFuture<T> future() {
@@ -56,7 +53,7 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
   }
 
   long numSent() {
-    return request.limit() + (body == null ? 0 : body.numBytes());
+    return request.limit() + (body == null ? 0 : body.size());
   }
 
   int numReceived() {
@@ -68,23 +65,14 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
     if (now - deadline >= 0) {
       future.completeExceptionally(
           new CallTimeoutException(
-              role
-                  + ": no reply from "
-                  + peer
-                  + " to "
-                  + what
-                  + " within "
-                  + timeout.toMillis()
-                  + " ms"));
+              "%s: no reply from %s to %s within %d ms"
+                  .formatted(role, peer, what, timeout.toMillis())));
     }
   }
 
   /** Sends the request, unless the call is over already. */
   void transmit(Connection over) {
-    if (future.isDone()) {
-      return;
-    }
-    bytesSent.add(numSent());
+
     over.ifOpen(() -> write(over), this::closed);
   }
 
@@ -96,8 +84,7 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
     requestId =
         body == null
             ? client.sendRpc(request, this)
-            : client.uploadStream(
-                new NioManagedBuffer(request.duplicate()), new SourceBuffer(body), this);
+            : client.uploadStream(new NioManagedBuffer(request.duplicate()), body, this);
     connection = over;
     if (future.isDone()) {
       forget();
@@ -123,7 +110,7 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
   @Override
   public void onSuccess(ByteBuffer response) {
     numReceived = response.remaining();
-    bytesReceived.add(numReceived);
+
     if (future.isDone()) {
       return;
     }
@@ -140,7 +127,7 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
     // IOException or one of Netty's for what happened to the connection.
     String message = e.getMessage();
     if (e.getClass() == RuntimeException.class && message != null) {
-      future.completeExceptionally(new RemoteFailureException(HandlerFailure.read(message)));
+      future.completeExceptionally(new RemoteFailureException(withoutStack(message)));
     } else {
       lost("lost the connection to " + peer + ": " + message, e);
     }
@@ -152,5 +139,10 @@ final class Call<T extends @Nullable Object> implements RpcResponseCallback {
     if (sentOver != null) {
       sentOver.client().removeRpcRequest(requestId);
     }
+  }
+
+  /** Returns what precedes the stack trace that Spark sends with a failure of its own. */
+  static String withoutStack(String message) {
+    return message.split("\r?\n\tat ", 2)[0].strip();
   }
 }

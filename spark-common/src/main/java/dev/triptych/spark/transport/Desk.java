@@ -1,6 +1,7 @@
 package dev.triptych.spark.transport;
 
 import dev.triptych.core.message.RecordCodec;
+import dev.triptych.spark.transport.RequestHandler.Reply;
 import java.lang.reflect.ParameterizedType;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -102,8 +103,7 @@ public final class Desk implements AutoCloseable {
   private static String messageOf(Throwable failure) {
     Throwable cause = failure.getCause();
     Throwable told = failure instanceof CompletionException && cause != null ? cause : failure;
-    String message = told.getMessage();
-    return message == null ? told.toString() : message;
+    return Listener.messageOf(told);
   }
 
   static ByteBuffer encode(String runId, Question<?> question) {
@@ -134,4 +134,14 @@ public final class Desk implements AutoCloseable {
   }
 
   private record Envelope(String runId, String question, byte[] body) {}
+
+  /**
+   * What a task asks at a desk: a record that {@link RecordCodec} can write.
+   *
+   * @param <A> the record that answers it
+   */
+  public interface Question<A extends Record> {
+    /** Answers a question that only tells something. */
+    record Noted() {}
+  }
 }

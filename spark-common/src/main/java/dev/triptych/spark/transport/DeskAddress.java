@@ -1,5 +1,6 @@
 package dev.triptych.spark.transport;
 
+import dev.triptych.spark.transport.Desk.Question;
 import java.io.Serializable;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

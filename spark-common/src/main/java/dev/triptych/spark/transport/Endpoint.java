@@ -1,5 +1,8 @@
 package dev.triptych.spark.transport;
 
+import dev.triptych.spark.transport.TransportException.CallTimeoutException;
+import dev.triptych.spark.transport.TransportException.ConnectionLostException;
+import dev.triptych.spark.transport.TransportException.RemoteFailureException;
 import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -12,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -47,6 +51,7 @@ public final class Endpoint implements AutoCloseable {
   public static final int MAX_BODY_BYTES = 1 << 30;
 
   private static final String MODULE = "triptych";
+  private static final String CLOSED = "this endpoint is closed";
   private static final long TIMEOUT_CHECK_MILLIS = 20;
 
   // One look at all calls now and then costs less than a timer for each, which would wake a thread.
@@ -63,8 +68,7 @@ public final class Endpoint implements AutoCloseable {
   private final ConcurrentHashMap<Address, PeerConnection> peers = new ConcurrentHashMap<>();
   private final Set<Call<?>> outstanding = ConcurrentHashMap.newKeySet();
   private final Future<?> timeouts;
-  private final LongAdder bytesSent;
-  private final LongAdder bytesReceived;
+  private final LongAdder bytesSent = new LongAdder();
   private volatile Predicate<Address> isMetered = peer -> false;
   private volatile boolean closed;
 
@@ -79,8 +83,7 @@ public final class Endpoint implements AutoCloseable {
     this.own = own;
     this.closeTimeout =
         Duration.ofMillis(conf.getTimeAsMs("spark." + MODULE + ".io.closeTimeout", "1s"));
-    this.bytesSent = new LongAdder();
-    this.bytesReceived = new LongAdder();
+
     TransportConf transport =
         SparkTransportConf.fromSparkConf(
             withDefaults(conf),
@@ -98,14 +101,7 @@ public final class Endpoint implements AutoCloseable {
             ? List.of(new AuthClientBootstrap(transport, security.getSaslUser(), security))
             : List.of(LocalSecret.presenting(transport));
     this.listener =
-        serving == null
-            ? null
-            : new Listener(
-                role,
-                serving,
-                new RequestServer(role, serving.handler(), closeTimeout, bytesSent, bytesReceived),
-                transport,
-                serverSide);
+        serving == null ? null : new Listener(role, serving, closeTimeout, transport, serverSide);
     // Peers answer on the connections that we make, they do not ask: hence no handler there.
     this.clientContext = new TransportContext(transport, new NoOpRpcHandler());
     this.clients = clientContext.createClientFactory(clientSide);
@@ -235,21 +231,13 @@ public final class Endpoint implements AutoCloseable {
    * Sends a request and returns the future response, without blocking. Many calls may be under way.
    * The requests that one thread (not an event loop) sends to one peer arrive in order.
    *
+   * @param what names the request in the message of a timeout, such as {@code "pull of shard 3"}
    * @param request the bytes between position and limit; position and limit stay. Not copied: the
    *     content must not change before the future is done
    * @param timeout bound for all of it, connecting included; looked at every 20 ms
    * @return the response, a big-endian heap buffer of the caller's own, or fails with {@link
    *     RemoteFailureException}, {@link ConnectionLostException} or {@link CallTimeoutException}
    * @throws IllegalArgumentException if the request is larger than {@link #MAX_BODY_BYTES}
-   */
-  public CompletableFuture<ByteBuffer> call(Address peer, ByteBuffer request, Duration timeout) {
-    return call(peer, "a request of " + request.remaining() + " bytes", request, timeout);
-  }
-
-  /**
-   * Like {@link #call(Address, ByteBuffer, Duration)}.
-   *
-   * @param what names the request in the message of a timeout, such as {@code "pull of shard 3"}
    */
   public CompletableFuture<ByteBuffer> call(
       Address peer, String what, ByteBuffer request, Duration timeout) {
@@ -269,8 +257,7 @@ public final class Endpoint implements AutoCloseable {
       Duration timeout,
       Function<ByteBuffer, T> reader) {
     checkBody(request);
-    return send(
-        peer, new Call<>(peer, what, request, null, timeout, reader, bytesSent, bytesReceived));
+    return send(peer, new Call<>(peer, what, request, null, timeout, reader));
   }
 
   /**
@@ -285,24 +272,15 @@ public final class Endpoint implements AutoCloseable {
    *     still be read
    */
   public CompletableFuture<@Nullable Void> upload(
-      Address peer, String what, ByteBuffer header, UploadSource body, Duration timeout) {
+      Address peer, String what, ByteBuffer header, ValuesSource body, Duration timeout) {
     checkBody(header);
-    return send(
-        peer,
-        new Call<>(
-            peer,
-            what,
-            header,
-            body,
-            timeout,
-            IncomingUpload::readAnswer,
-            bytesSent,
-            bytesReceived));
+    return send(peer, new Call<>(peer, what, header, body, timeout, IncomingUpload::readAnswer));
   }
 
   private <T extends @Nullable Object> CompletableFuture<T> send(Address peer, Call<T> call) {
     CompletableFuture<T> future = call.future();
     outstanding.add(call);
+    bytesSent.add(call.numSent());
     CompletableFuture<T> unused =
         future.whenComplete(
             (response, failure) -> {
@@ -313,12 +291,16 @@ public final class Endpoint implements AutoCloseable {
               }
               outstanding.remove(call);
             });
-    if (closed) {
-      call.lost(PeerConnection.CLOSED, null);
-    } else {
-      peers
-          .computeIfAbsent(peer, address -> new PeerConnection(address, this::connect, connector))
-          .send(call);
+    try {
+      if (closed) {
+        call.lost(CLOSED, null);
+      } else {
+        peers
+            .computeIfAbsent(peer, to -> new PeerConnection(to, () -> connect(to), connector))
+            .send(call);
+      }
+    } catch (RejectedExecutionException e) { // It was closed meanwhile.
+      call.lost(CLOSED, e);
     }
     return future;
   }
@@ -341,14 +323,9 @@ public final class Endpoint implements AutoCloseable {
     return ByteBuffer.allocate(response.remaining()).put(response).flip();
   }
 
-  /** Bytes of request and response bodies sent so far, without framing and encryption. */
+  /** Returns the bytes of all calls and uploads so far, without framing and encryption. */
   public long bytesSent() {
     return bytesSent.sum();
-  }
-
-  /** Bytes of request and response bodies received so far, without framing and encryption. */
-  public long bytesReceived() {
-    return bytesReceived.sum();
   }
 
   /**
@@ -366,7 +343,7 @@ public final class Endpoint implements AutoCloseable {
     finishConnecting(deadline);
     List<Connection> connections = new ArrayList<>();
     peers.values().stream()
-        .map(PeerConnection::detach)
+        .map(PeerConnection::connection)
         .filter(Objects::nonNull)
         .forEach(connections::add);
     if (listener != null) {
@@ -376,7 +353,7 @@ public final class Endpoint implements AutoCloseable {
     connections.forEach(connection -> connection.awaitClosed(deadline));
     timeouts.cancel(false);
     for (Call<?> call : outstanding) {
-      call.lost(PeerConnection.CLOSED, null);
+      call.lost(CLOSED, null);
     }
     if (listener != null) {
       LinkMeter.LOCAL.remove(listener.address());

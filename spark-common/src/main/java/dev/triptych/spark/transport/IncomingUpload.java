@@ -1,8 +1,9 @@
 package dev.triptych.spark.transport;
 
+import dev.triptych.spark.transport.TransportException.RemoteFailureException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import org.apache.spark.network.client.StreamCallbackWithID;
 import org.jspecify.annotations.Nullable;
 
@@ -12,27 +13,19 @@ import org.jspecify.annotations.Nullable;
  * its body has come without losing the connection.
  */
 final class IncomingUpload implements StreamCallbackWithID {
-  static final byte TAKEN = 0;
+  private static final byte TAKEN = 0;
   private static final byte REFUSED = 1;
 
-  private final LongAdder bytesSent;
-  private final LongAdder bytesReceived;
-  private @Nullable UploadSink sink;
-  private @Nullable String refusal;
+  // Null once the upload is refused.
+  private @Nullable ValuesSink sink;
+  private String refusal = "";
 
-  /**
-   * @param sink where the body goes, or null
-   * @param refusal if there is no sink, why
-   */
-  IncomingUpload(
-      @Nullable UploadSink sink,
-      @Nullable String refusal,
-      LongAdder bytesSent,
-      LongAdder bytesReceived) {
-    this.sink = sink;
-    this.refusal = refusal;
-    this.bytesSent = bytesSent;
-    this.bytesReceived = bytesReceived;
+  IncomingUpload(RequestHandler handler, ByteBuffer header) {
+    try {
+      sink = handler.upload(header);
+    } catch (Exception e) {
+      refusal = Listener.messageOf(e);
+    }
   }
 
   @Override
@@ -42,50 +35,35 @@ final class IncomingUpload implements StreamCallbackWithID {
 
   @Override
   public void onData(String id, ByteBuffer bytes) {
-    bytesReceived.add(bytes.remaining());
-    UploadSink open = sink;
-    if (open != null) {
-      try {
-        open.take(bytes);
-      } catch (Exception e) {
-        refuse(e);
-      }
-    }
+    unlessRefused(open -> open.take(bytes));
   }
 
   @Override
   public void onComplete(String id) {
-    UploadSink open = sink;
-    if (open != null) {
-      try {
-        open.complete();
-      } catch (Exception e) {
-        refuse(e);
-      }
-    }
+    unlessRefused(ValuesSink::complete);
   }
 
   @Override
   public void onFailure(String id, Throwable cause) {
-    UploadSink open = sink;
-    if (open != null) {
-      open.failed(cause);
+    unlessRefused(open -> open.failed(cause));
+  }
+
+  private void unlessRefused(Consumer<ValuesSink> step) {
+    try {
+      if (sink != null) {
+        step.accept(sink);
+      }
+    } catch (RuntimeException e) {
+      sink = null;
+      refusal = Listener.messageOf(e);
     }
   }
 
   @Override
   public ByteBuffer getCompletionResponse() {
-    byte[] reason = refusal == null ? new byte[0] : refusal.getBytes(StandardCharsets.UTF_8);
-    bytesSent.add(1 + reason.length);
-    return ByteBuffer.allocate(1 + reason.length)
-        .put(refusal == null ? TAKEN : REFUSED)
-        .put(reason)
-        .flip();
-  }
-
-  private void refuse(Exception e) {
-    sink = null;
-    refusal = e.getMessage() == null ? e.toString() : e.getMessage();
+    byte[] reason = refusal.getBytes(StandardCharsets.UTF_8);
+    ByteBuffer answer = ByteBuffer.allocate(1 + reason.length);
+    return answer.put(sink == null ? REFUSED : TAKEN).put(reason).flip();
   }
 
   /**
@@ -95,9 +73,7 @@ final class IncomingUpload implements StreamCallbackWithID {
    */
   static @Nullable Void readAnswer(ByteBuffer answer) {
     if (answer.get() != TAKEN) {
-      byte[] reason = new byte[answer.remaining()];
-      answer.get(reason);
-      throw new RemoteFailureException(new String(reason, StandardCharsets.UTF_8));
+      throw new RemoteFailureException(StandardCharsets.UTF_8.decode(answer).toString());
     }
     return null;
   }

@@ -1,10 +1,9 @@
 package dev.triptych.spark.transport;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,31 +11,29 @@ import org.jspecify.annotations.Nullable;
  * lost. Calls that come while it is being made wait in order. Thread-safe; never blocks a caller.
  */
 final class PeerConnection {
-  static final String CLOSED = "this endpoint is closed";
   private static final String FIREWALL_HINT = " (behind a firewall, set spark.triptych.port)";
 
-  /** Connects to a peer, blocking. */
-  @FunctionalInterface
-  interface Dialer {
-    Connection connect(Address peer) throws IOException, InterruptedException;
-  }
-
   private final Address peer;
-  private final Dialer dialer;
+  private final Callable<Connection> dialer;
   private final Executor connector;
 
-  // Written under the lock.
+  // Written under the lock. The connection is null while it is being made.
   private volatile @Nullable Connection connection;
-  // Read and written under the lock. "waiting" is there while a connection is being made.
-  private @Nullable List<Call<?>> waiting;
-  private boolean closed;
+  private List<Call<?>> waiting = new ArrayList<>();
+  private boolean isConnecting;
 
-  PeerConnection(Address peer, Dialer dialer, Executor connector) {
+  /** Takes a dialer that blocks, and the threads on which it may. */
+  PeerConnection(Address peer, Callable<Connection> dialer, Executor connector) {
     this.peer = peer;
     this.dialer = dialer;
     this.connector = connector;
   }
 
+  @Nullable Connection connection() {
+    return connection;
+  }
+
+  /** Sends a call now, or once there is a connection. */
   void send(Call<?> call) {
     Connection connected = connection;
     if (connected == null || !connected.isOpen()) {
@@ -48,96 +45,47 @@ final class PeerConnection {
     }
   }
 
-  /** The live connection, or null if the call has to wait for one (or has failed for good). */
-  private @Nullable Connection connectedOrQueue(Call<?> call) {
-    boolean open;
-    synchronized (this) {
-      Connection connected = connection;
-      if (connected != null && connected.isOpen()) {
-        return connected;
-      }
-      if (waiting != null) {
-        waiting.add(call);
-        return null;
-      }
-      open = !closed;
-      if (open) {
-        connection = null;
-        waiting = new ArrayList<>(List.of(call));
-      }
+  /** Returns the live connection, or null if the call has to wait for one. */
+  private synchronized @Nullable Connection connectedOrQueue(Call<?> call) {
+    Connection connected = connection;
+    if (connected != null && connected.isOpen()) {
+      return connected;
     }
-    if (!open) {
-      call.lost(CLOSED, null);
-      return null;
-    }
-    try {
+    connection = null;
+    waiting.add(call);
+    if (!isConnecting) {
+      isConnecting = true;
       connector.execute(this::connect);
-    } catch (RejectedExecutionException e) {
-      failAll(takeWaiting(), CLOSED, e);
     }
     return null;
   }
 
   private void connect() {
-    Connection connected;
+    Connection made;
     try {
-      connected = dialer.connect(peer);
+      made = dialer.call();
     } catch (Exception e) {
-      if (e instanceof InterruptedException) {
-        Thread.currentThread().interrupt();
-      }
-      String reason = HandlerFailure.read(String.valueOf(e.getMessage()));
-      failAll(takeWaiting(), "cannot connect to " + peer + ": " + reason + FIREWALL_HINT, e);
+      String reason = Call.withoutStack(String.valueOf(e.getMessage())) + FIREWALL_HINT;
+      takeWaiting(null).forEach(call -> call.lost("cannot connect to " + peer + ": " + reason, e));
       return;
     }
-    for (List<Call<?>> batch = nextBatch(connected);
-        !batch.isEmpty();
-        batch = nextBatch(connected)) {
-      for (Call<?> call : batch) {
-        call.transmit(connected);
-      }
+    for (List<Call<?>> calls = takeWaiting(made); !calls.isEmpty(); calls = takeWaiting(made)) {
+      calls.forEach(call -> call.transmit(made));
     }
   }
 
-  /** The calls that queued meanwhile; when there are none, callers use the connection directly. */
-  private List<Call<?>> nextBatch(Connection connected) {
-    synchronized (this) {
-      List<Call<?>> batch = waiting;
-      if (batch != null && !batch.isEmpty()) {
-        waiting = new ArrayList<>();
-        return batch;
-      }
-      waiting = null;
-      if (!closed) {
-        connection = connected;
-        return List.of();
-      }
+  /**
+   * Returns the queued calls. Once there are none, callers use the connection directly.
+   *
+   * @param made null if connecting has failed, so that the next call tries again
+   */
+  private synchronized List<Call<?>> takeWaiting(@Nullable Connection made) {
+    List<Call<?>> calls = waiting;
+    waiting = new ArrayList<>();
+    if (made == null || calls.isEmpty()) {
+      connection = made;
+      isConnecting = false;
     }
-    connected.beginClose();
-    return List.of();
-  }
-
-  /** Fails the calls that wait for a connection, and returns the connection for closing. */
-  @Nullable Connection detach() {
-    Connection connected;
-    synchronized (this) {
-      closed = true;
-      connected = connection;
-      connection = null;
-    }
-    failAll(takeWaiting(), CLOSED, null);
-    return connected;
-  }
-
-  private synchronized List<Call<?>> takeWaiting() {
-    List<Call<?>> calls = waiting == null ? List.of() : waiting;
-    waiting = null;
     return calls;
-  }
-
-  private static void failAll(List<Call<?>> calls, String reason, @Nullable Throwable cause) {
-    for (Call<?> call : calls) {
-      call.lost(reason, cause);
-    }
   }
 }

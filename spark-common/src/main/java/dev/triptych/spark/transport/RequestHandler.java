@@ -1,5 +1,6 @@
 package dev.triptych.spark.transport;
 
+import dev.triptych.spark.transport.TransportException.RemoteFailureException;
 import java.nio.ByteBuffer;
 
 /**
@@ -24,7 +25,26 @@ public interface RequestHandler {
    * @param header big-endian; valid during this method only
    * @return where the body goes; it has to hold to what the header promises
    */
-  default UploadSink upload(ByteBuffer header) throws Exception {
+  default ValuesSink upload(ByteBuffer header) throws Exception {
     throw new UnsupportedOperationException("this endpoint accepts no uploads");
+  }
+
+  /** The answer owed to one request. Thread-safe; the first completion counts. */
+  interface Reply {
+    /**
+     * Sends the bytes between position and limit. The buffer is handed over, not copied: its
+     * content must not change any more.
+     *
+     * @throws IllegalStateException if the request was answered before
+     * @throws IllegalArgumentException if the body is larger than {@link Endpoint#MAX_BODY_BYTES}
+     */
+    void success(ByteBuffer response);
+
+    /**
+     * Fails the call with a {@link RemoteFailureException} of this message.
+     *
+     * @throws IllegalStateException if the request was answered before
+     */
+    void failure(String message);
   }
 }

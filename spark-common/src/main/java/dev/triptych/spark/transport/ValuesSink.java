@@ -1,12 +1,14 @@
 package dev.triptych.spark.transport;
 
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Puts the bytes of an upload into a vector as they arrive. Bytes may come in any portions, also
- * cut inside a value. Not thread-safe.
+ * cut inside a value. Runs on one event loop and must not block. What it throws fails the upload
+ * with that message, and the rest of the body is skipped.
  */
-public class ValuesSink implements UploadSink {
+public class ValuesSink {
   private final Values vector;
   private final int end;
   // What came of a value that is cut by the end of a portion.
@@ -24,7 +26,7 @@ public class ValuesSink implements UploadSink {
     this.cut = ByteBuffer.allocate(vector.valueBytes());
   }
 
-  @Override
+  /** Takes the next bytes, which are valid during this call only. */
   public void take(ByteBuffer bytes) {
     if (cut.position() + (long) bytes.remaining() > (end - next) * (long) cut.capacity()) {
       throw new IllegalArgumentException("more bytes than were announced");
@@ -62,10 +64,12 @@ public class ValuesSink implements UploadSink {
    *
    * @throws IllegalArgumentException if some are missing
    */
-  @Override
   public void complete() {
     if (next != end || cut.position() > 0) {
       throw new IllegalArgumentException("the bytes ended " + (end - next) + " values too early");
     }
   }
+
+  /** Called if the connection ends before all bytes have come. */
+  public void failed(@Nullable Throwable cause) {}
 }

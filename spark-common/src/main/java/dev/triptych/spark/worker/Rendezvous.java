@@ -4,9 +4,9 @@ import static dev.triptych.core.Arguments.check;
 
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Desk;
+import dev.triptych.spark.transport.Desk.Question;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
-import dev.triptych.spark.transport.Question;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -79,8 +79,8 @@ public final class Rendezvous implements AutoCloseable {
    * @param attempt of this task, larger for each retry
    * @param maxWait as in the driver
    * @return address of every worker, in ascending order of worker
-   * @throws dev.triptych.spark.transport.RemoteFailureException if the driver refuses, or too few
-   *     join in time: its message names the missing workers
+   * @throws dev.triptych.spark.transport.TransportException.RemoteFailureException if the driver
+   *     refuses, or too few join in time: its message names the missing workers
    * @throws dev.triptych.spark.transport.TransportException if the driver cannot be reached
    * @throws org.apache.spark.TaskKilledException if Spark kills the task meanwhile
    */

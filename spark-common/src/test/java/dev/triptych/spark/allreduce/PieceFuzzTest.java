@@ -3,7 +3,7 @@ package dev.triptych.spark.allreduce;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.spark.transport.RequestHandler;
-import dev.triptych.spark.transport.UploadSink;
+import dev.triptych.spark.transport.ValuesSink;
 import dev.triptych.testing.FuzzTarget;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -49,7 +49,7 @@ class PieceFuzzTest extends FuzzTarget {
               return null;
             });
     try {
-      UploadSink sink = node[0].upload(header);
+      ValuesSink sink = node[0].upload(header);
       // Portions that end inside values.
       for (int at = bodyStart; at < input.length; at += 11) {
         sink.take(ByteBuffer.wrap(input, at, Math.min(11, input.length - at)));

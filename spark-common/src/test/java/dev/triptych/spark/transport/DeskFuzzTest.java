@@ -3,6 +3,8 @@ package dev.triptych.spark.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.message.RecordCodec;
+import dev.triptych.spark.transport.Desk.Question;
+import dev.triptych.spark.transport.RequestHandler.Reply;
 import dev.triptych.testing.FuzzTarget;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package dev.triptych.spark.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.spark.transport.RequestHandler.Reply;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +37,8 @@ class EncryptionIT {
       for (int length : LENGTHS) {
         ByteBuffer request = ByteBuffer.allocate(length * Double.BYTES);
         request.asDoubleBuffer().put(values(length));
-        unchanged.add(client.call(server.address(), request, LONG).thenApply(request::equals));
+        unchanged.add(
+            client.call(server.address(), "a request", request, LONG).thenApply(request::equals));
         ByteBuffer header = ByteBuffer.allocate(Integer.BYTES).putInt(0, length);
         ValuesSource body = new ValuesSource(new Values.Doubles(values(length)), 0, length);
         unchanged.add(
@@ -59,7 +61,7 @@ class EncryptionIT {
     }
 
     @Override
-    public UploadSink upload(ByteBuffer header) {
+    public ValuesSink upload(ByteBuffer header) {
       double[] received = new double[header.getInt()];
       return new ValuesSink(new Values.Doubles(received), 0, received.length) {
         @Override

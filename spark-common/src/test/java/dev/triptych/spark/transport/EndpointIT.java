@@ -7,6 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.triptych.spark.transport.RequestHandler.Reply;
+import dev.triptych.spark.transport.TransportException.CallTimeoutException;
+import dev.triptych.spark.transport.TransportException.ConnectionLostException;
+import dev.triptych.spark.transport.TransportException.RemoteFailureException;
 import dev.triptych.testing.JavaProcess;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -23,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.spark.SparkConf;
@@ -64,7 +69,8 @@ class EndpointIT {
                   byte[] body = new byte[i % 50 == 0 ? 0 : 1 << random.nextInt(17)];
                   random.nextBytes(body);
                   sent.add(ByteBuffer.wrap(body));
-                  futures.add(client.call(server.address(), ByteBuffer.wrap(body), LONG));
+                  futures.add(
+                      client.call(server.address(), "a request", ByteBuffer.wrap(body), LONG));
                 }
                 for (int i = 0; i < sent.size(); i++) {
                   if (!futures.get(i).join().equals(sent.get(i))) {
@@ -80,8 +86,6 @@ class EndpointIT {
     }
 
     assertThat(wrong).isEmpty();
-    assertThat(client.bytesSent()).isPositive().isEqualTo(server.bytesReceived());
-    assertThat(client.bytesReceived()).isEqualTo(client.bytesSent()).isEqualTo(server.bytesSent());
   }
 
   @Test
@@ -95,7 +99,7 @@ class EndpointIT {
       byte[] body = new byte[(16 << 20) + i];
       random.nextBytes(body);
       bodies.add(ByteBuffer.wrap(body));
-      futures.add(client.call(server.address(), bodies.get(i), LONG));
+      futures.add(client.call(server.address(), "a request", bodies.get(i), LONG));
     }
     for (int i = 0; i < 4; i++) {
       assertThat(futures.get(i).get().equals(bodies.get(i))).as("body %d", i).isTrue();
@@ -118,7 +122,8 @@ class EndpointIT {
     List<Integer> sent = new ArrayList<>();
     for (int i = 0; i < 2000; i++) {
       sent.add(i);
-      futures.add(client.call(server.address(), ByteBuffer.allocate(4).putInt(0, i), LONG));
+      futures.add(
+          client.call(server.address(), "a request", ByteBuffer.allocate(4).putInt(0, i), LONG));
     }
     CompletableFuture.allOf(futures.toArray(new CompletableFuture<?>[0])).get();
 
@@ -127,10 +132,12 @@ class EndpointIT {
 
   @Test
   void aPeerThatClosesFailsTheOutstandingCallByName() {
-    Endpoint server = open("server", (request, reply) -> {}, plain());
+    AtomicBoolean arrived = new AtomicBoolean();
+    Endpoint server = open("server", (request, reply) -> arrived.set(true), plain());
     Endpoint client = open("client", ECHO, plain());
-    CompletableFuture<ByteBuffer> call = client.call(server.address(), text("hello"), LONG);
-    Awaitility.await().until(() -> server.bytesReceived() == 5);
+    CompletableFuture<ByteBuffer> call =
+        client.call(server.address(), "a request", text("hello"), LONG);
+    Awaitility.await().untilTrue(arrived);
 
     server.close();
 
@@ -147,11 +154,12 @@ class EndpointIT {
       Matcher line = process.awaitOutput(Pattern.compile("listening on (\\d+)"), LONG);
       Address silent = new Address("127.0.0.1", Integer.parseInt(line.group(1)));
       Endpoint client = open("client", ECHO, plain());
-      CompletableFuture<ByteBuffer> small = client.call(silent, text("hello"), LONG);
+      CompletableFuture<ByteBuffer> small = client.call(silent, "a request", text("hello"), LONG);
       CompletableFuture<ByteBuffer> large =
-          client.call(silent, ByteBuffer.allocate(64 << 20), LONG);
+          client.call(silent, "a request", ByteBuffer.allocate(64 << 20), LONG);
       // The connection stands once a later call to the same peer has timed out.
-      assertThatThrownBy(() -> client.call(silent, text("x"), Duration.ofMillis(500)).get())
+      assertThatThrownBy(
+              () -> client.call(silent, "a request", text("x"), Duration.ofMillis(500)).get())
           .hasCauseInstanceOf(CallTimeoutException.class);
       assertThat(small).isNotDone();
 
@@ -173,7 +181,7 @@ class EndpointIT {
       keepsThePort.bind(new InetSocketAddress("127.0.0.1", 0));
       Address silent = new Address("127.0.0.1", keepsThePort.getLocalPort());
 
-      assertThatThrownBy(() -> client.call(silent, text("x"), LONG).get())
+      assertThatThrownBy(() -> client.call(silent, "a request", text("x"), LONG).get())
           .cause()
           .isInstanceOf(ConnectionLostException.class)
           .hasMessageContaining("cannot connect to " + silent);
@@ -184,13 +192,14 @@ class EndpointIT {
   void closingTheCallerFailsItsOutstandingCalls() {
     Endpoint server = open("server", (request, reply) -> {}, plain());
     Endpoint client = open("client", ECHO, plain());
-    CompletableFuture<ByteBuffer> call = client.call(server.address(), text("x"), LONG);
+    CompletableFuture<ByteBuffer> call =
+        client.call(server.address(), "a request", text("x"), LONG);
 
     client.close();
 
     assertThatThrownBy(() -> call.get(20, TimeUnit.SECONDS))
         .hasCauseInstanceOf(ConnectionLostException.class);
-    assertThatThrownBy(() -> client.call(server.address(), text("x"), LONG).get())
+    assertThatThrownBy(() -> client.call(server.address(), "a request", text("x"), LONG).get())
         .hasCauseInstanceOf(ConnectionLostException.class);
   }
 
@@ -224,7 +233,8 @@ class EndpointIT {
         .hasMessage(
             "puller: no reply from " + server.address() + " to pull of shard 3 within 300 ms");
     parked.remove().success(text("too late"));
-    assertThat(client.call(server.address(), text("again"), LONG).get()).isEqualTo(text("again"));
+    assertThat(client.call(server.address(), "a request", text("again"), LONG).get())
+        .isEqualTo(text("again"));
   }
 
   @Test
@@ -232,8 +242,10 @@ class EndpointIT {
     Queue<Reply> parked = new ConcurrentLinkedQueue<>();
     Endpoint server = open("server", (request, reply) -> parked.add(reply), plain());
     Endpoint client = open("client", ECHO, plain());
-    CompletableFuture<ByteBuffer> first = client.call(server.address(), text("1"), LONG);
-    CompletableFuture<ByteBuffer> second = client.call(server.address(), text("2"), LONG);
+    CompletableFuture<ByteBuffer> first =
+        client.call(server.address(), "a request", text("1"), LONG);
+    CompletableFuture<ByteBuffer> second =
+        client.call(server.address(), "a request", text("2"), LONG);
     Awaitility.await().until(() -> parked.size() == 2);
 
     parked.remove().success(text("one"));
@@ -259,9 +271,12 @@ class EndpointIT {
             },
             plain());
     Endpoint client = open("client", ECHO, plain());
-    CompletableFuture<ByteBuffer> before = client.call(server.address(), text("good"), LONG);
-    CompletableFuture<ByteBuffer> bad = client.call(server.address(), text("bad"), LONG);
-    CompletableFuture<ByteBuffer> after = client.call(server.address(), text("good"), LONG);
+    CompletableFuture<ByteBuffer> before =
+        client.call(server.address(), "a request", text("good"), LONG);
+    CompletableFuture<ByteBuffer> bad =
+        client.call(server.address(), "a request", text("bad"), LONG);
+    CompletableFuture<ByteBuffer> after =
+        client.call(server.address(), "a request", text("good"), LONG);
 
     assertThatThrownBy(bad::get)
         .cause()
@@ -284,7 +299,8 @@ class EndpointIT {
             plain());
     Endpoint client = open("client", ECHO, plain());
 
-    assertThat(client.call(server.address(), text("x"), LONG).get()).isEqualTo(text("x"));
+    assertThat(client.call(server.address(), "a request", text("x"), LONG).get())
+        .isEqualTo(text("x"));
     assertThat(second.get()).isInstanceOf(IllegalStateException.class);
   }
 
@@ -292,9 +308,10 @@ class EndpointIT {
   void theNextCallConnectsAnewAfterAServerRestartOnTheSamePort() throws Exception {
     Endpoint server = open("server", ECHO, plain());
     Endpoint client = open("client", ECHO, plain());
-    assertThat(client.call(server.address(), text("one"), LONG).get()).isEqualTo(text("one"));
+    assertThat(client.call(server.address(), "a request", text("one"), LONG).get())
+        .isEqualTo(text("one"));
     server.close();
-    assertThatThrownBy(() -> client.call(server.address(), text("down"), LONG).get())
+    assertThatThrownBy(() -> client.call(server.address(), "a request", text("down"), LONG).get())
         .hasCauseInstanceOf(ConnectionLostException.class);
 
     Endpoint restarted =
@@ -304,7 +321,12 @@ class EndpointIT {
     assertThat(restarted.address()).isEqualTo(server.address());
     Awaitility.await()
         .ignoreExceptions()
-        .until(() -> client.call(server.address(), text("two"), LONG).get().equals(text("two")));
+        .until(
+            () ->
+                client
+                    .call(server.address(), "a request", text("two"), LONG)
+                    .get()
+                    .equals(text("two")));
   }
 
   @Test
@@ -323,15 +345,18 @@ class EndpointIT {
         open(
             "halfway", ECHO, secured("correct horse").set("spark.network.crypto.enabled", "false"));
 
-    assertThat(friend.call(server.address(), text("first"), LONG).get()).isEqualTo(text("first"));
+    assertThat(friend.call(server.address(), "a request", text("first"), LONG).get())
+        .isEqualTo(text("first"));
     for (Endpoint enemy : List.of(stranger, impostor, halfway)) {
-      assertThatThrownBy(() -> enemy.call(server.address(), text("let me in"), LONG).get())
+      assertThatThrownBy(
+              () -> enemy.call(server.address(), "a request", text("let me in"), LONG).get())
           .as(enemy.toString())
           .hasCauseInstanceOf(TransportException.class);
     }
     byte[] large = new byte[5 << 20];
     new Random(3).nextBytes(large);
-    assertThat(friend.call(server.address(), ByteBuffer.wrap(large), LONG).get().array())
+    assertThat(
+            friend.call(server.address(), "a request", ByteBuffer.wrap(large), LONG).get().array())
         .isEqualTo(large);
 
     assertThat(handled).hasSize(2).first().isEqualTo("first");
@@ -343,7 +368,7 @@ class EndpointIT {
     Endpoint server = open("server", ECHO, plain());
     Endpoint client = open("client", ECHO, secured("correct horse"));
 
-    assertThatThrownBy(() -> client.call(server.address(), text("x"), LONG).get())
+    assertThatThrownBy(() -> client.call(server.address(), "a request", text("x"), LONG).get())
         .hasCauseInstanceOf(TransportException.class);
   }
 
@@ -357,11 +382,13 @@ class EndpointIT {
     byte[] large = new byte[5 << 20];
     new Random(3).nextBytes(large);
 
-    assertThat(friend.call(server.address(), ByteBuffer.wrap(large), LONG).get().array())
+    assertThat(
+            friend.call(server.address(), "a request", ByteBuffer.wrap(large), LONG).get().array())
         .isEqualTo(large);
-    assertThatThrownBy(() -> stranger.call(server.address(), text("x"), LONG).get())
+    assertThatThrownBy(() -> stranger.call(server.address(), "a request", text("x"), LONG).get())
         .hasCauseInstanceOf(ConnectionLostException.class);
-    assertThat(friend.call(server.address(), text("still"), LONG).get()).isEqualTo(text("still"));
+    assertThat(friend.call(server.address(), "a request", text("still"), LONG).get())
+        .isEqualTo(text("still"));
   }
 
   @Test

@@ -3,6 +3,8 @@ package dev.triptych.spark.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.triptych.spark.transport.RequestHandler.Reply;
+import dev.triptych.spark.transport.TransportException.ConnectionLostException;
 import dev.triptych.testing.ProblemLog;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -88,7 +90,7 @@ class OrderlyCloseIT {
     Endpoint server = open((request, reply) -> parked.complete(reply), new SparkConf(false));
     Endpoint client = open(ECHO, new SparkConf(false));
     CompletableFuture<ByteBuffer> call =
-        client.call(server.address(), ByteBuffer.allocate(1), LONG);
+        client.call(server.address(), "a request", ByteBuffer.allocate(1), LONG);
     Reply reply = parked.get();
 
     (clientCloses ? client : server).close();
@@ -103,7 +105,7 @@ class OrderlyCloseIT {
     Endpoint server = open(ECHO, conf);
     Endpoint client = open(ECHO, conf);
     CompletableFuture<ByteBuffer> call =
-        client.call(server.address(), ByteBuffer.allocate(1), LONG);
+        client.call(server.address(), "a request", ByteBuffer.allocate(1), LONG);
 
     client.close();
 
@@ -113,10 +115,11 @@ class OrderlyCloseIT {
   /** Connects, then sends empty and large requests without waiting. */
   private static List<CompletableFuture<ByteBuffer>> send(
       Endpoint client, Endpoint server, int numBytes) {
-    client.call(server.address(), ByteBuffer.allocate(0), LONG).join();
+    client.call(server.address(), "a request", ByteBuffer.allocate(0), LONG).join();
     List<CompletableFuture<ByteBuffer>> calls = new ArrayList<>();
     for (int k = 0; k < 40; k++) {
-      calls.add(client.call(server.address(), ByteBuffer.allocate(k % 2 * numBytes), LONG));
+      calls.add(
+          client.call(server.address(), "a request", ByteBuffer.allocate(k % 2 * numBytes), LONG));
     }
     return calls;
   }

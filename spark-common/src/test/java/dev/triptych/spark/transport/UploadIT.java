@@ -4,10 +4,12 @@ import static dev.triptych.testing.EndpointConfs.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.ByteArrayOutputStream;
+import dev.triptych.spark.transport.RequestHandler.Reply;
+import dev.triptych.spark.transport.TransportException.RemoteFailureException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 class UploadIT {
   private static final Duration LONG = Duration.ofSeconds(30);
   private final List<Endpoint> opened = new ArrayList<>();
-  private final List<byte[]> taken = new ArrayList<>();
+  private final List<float[]> taken = new ArrayList<>();
 
   @AfterEach
   void closeAll() {
@@ -33,15 +35,16 @@ class UploadIT {
     Endpoint client = open();
     Random random = new Random(3);
     long sent = 0;
-    for (int length : new int[] {0, 1, 7, 65_536, 65_537, 3_000_001}) {
-      byte[] body = new byte[length];
-      random.nextBytes(body);
-      client.upload(server.address(), "a body", header(0), new Bytes(body), LONG).get();
-      assertThat(taken.get(taken.size() - 1)).isEqualTo(body);
-      sent += 1 + length;
+    for (int length : new int[] {0, 1, 7, 16_384, 16_385, 750_001}) {
+      float[] body = new float[length];
+      for (int j = 0; j < length; j++) {
+        body[j] = random.nextFloat();
+      }
+      upload(client, server, 0, body).get();
+      assertThat(Arrays.equals(taken.get(taken.size() - 1), body)).isTrue();
+      sent += 5 + 4L * length;
     }
     assertThat(client.bytesSent()).isEqualTo(sent);
-    assertThat(server.bytesReceived()).isEqualTo(sent);
   }
 
   @Test
@@ -49,22 +52,23 @@ class UploadIT {
     Endpoint server = open();
     Endpoint client = open();
     for (int when = 1; when <= 3; when++) {
-      CompletableFuture<Void> refused =
-          client.upload(
-              server.address(), "a body", header(when), new Bytes(new byte[200_000]), LONG);
+      CompletableFuture<Void> refused = upload(client, server, when, new float[50_000]);
 
       assertThatThrownBy(() -> refused.get(20, TimeUnit.SECONDS))
           .cause()
           .isInstanceOf(RemoteFailureException.class)
           .hasMessage("not with me");
     }
-    client.upload(server.address(), "a body", header(0), new Bytes(new byte[] {5}), LONG).get();
+    upload(client, server, 0, new float[] {5}).get();
 
     assertThat(taken).hasSize(1);
   }
 
-  private static ByteBuffer header(int when) {
-    return ByteBuffer.wrap(new byte[] {(byte) when});
+  private static CompletableFuture<Void> upload(
+      Endpoint client, Endpoint server, int when, float[] body) {
+    ByteBuffer header = ByteBuffer.allocate(5).put((byte) when).putInt(body.length).flip();
+    ValuesSource source = new ValuesSource(new Values.Floats(body), 0, body.length);
+    return client.upload(server.address(), "a body", header, source, LONG);
   }
 
   /** Refuses by the header: 1 at once, 2 at the first bytes, 3 at the end. */
@@ -77,23 +81,22 @@ class UploadIT {
           }
 
           @Override
-          public UploadSink upload(ByteBuffer header) {
+          public ValuesSink upload(ByteBuffer header) {
             int when = header.get();
             refuseIf(when == 1);
-            ByteArrayOutputStream body = new ByteArrayOutputStream();
-            return new UploadSink() {
+            float[] body = new float[header.getInt()];
+            return new ValuesSink(new Values.Floats(body), 0, body.length) {
               @Override
               public void take(ByteBuffer bytes) {
                 refuseIf(when == 2);
-                byte[] more = new byte[bytes.remaining()];
-                bytes.get(more);
-                body.writeBytes(more);
+                super.take(bytes);
               }
 
               @Override
               public void complete() {
                 refuseIf(when == 3);
-                taken.add(body.toByteArray());
+                super.complete();
+                taken.add(body);
               }
             };
           }
@@ -106,18 +109,6 @@ class UploadIT {
   private static void refuseIf(boolean refused) {
     if (refused) {
       throw new IllegalArgumentException("not with me");
-    }
-  }
-
-  private record Bytes(byte[] body) implements UploadSource {
-    @Override
-    public long numBytes() {
-      return body.length;
-    }
-
-    @Override
-    public void write(long position, ByteBuffer out) {
-      out.put(body, (int) position, out.remaining());
     }
   }
 }

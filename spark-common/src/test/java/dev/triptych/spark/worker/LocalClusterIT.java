@@ -90,7 +90,7 @@ class LocalClusterIT {
       Map<Integer, Address> members =
           Rendezvous.join(desk, endpoint, new int[] {worker}, attempt, LONG);
       Address neighbour = members.get(1 - worker);
-      ByteBuffer reply = endpoint.call(neighbour, ByteBuffer.allocate(1), LONG).get();
+      ByteBuffer reply = endpoint.call(neighbour, "a request", ByteBuffer.allocate(1), LONG).get();
       String met = StandardCharsets.UTF_8.decode(reply).toString();
       // Nobody leaves before the neighbour has called.
       assertThat(called.await(60, TimeUnit.SECONDS)).isTrue();

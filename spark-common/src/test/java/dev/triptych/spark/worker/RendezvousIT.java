@@ -7,8 +7,8 @@ import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
-import dev.triptych.spark.transport.RemoteFailureException;
 import dev.triptych.spark.transport.RequestHandler;
+import dev.triptych.spark.transport.TransportException.RemoteFailureException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -96,7 +96,10 @@ class RendezvousIT {
         .isInstanceOf(RemoteFailureException.class)
         .hasMessage("this endpoint serves run r1, the message is for run r0");
     assertThatThrownBy(
-            () -> endpoint().call(here.driver(), ByteBuffer.wrap(new byte[] {99}), LONG).get())
+            () ->
+                endpoint()
+                    .call(here.driver(), "a request", ByteBuffer.wrap(new byte[] {99}), LONG)
+                    .get())
         .cause()
         .isInstanceOf(RemoteFailureException.class)
         .hasMessageContaining("Envelope: the message ends too early");

@@ -6,7 +6,7 @@ import dev.triptych.gossip.rounds.EpochRequest;
 import dev.triptych.gossip.rounds.MembershipEpochs;
 import dev.triptych.gossip.rounds.MembershipEpochs.EpochSettings;
 import dev.triptych.spark.transport.Desk;
-import dev.triptych.spark.transport.Question;
+import dev.triptych.spark.transport.Desk.Question;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -5,12 +5,11 @@ import dev.triptych.gossip.exchange.NodeMessage.Announced;
 import dev.triptych.gossip.exchange.NodeMessage.Envelope;
 import dev.triptych.gossip.exchange.NodeMessage.OfRound;
 import dev.triptych.spark.transport.Address;
-import dev.triptych.spark.transport.ConnectionLostException;
 import dev.triptych.spark.transport.Endpoint;
-import dev.triptych.spark.transport.RemoteFailureException;
-import dev.triptych.spark.transport.Reply;
 import dev.triptych.spark.transport.RequestHandler;
-import dev.triptych.spark.transport.UploadSink;
+import dev.triptych.spark.transport.RequestHandler.Reply;
+import dev.triptych.spark.transport.TransportException.ConnectionLostException;
+import dev.triptych.spark.transport.TransportException.RemoteFailureException;
 import dev.triptych.spark.transport.Values;
 import dev.triptych.spark.transport.ValuesSink;
 import dev.triptych.spark.transport.ValuesSource;
@@ -216,7 +215,7 @@ public final class NodeTransport implements AutoCloseable {
     }
 
     @Override
-    public UploadSink upload(ByteBuffer header) {
+    public ValuesSink upload(ByteBuffer header) {
       Envelope envelope = NodeMessage.CODEC.decode(header);
       Mailbox mailbox = mailboxFor(envelope);
       if (!(envelope.message() instanceof Announced announced)) {

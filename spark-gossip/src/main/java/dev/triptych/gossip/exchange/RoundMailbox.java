@@ -7,9 +7,9 @@ import dev.triptych.gossip.exchange.NodeMessage.Stop;
 import dev.triptych.gossip.rounds.EpochRequest.Complaint;
 import dev.triptych.gossip.rounds.Neighbourhood;
 import dev.triptych.gossip.rounds.RoundInbox;
-import dev.triptych.spark.transport.CallTimeoutException;
-import dev.triptych.spark.transport.ConnectionLostException;
-import dev.triptych.spark.transport.RemoteFailureException;
+import dev.triptych.spark.transport.TransportException.CallTimeoutException;
+import dev.triptych.spark.transport.TransportException.ConnectionLostException;
+import dev.triptych.spark.transport.TransportException.RemoteFailureException;
 import dev.triptych.spark.worker.TaskWait;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -60,7 +60,8 @@ public final class RoundMailbox implements NodeTransport.Mailbox {
    * @param message handed over: nobody changes it from now on
    * @return payload bytes sent, for each neighbour once, in memory or not; when the thread is
    *     interrupted, nothing is sent and its next {@link #receive} says so
-   * @throws dev.triptych.spark.transport.RemoteFailureException if a neighbour refuses a message
+   * @throws dev.triptych.spark.transport.TransportException.RemoteFailureException if a neighbour
+   *     refuses a message
    */
   public long send(long round, Message message) {
     try {

@@ -2,9 +2,9 @@ package dev.triptych.gossip.train;
 
 import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.spark.transport.Desk;
+import dev.triptych.spark.transport.Desk.Question;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
-import dev.triptych.spark.transport.Question;
 import dev.triptych.spark.worker.TaskWait;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

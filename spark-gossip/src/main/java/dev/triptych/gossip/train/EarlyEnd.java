@@ -9,7 +9,7 @@ import dev.triptych.gossip.rounds.MembershipEpochs;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.rdd.Decommissioning;
 import dev.triptych.spark.transport.Desk;
-import dev.triptych.spark.transport.Question;
+import dev.triptych.spark.transport.Desk.Question;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;

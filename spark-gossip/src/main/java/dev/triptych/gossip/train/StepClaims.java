@@ -1,9 +1,9 @@
 package dev.triptych.gossip.train;
 
 import dev.triptych.gossip.pairing.StepBudget.Grant;
+import dev.triptych.spark.transport.Desk.Question;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
-import dev.triptych.spark.transport.Question;
 import dev.triptych.spark.worker.TaskWait;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;

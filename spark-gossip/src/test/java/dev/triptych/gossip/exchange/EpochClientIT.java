@@ -3,10 +3,10 @@ package dev.triptych.gossip.exchange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.triptych.spark.transport.ConnectionLostException;
 import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.RequestHandler;
+import dev.triptych.spark.transport.TransportException.ConnectionLostException;
 import dev.triptych.testing.LoggedWarnings;
 import java.util.concurrent.Semaphore;
 import org.apache.spark.SparkConf;

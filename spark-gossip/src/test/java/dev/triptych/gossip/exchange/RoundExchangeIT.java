@@ -18,8 +18,8 @@ import dev.triptych.gossip.topology.Topologies;
 import dev.triptych.gossip.topology.Topology;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Endpoint;
-import dev.triptych.spark.transport.RemoteFailureException;
 import dev.triptych.spark.transport.RequestHandler;
+import dev.triptych.spark.transport.TransportException.RemoteFailureException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -81,7 +81,7 @@ class RoundExchangeIT {
         assertThat(heard.get(t)).isDeepEqualTo(new double[][] {{before, t}, {after, t}});
       }
     }
-    assertThat(here.endpoint().bytesReceived()).isPositive();
+    assertThat(there.endpoint().bytesSent()).isPositive();
   }
 
   @Test
@@ -243,7 +243,10 @@ class RoundExchangeIT {
             new NodeMessage.Envelope("gossip-other", 3, 0, new NodeMessage.OfRound(0, message(0))));
 
     assertThatThrownBy(
-            () -> stranger.call(here.endpoint().address(), message, WAIT).get(20, TimeUnit.SECONDS))
+            () ->
+                stranger
+                    .call(here.endpoint().address(), "a request", message, WAIT)
+                    .get(20, TimeUnit.SECONDS))
         .cause()
         .isInstanceOf(RemoteFailureException.class)
         .hasMessageContaining("this endpoint serves run gossip-it")
