@@ -1,11 +1,11 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.family.linear.PenaltySearch;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.ModelFamily;
-import dev.triptych.core.plan.PenaltySearch;
 import dev.triptych.spark.data.LoadedInput;
 import java.util.List;
 import java.util.Map;

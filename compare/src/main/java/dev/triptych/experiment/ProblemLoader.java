@@ -4,12 +4,12 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelRule;
+import dev.triptych.core.family.linear.PenaltySearch;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.ModelFamily;
-import dev.triptych.core.plan.PenaltySearch;
 import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;

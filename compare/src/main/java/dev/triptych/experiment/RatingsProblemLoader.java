@@ -3,10 +3,10 @@ package dev.triptych.experiment;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.family.ratings.DefaultLambda;
 import dev.triptych.core.family.ratings.FeedbackPlan;
 import dev.triptych.core.family.ratings.RatingsPlan;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;

@@ -4,8 +4,8 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.InstanceofCheck;
-import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Standardizable;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.RowKind;
 import java.util.List;
@@ -45,7 +45,7 @@ class FamiliesTest {
         .that()
         .resideInAnyPackage(SHARED.toArray(String[]::new))
         .should()
-        .callMethod(Standardization.class, "isAffine", Model.class)
+        .callMethod(Standardizable.class, "isAffine")
         .check(ProjectClasses.MAIN);
   }
 
@@ -73,7 +73,7 @@ class FamiliesTest {
             "dev.triptych.async..",
             "dev.triptych.gossip..")
         .and()
-        .resideOutsideOfPackage(FAMILIES)
+        .resideOutsideOfPackages(FAMILIES, "dev.triptych.core.incremental")
         .should()
         .dependOnClassesThat()
         .resideInAPackage(FAMILIES)

@@ -3,9 +3,9 @@ package dev.triptych.ml;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.WeightDecay;

@@ -1,8 +1,8 @@
 package dev.triptych.ml;
 
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.family.ratings.ItemFactors;
 import dev.triptych.core.family.ratings.RatingLoss;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.model.AlsModels;
 import java.util.Arrays;

@@ -2,16 +2,16 @@ package dev.triptych.ml;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.incremental.BatchProblem.Penalty;
+import dev.triptych.core.incremental.IncrementalPlan;
 import dev.triptych.core.incremental.LabelMoments;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.SquaredLoss;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.model.WeightDecay;
-import dev.triptych.core.plan.IncrementalPlan;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.IntFunction;

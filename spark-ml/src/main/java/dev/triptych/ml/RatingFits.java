@@ -3,12 +3,12 @@ package dev.triptych.ml;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.family.ratings.ItemFactors;
 import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.core.family.ratings.RatingUnit;
 import dev.triptych.core.family.ratings.RatingsPlan;
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;

@@ -1,10 +1,10 @@
 package dev.triptych.ml;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.core.model.FactorizationMachine;
+import dev.triptych.core.family.fm.FactorizationMachine;
+import dev.triptych.core.family.linear.Softmax;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.Softmax;
 import dev.triptych.ml.history.Version;
 import java.util.Map;
 import java.util.TreeMap;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.PoissonLoss;
 import dev.triptych.core.loss.SquaredLoss;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.testing.DatasetMirror;

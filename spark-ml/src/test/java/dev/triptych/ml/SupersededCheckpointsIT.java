@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Losses;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.StepSize;

@@ -1,8 +1,8 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.family.linear.AffineScores;
 import dev.triptych.core.minimizer.Reduction;
-import dev.triptych.core.model.AffineScores;
 import dev.triptych.core.model.Model;
 import java.util.ArrayList;
 import java.util.List;

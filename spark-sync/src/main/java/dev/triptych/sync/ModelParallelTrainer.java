@@ -4,7 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
-import dev.triptych.core.model.AffineScores;
+import dev.triptych.core.family.linear.AffineScores;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;

@@ -1,8 +1,7 @@
 package dev.triptych.cli.output;
 
 import dev.triptych.core.data.FeatureScaling;
-import dev.triptych.core.model.FactorizationMachine;
-import dev.triptych.core.model.FittedModel;
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.model.Model;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.LoadedRatings;

@@ -2,7 +2,6 @@ package dev.triptych.cli.output;
 
 import dev.triptych.async.train.ServedWeights;
 import dev.triptych.core.data.FeatureScaling;
-import dev.triptych.core.model.FittedModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.spark.data.LoadedInput;

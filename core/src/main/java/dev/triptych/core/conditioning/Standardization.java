@@ -7,14 +7,10 @@ import dev.triptych.core.loss.HuberLoss;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.PoissonLoss;
 import dev.triptych.core.loss.SquaredLoss;
-import dev.triptych.core.model.FactorizationMachine;
-import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
-import dev.triptych.core.model.Softmax;
-import dev.triptych.core.model.WeightDecay;
+import dev.triptych.core.model.Standardizable;
 import java.io.Serializable;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -29,14 +25,14 @@ public final class Standardization implements Serializable {
   /** Wider data is text or the like, where rare columns with small values are normal. */
   private static final int MAX_TABLE_COLUMNS = 1 << 14;
 
-  private final Model model;
+  private final Standardizable model;
   private final @Nullable ColumnTransform columns;
   private final double labelOffset;
   private final double labelUnit;
   private final double initialIntercept;
 
   private Standardization(
-      Model model,
+      Standardizable model,
       @Nullable ColumnTransform columns,
       double labelOffset,
       double labelUnit,
@@ -48,27 +44,15 @@ public final class Standardization implements Serializable {
     this.initialIntercept = initialIntercept;
   }
 
-  /** Returns true if the model's scores are affine in its weights, which makes it convex. */
-  public static boolean isAffine(Model model) {
-    return model instanceof LinearModel || model instanceof Softmax;
-  }
-
   /** Returns null if the problem is well scaled, or its model is user-defined. */
   public static @Nullable Standardization of(Objective objective, DataProfile profile) {
-    Model model = objective.model();
-    boolean hasIntercept = model.numParameters() > model.numPenalized();
-    boolean mayCenter = hasIntercept;
-    Loss loss = null;
-    if (model instanceof FactorizationMachine machine) {
-      loss = machine.loss();
-      // Centering moves interactions into the linear weights, which would change a penalty.
-      mayCenter &= machine.hasLinear() && objective.regularizer().isNone();
-    } else if (model instanceof LinearModel linear) {
-      loss = linear.loss();
-    } else if (!(model instanceof Softmax || model instanceof MultilayerPerceptron)) {
+    if (!(objective.model() instanceof Standardizable model)) {
       return null;
     }
-    boolean isTable = isAffine(model) && model.numFeatures() <= MAX_TABLE_COLUMNS;
+    boolean hasIntercept = model.numParameters() > model.numPenalized();
+    boolean mayCenter = model.mayShift(objective.regularizer());
+    Loss loss = model.loss();
+    boolean isTable = model.isAffine() && model.numFeatures() <= MAX_TABLE_COLUMNS;
     ColumnTransform columns = ColumnTransform.of(profile, objective, mayCenter, isTable);
 
     double mean = profile.labels.mean(0);
@@ -100,7 +84,7 @@ public final class Standardization implements Serializable {
       Model model, double[] factors, int[] centered, double[] means, double labelUnit) {
     boolean keepsColumns = centered.length == 0 && FeatureTransform.unlessOnes(factors) == null;
     return new Standardization(
-        model,
+        (Standardizable) model,
         keepsColumns ? null : new ColumnTransform(factors, centered, means, ""),
         0,
         labelUnit,
@@ -156,14 +140,14 @@ public final class Standardization implements Serializable {
     Objective result =
         new Objective(standardizedModel(), new Regularizer(penalty.l2(), penalty.l1() / labelUnit));
     double[] bySlot = new double[model.parametersPerFeature()];
-    Arrays.setAll(bySlot, p -> slotUnit(p) / labelUnit);
+    Arrays.setAll(bySlot, p -> model.slotUnit(p, labelUnit) / labelUnit);
     if (!penalty.isNone()
         && (columns != null || objective.isOfScaledFeatures() || bySlot[bySlot.length - 1] != 1)) {
       double[] byFeature = new double[model.numFeatures()];
       Arrays.setAll(byFeature, j -> factor(j) * objective.featureScale(j));
       result = result.ofScaledWeights(byFeature, bySlot);
     }
-    if (!isAffine(model)) {
+    if (!model.isAffine()) {
       return result;
     }
     double[] start = standardized(objective.initialWeights(0).toArray(model.numParameters()));
@@ -172,39 +156,18 @@ public final class Standardization implements Serializable {
 
   /** Returns the model in the new variables. */
   public Model standardizedModel() {
-    if (model instanceof LinearModel linear && linear.loss() instanceof HuberLoss huber) {
-      return new LinearModel(
-          new HuberLoss(huber.noise() / labelUnit), model.numFeatures(), model.hasIntercepts());
-    }
-    return model instanceof FactorizationMachine m
-        ? new FactorizationMachine(
-            m.loss(),
-            m.numFeatures(),
-            m.numFactors(),
-            m.hasLinear(),
-            m.hasIntercept(),
-            m.offset() / labelUnit,
-            m.initialScale(),
-            new WeightDecay(m.weightDecay().ofFactors() / labelUnit, m.weightDecay().ofLinear()))
-        : model;
+    return model.inLabelUnit(labelUnit);
   }
 
   private double factor(int feature) {
     return columns == null ? 1 : columns.factors[feature];
   }
 
-  /** Returns the unit of a feature's p-th weight: √σ for factors, which are multiplied in pairs. */
-  private double slotUnit(int p) {
-    return model instanceof FactorizationMachine machine && (p > 0 || !machine.hasLinear())
-        ? Math.sqrt(labelUnit)
-        : labelUnit;
-  }
-
   /** Returns the size of a new weight of 1 in the original units. */
   public double unit(int parameter) {
     int width = model.parametersPerFeature();
     return parameter < model.numFeatureParameters()
-        ? factor(parameter / width) * slotUnit(parameter % width)
+        ? factor(parameter / width) * model.slotUnit(parameter % width, labelUnit)
         : labelUnit;
   }
 
@@ -226,35 +189,14 @@ public final class Standardization implements Serializable {
 
   /** Turns the weights of a score s(x) into those of s(x − μ) + ν, or back for a sign of −1. */
   private void shift(double[] weights, int sign) {
-    int intercepts = model.numPenalized();
     if (labelOffset != 0) {
-      weights[intercepts] += sign * labelOffset;
+      weights[model.numPenalized()] += sign * labelOffset;
     }
-    if (columns == null || columns.centered.length == 0) {
-      return;
-    }
-    int width = model.parametersPerFeature();
-    for (int p = 0; p < width; p++) {
-      boolean isFactor = p > 0 && model instanceof FactorizationMachine;
-      double sum = 0;
-      double squares = 0;
-      for (int c = 0; c < columns.centered.length; c++) {
-        int at = columns.centered[c] * width;
-        double term = -sign * columns.means[c] * weights[at + p];
-        sum += term;
-        squares += term * term;
-        if (isFactor) {
-          weights[at] -= term * weights[at + p]; // A feature does not interact with itself.
-        }
-      }
-      if (isFactor) {
-        weights[intercepts] += (sum * sum - squares) / 2;
-        for (int at = 0; at < intercepts; at += width) {
-          weights[at] += sum * weights[at + p];
-        }
-      } else {
-        weights[intercepts + p] += sum;
-      }
+    if (columns != null && columns.centered.length > 0) {
+      model.shift(
+          weights,
+          columns.centered,
+          Arrays.stream(columns.means).map(mean -> -sign * mean).toArray());
     }
   }
 }

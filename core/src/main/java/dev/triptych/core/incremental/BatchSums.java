@@ -1,11 +1,11 @@
 package dev.triptych.core.incremental;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.family.fm.FactorizationMachine;
+import dev.triptych.core.family.linear.Softmax;
 import dev.triptych.core.loss.Loss;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.Softmax;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.model.WeightDecay;
 import java.io.Serializable;

@@ -3,7 +3,6 @@ package dev.triptych.core.incremental;
 import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.plan.IncrementalPlan;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,7 @@
 package dev.triptych.core.model;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.loss.HuberLoss;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Loss.LabelKind;
 
@@ -10,7 +11,8 @@ import dev.triptych.core.loss.Loss.LabelKind;
  *
  * @param hasIntercepts whether there is b
  */
-public record LinearModel(Loss loss, int numFeatures, boolean hasIntercepts) implements Model {
+public record LinearModel(Loss loss, int numFeatures, boolean hasIntercepts)
+    implements Standardizable {
   /** Rows that are scored in one loop, so that their cache misses overlap. */
   private static final int ROWS_PER_PHASE = 256;
 
@@ -142,5 +144,17 @@ public record LinearModel(Loss loss, int numFeatures, boolean hasIntercepts) imp
   @Override
   public LinearModel withNumFeatures(int newNumFeatures) {
     return new LinearModel(loss, newNumFeatures, hasIntercepts);
+  }
+
+  @Override
+  public boolean isAffine() {
+    return true;
+  }
+
+  @Override
+  public Model inLabelUnit(double unit) {
+    return loss instanceof HuberLoss huber
+        ? new LinearModel(new HuberLoss(huber.noise() / unit), numFeatures, hasIntercepts)
+        : this;
   }
 }

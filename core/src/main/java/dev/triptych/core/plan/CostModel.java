@@ -8,6 +8,9 @@ public final class CostModel {
   /** Vectors of L-BFGS: five curvature pairs, two iterates with gradients, and the direction. */
   public static final int LBFGS_VECTORS = 15;
 
+  /** Up to this share of non-zero values, most features are rare. */
+  public static final double MAX_SPARSE_DENSITY = 0.05;
+
   /** A few round trips to a server or neighbor. */
   static final double ROUND_TRIPS = 1 << 16;
 
@@ -18,7 +21,7 @@ public final class CostModel {
   static final double FACTOR = 1.0 / 8;
 
   /** Products with a weight in float32 that save as much time as converting it takes. */
-  static final double USES_PER_ROUNDING = 8;
+  public static final double USES_PER_ROUNDING = 8;
 
   /** Summing one weight's gradient and updating it in an iteration of L-BFGS. */
   static final double LBFGS_WEIGHT = 32;

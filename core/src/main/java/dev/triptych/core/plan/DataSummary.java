@@ -45,7 +45,7 @@ public record DataSummary(
     return (double) numStored / (double) numRows;
   }
 
-  double density() {
+  public double density() {
     return valuesPerRow() / numFeatures;
   }
 

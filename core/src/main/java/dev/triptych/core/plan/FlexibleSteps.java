@@ -10,13 +10,13 @@ import dev.triptych.core.optimizer.SmoothedAdaGrad;
  */
 public class FlexibleSteps {
   /** Factors grow from small random values, which takes many updates whatever the batch size. */
-  static final double STEPS_PER_EPOCH = 64;
+  protected static final double STEPS_PER_EPOCH = 64;
 
   /** Longer local steps alone make up for averaging over this many replicas. */
-  static final double MAX_AVERAGED = 4;
+  protected static final double MAX_AVERAGED = 4;
 
   /** More would remember changes for longer than an epoch. */
-  static final double MAX_MOMENTUM = 0.9;
+  private static final double MAX_MOMENTUM = 0.9;
 
   /** Beyond this size, a push to the servers costs by its keys. */
   private static final int MAX_PUSHED_WEIGHTS = 1 << 20;
@@ -59,7 +59,7 @@ public class FlexibleSteps {
   }
 
   /** Returns by how much a replica with this gain smooths less, because it sees fewer rows. */
-  double smoothingDivisor(double gain, int numReplicas) {
+  protected double smoothingDivisor(double gain, int numReplicas) {
     return gain;
   }
 
@@ -80,6 +80,16 @@ public class FlexibleSteps {
    */
   double outerStepSize(Method.Family mode, int numReplicas) {
     return mode.isSync() ? 1 : 1 - outerMomentum(mode, numReplicas) * 2 / 3;
+  }
+
+  /** RMSProp divides by the noise of a replica's gradient, which grows as √R. */
+  protected static double noiseMomentum(int numReplicas) {
+    return Math.min(MAX_MOMENTUM, 1 - 0.4 / Math.sqrt(numReplicas));
+  }
+
+  /** An epoch must be much longer than the memory of that momentum. */
+  protected static double exchangesWithMomentum(Method.Family mode, int numReplicas) {
+    return Math.rint((mode.isSync() ? 3.2 : 6.4) / (1 - noiseMomentum(numReplicas)));
   }
 
   /** Returns that rule's common term for an epoch, as a sum of squared gradients of single rows. */

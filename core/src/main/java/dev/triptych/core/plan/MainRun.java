@@ -2,6 +2,7 @@ package dev.triptych.core.plan;
 
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Prior;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,6 +93,15 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
                 given.maxIterations(),
                 given.tolerance(),
                 objective.lambda() > 0 || objective.prior() != null)
-            .withGradientShare(IncrementalPlan.gradientShare(objective)));
+            .withGradientShare(gradientShare(objective)));
+  }
+
+  /**
+   * Returns the share of its gradient that a large incremental batch may leave. A diagonal Hessian
+   * loses more than that, whereas a full one can be exact.
+   */
+  private static double gradientShare(Objective objective) {
+    Prior prior = objective.prior();
+    return prior != null && prior.coupling() == null ? 0.01 : 0;
   }
 }

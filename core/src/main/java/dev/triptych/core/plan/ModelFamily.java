@@ -7,12 +7,9 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.LabelSums;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.ValidationSums;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.model.Softmax;
 import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.LocalSteps;
@@ -20,6 +17,7 @@ import dev.triptych.core.training.LocalTrainer;
 import dev.triptych.core.training.ModelReplica;
 import java.util.List;
 import java.util.Map;
+import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +31,15 @@ public interface ModelFamily {
   LocalTrainer.Factory REPLICAS =
       (objective, local, batches, cores) ->
           of(objective.model()).replica(objective, local, batches, cores);
+
+  /** The package of {@link LinearModel} precedes this one, so a service supplies its family. */
+  LinearModels LINEAR_MODELS =
+      ServiceLoader.load(LinearModels.class, ModelFamily.class.getClassLoader()).iterator().next();
+
+  /** The type of {@link #LINEAR_MODELS}. */
+  interface LinearModels {
+    ModelFamily of(LinearModel model);
+  }
 
   /** A model that brings its own family. */
   interface Member extends Model {
@@ -51,18 +58,12 @@ public interface ModelFamily {
     OVERFITS
   }
 
-  /** Returns the family of a model. This is the only lookup by class. */
+  /** Returns the family of a model. */
   static ModelFamily of(Model model) {
     if (model instanceof Member member) {
       return member.family();
-    } else if (model instanceof LinearModel linear) {
-      return new LinearFamily(linear, linear.loss());
-    } else if (model instanceof Softmax) {
-      return new LinearFamily(model, null);
-    } else if (model instanceof FactorizationMachine machine) {
-      return new MachineFamily(machine);
     }
-    return model instanceof MultilayerPerceptron network ? new NetworkFamily(network) : Set::of;
+    return model instanceof LinearModel linear ? LINEAR_MODELS.of(linear) : Set::of;
   }
 
   /** Returns the {@link #metric} of a model. */
@@ -101,11 +102,6 @@ public interface ModelFamily {
 
   /** Returns the plan's lines about the penalty that the model contains. */
   default List<Decision> penaltyLines(Request request) {
-    return List.of();
-  }
-
-  /** Returns the plan's lines about an incremental batch's prior on the factors. */
-  default List<Decision> priorLines(double factorPrecision) {
     return List.of();
   }
 

@@ -101,8 +101,7 @@ public record ReplicaCosts(
   }
 
   public static boolean isSparse(long numRows, long numStored, int numFeatures) {
-    return (double) numStored
-        <= MachineFamily.MAX_EMBEDDING_DENSITY * (double) numRows * numFeatures;
+    return (double) numStored <= CostModel.MAX_SPARSE_DENSITY * (double) numRows * numFeatures;
   }
 
   double numWeights() {
@@ -266,7 +265,7 @@ public record ReplicaCosts(
     return numReplicas > FlexibleSteps.MAX_AVERAGED
             && width > 1
             && !isSparse(numRows, numStored, numFeatures)
-        ? NetworkFamily.exchangesWithMomentum(family, numReplicas)
+        ? FlexibleSteps.exchangesWithMomentum(family, numReplicas)
         : MIN_EXCHANGES;
   }
 

@@ -155,7 +155,7 @@ public record Safeguards(
   }
 
   /** Returns true if the planner chooses {@link FlexibleSteps}. */
-  boolean smoothsSteps() {
+  public boolean smoothsSteps() {
     Method.Family family = request.method().family();
     return isActive
         && request.steps().optimizer() == null

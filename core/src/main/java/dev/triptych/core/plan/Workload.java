@@ -66,7 +66,7 @@ public final class Workload {
     return (double) data.numRows() / (double) rarest;
   }
 
-  ExampleBlock sample() {
+  public ExampleBlock sample() {
     return Objects.requireNonNull(data.sample(), "the summary has no sample");
   }
 

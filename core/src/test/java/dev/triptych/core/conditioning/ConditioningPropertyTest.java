@@ -8,16 +8,17 @@ import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.SparseBatcher;
+import dev.triptych.core.family.fm.FactorizationMachine;
+import dev.triptych.core.family.linear.Softmax;
+import dev.triptych.core.family.mlp.MultilayerPerceptron;
 import dev.triptych.core.loss.HuberLoss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.SquaredLoss;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
-import dev.triptych.core.model.Softmax;
+import dev.triptych.core.model.Standardizable;
 import dev.triptych.core.model.WeightDecay;
 import java.util.Arrays;
 import java.util.List;
@@ -85,7 +86,7 @@ class ConditioningPropertyTest {
           .isCloseTo(value(objective, rows, original), withinPercentage(1e-6));
       assertThat(square * changed.penalty(weights))
           .isCloseTo(objective.penalty(original), withinPercentage(1e-9));
-      if (Standardization.isAffine(model)) {
+      if (((Standardizable) model).isAffine()) {
         assertThat(
                 change
                     .apply(objective.startingFrom(original))

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.family.fm.FactorizationMachine;
+import dev.triptych.core.family.mlp.MultilayerPerceptron;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.PoissonLoss;
 import dev.triptych.core.loss.SquaredLoss;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.plan.ModelFamily;
 import java.util.Arrays;

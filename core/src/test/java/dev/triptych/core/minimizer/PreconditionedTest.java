@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
-import dev.triptych.core.model.Softmax;
+import dev.triptych.core.family.linear.Softmax;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;

@@ -2,6 +2,7 @@ package dev.triptych.core.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.loss.LogisticLoss;
 import java.util.Arrays;
 import java.util.List;

@@ -12,14 +12,14 @@ import static dev.triptych.core.plan.Method.Family.SGD;
 import static dev.triptych.core.plan.Method.Family.SHARED_MEMORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.core.family.fm.FactorizationMachine;
+import dev.triptych.core.family.linear.Softmax;
+import dev.triptych.core.family.mlp.MultilayerPerceptron;
 import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.SquaredLoss;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
-import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.model.Regularizer;
-import dev.triptych.core.model.Softmax;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.training.Decision;
 import java.io.IOException;

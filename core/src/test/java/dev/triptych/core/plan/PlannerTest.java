@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.data.CompactBlock;
-import dev.triptych.core.model.MultilayerPerceptron;
+import dev.triptych.core.family.mlp.MultilayerPerceptron;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.DampedAdaGrad;
 import dev.triptych.core.optimizer.Sgd;

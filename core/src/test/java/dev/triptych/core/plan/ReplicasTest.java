@@ -3,13 +3,13 @@ package dev.triptych.core.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.triptych.core.family.fm.FactorizationMachine;
+import dev.triptych.core.family.mlp.MultilayerPerceptron;
 import dev.triptych.core.family.ratings.ItemFactors;
 import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.PoissonLoss;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
-import dev.triptych.core.model.MultilayerPerceptron;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.MergeRule;
 import java.util.Arrays;

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.loss.LogisticLoss;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.optimizer.SmoothedAdaGrad;
 import java.util.List;

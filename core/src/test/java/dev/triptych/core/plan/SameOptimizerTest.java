@@ -5,8 +5,8 @@ import static dev.triptych.core.plan.Method.Family.SERVER;
 import static dev.triptych.core.plan.Method.Family.SGD;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.loss.LogisticLoss;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.training.Steps;
 import java.util.List;
 import java.util.function.Function;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.family.ratings.ItemFactors;
 import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.core.loss.LogisticLoss;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.training.Decision;
 import java.util.Objects;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.family.ratings.RatingsPlan;
+import dev.triptych.core.incremental.IncrementalPlan;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

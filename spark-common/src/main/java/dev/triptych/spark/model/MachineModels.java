@@ -1,7 +1,7 @@
 package dev.triptych.spark.model;
 
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.core.model.FactorizationMachine;
 import org.apache.spark.ml.Model;
 import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.ml.linalg.DenseMatrix;

@@ -1,12 +1,12 @@
 package dev.triptych.spark.model;
 
 import dev.triptych.core.Arguments;
+import dev.triptych.core.family.fm.FactorizationMachine;
+import dev.triptych.core.family.linear.Softmax;
+import dev.triptych.core.family.mlp.MultilayerPerceptron;
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.MultilayerPerceptron;
-import dev.triptych.core.model.Softmax;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.family.linear.Softmax;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Losses;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.Softmax;
 import dev.triptych.testing.SparkSessions;
 import java.util.Arrays;
 import java.util.List;

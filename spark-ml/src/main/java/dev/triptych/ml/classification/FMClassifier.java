@@ -1,7 +1,7 @@
 package dev.triptych.ml.classification;
 
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.loss.LogisticLoss;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Fallback;
 import dev.triptych.ml.ClassifierSummary;

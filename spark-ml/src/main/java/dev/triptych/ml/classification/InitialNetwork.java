@@ -2,7 +2,7 @@ package dev.triptych.ml.classification;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.core.model.MultilayerPerceptron;
+import dev.triptych.core.family.mlp.MultilayerPerceptron;
 import java.util.Arrays;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationModel;
 import org.apache.spark.ml.linalg.Vector;

@@ -1,11 +1,11 @@
 package dev.triptych.ml.classification;
 
+import dev.triptych.core.family.linear.Softmax;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
-import dev.triptych.core.model.Softmax;
 import dev.triptych.core.plan.Fallback;
 import dev.triptych.ml.ClassifierSummary;
 import dev.triptych.ml.DatasetRows;

@@ -1,6 +1,6 @@
 package dev.triptych.ml.classification;
 
-import dev.triptych.core.model.MultilayerPerceptron;
+import dev.triptych.core.family.mlp.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Fallback;
 import dev.triptych.ml.ClassifierSummary;

@@ -2,8 +2,8 @@ package dev.triptych.ml.regression;
 
 import static dev.triptych.ml.regression.PivotedCholesky.indexOf;
 
+import dev.triptych.core.family.linear.LeastSquaresSums;
 import dev.triptych.core.kernel.Kernels;
-import dev.triptych.core.model.LeastSquaresSums;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 

@@ -3,7 +3,7 @@ package dev.triptych.ml.regression;
 import static dev.triptych.ml.regression.PivotedCholesky.indexOf;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.model.LeastSquaresSums;
+import dev.triptych.core.family.linear.LeastSquaresSums;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 

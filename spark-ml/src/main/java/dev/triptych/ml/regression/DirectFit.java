@@ -1,8 +1,8 @@
 package dev.triptych.ml.regression;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.family.linear.GramPlan;
 import dev.triptych.core.kernel.Kernels;
-import dev.triptych.core.plan.GramPlan;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.Fit;

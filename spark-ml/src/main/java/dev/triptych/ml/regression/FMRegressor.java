@@ -1,7 +1,7 @@
 package dev.triptych.ml.regression;
 
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.loss.SquaredLoss;
-import dev.triptych.core.model.FactorizationMachine;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Fallback;
 import dev.triptych.ml.DatasetRows;

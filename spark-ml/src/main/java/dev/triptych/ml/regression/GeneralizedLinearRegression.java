@@ -1,6 +1,7 @@
 package dev.triptych.ml.regression;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.family.linear.HessianPlan;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.PoissonLoss;
@@ -10,7 +11,6 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Fallback;
-import dev.triptych.core.plan.HessianPlan;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;

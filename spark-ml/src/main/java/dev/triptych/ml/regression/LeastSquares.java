@@ -4,6 +4,7 @@ import static dev.triptych.ml.regression.PivotedCholesky.entry;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.family.linear.LeastSquaresSums;
 import dev.triptych.core.kernel.Fma;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.minimizer.Evaluation;
@@ -11,7 +12,6 @@ import dev.triptych.core.minimizer.Minimum;
 import dev.triptych.core.minimizer.OwlQn;
 import dev.triptych.core.minimizer.Reduction;
 import dev.triptych.core.minimizer.StopRule;
-import dev.triptych.core.model.LeastSquaresSums;
 import java.util.Arrays;
 import java.util.stream.DoubleStream;
 

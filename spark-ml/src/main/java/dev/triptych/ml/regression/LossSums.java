@@ -1,7 +1,7 @@
 package dev.triptych.ml.regression;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.model.LeastSquaresSums;
+import dev.triptych.core.family.linear.LeastSquaresSums;
 import java.util.Arrays;
 import java.util.Iterator;
 

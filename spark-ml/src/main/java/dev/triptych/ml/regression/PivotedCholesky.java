@@ -1,6 +1,6 @@
 package dev.triptych.ml.regression;
 
-import static dev.triptych.core.model.LeastSquaresSums.startOf;
+import static dev.triptych.core.family.linear.LeastSquaresSums.startOf;
 
 import dev.triptych.core.kernel.Kernels;
 import java.util.Arrays;

@@ -4,8 +4,8 @@ import static dev.triptych.ml.regression.RidgeObjective.dot;
 import static dev.triptych.ml.regression.RidgeObjective.plus;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.family.linear.HessianPlan;
 import dev.triptych.core.minimizer.StopRule;
-import dev.triptych.core.plan.HessianPlan;
 import dev.triptych.ml.regression.LossSums.Matrix;
 import dev.triptych.ml.regression.RidgeObjective.Step;
 import java.util.Arrays;

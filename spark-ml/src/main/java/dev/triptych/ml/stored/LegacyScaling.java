@@ -2,9 +2,8 @@ package dev.triptych.ml.stored;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
-import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.model.Softmax;
+import dev.triptych.core.model.Standardizable;
 import dev.triptych.core.plan.DataSummary;
 import dev.triptych.spark.data.TrainingData;
 import java.util.Arrays;
@@ -48,7 +47,8 @@ final class LegacyScaling {
    */
   private static boolean canBeScaled(Objective objective, TrainingData data) {
     boolean isDense = 4 * data.numStored() >= data.numRows() * data.numFeatures();
-    return (objective.model() instanceof LinearModel || objective.model() instanceof Softmax)
+    return objective.model() instanceof Standardizable known
+        && known.isAffine()
         && objective.regularizer().l1() == 0
         && data.numFeatures() <= (isDense ? MOST_SCALED : MOST_SCALED_SPARSE);
   }

@@ -17,7 +17,6 @@ import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.DataSummary;
 import dev.triptych.core.plan.FlexibleSteps;
-import dev.triptych.core.plan.IncrementalPlan;
 import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
@@ -39,8 +38,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Matrix factorizations of explicit ratings and of implicit feedback. */
 record RatingsFamily(ItemFactors model) implements ModelFamily {
-  /** In standard deviations of the ratings. */
-  private static final double DECAY = IncrementalPlan.DECAY_OF_RATINGS;
 
   /** Users are solved exactly, so early stopping does not protect those with few ratings. */
   private static final double PRIOR_RATINGS = 50;
@@ -120,7 +117,8 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
     return safeguards.isActive()
             && loss.hasBiases()
             && !safeguards.request().generalization().isPenaltySet()
-        ? loss.withPenalty(new WeightDecay(DECAY * loss.unit(), DECAY), PRIOR_RATINGS)
+        ? loss.withPenalty(
+            new WeightDecay(RatingsPlan.DECAY * loss.unit(), RatingsPlan.DECAY), PRIOR_RATINGS)
         : loss;
   }
 

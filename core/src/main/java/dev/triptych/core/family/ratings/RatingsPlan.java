@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Chooses how {@code ALS} and the command line factorize ratings. */
 public final class RatingsPlan {
+  /** The default weight decay, in standard deviations of the ratings. */
+  public static final double DECAY = 0.07;
+
   /** A weight is held as a float, as a double, and serialized. */
   private static final double BYTES_PER_WEIGHT = 24;
 

@@ -1,0 +1,69 @@
+package dev.triptych.core.family.linear;
+
+import dev.triptych.core.BuiltIn;
+import dev.triptych.core.loss.HingeLoss;
+import dev.triptych.core.loss.Loss;
+import dev.triptych.core.loss.RoundedHingeLoss;
+import dev.triptych.core.metrics.LabelSums;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.ModelFamily;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Linear and softmax models.
+ *
+ * @param scoreLoss null for softmax
+ */
+record LinearFamily(Model model, @Nullable Loss scoreLoss) implements ModelFamily {
+  private static final double HINGE_ROUNDING = 1e-3;
+
+  /** Named in this module's service file. */
+  public static final class Service implements LinearModels {
+    @Override
+    public ModelFamily of(LinearModel model) {
+      return new LinearFamily(model, model.loss());
+    }
+  }
+
+  @Override
+  public Set<Trait> traits() {
+    return Set.of(Trait.CONVEX, scoreLoss == null ? Trait.CROSS_ENTROPY : Trait.LINEAR);
+  }
+
+  @Override
+  public double[] constantWeights(LabelSums labels) {
+    return labels.constantIntercepts(model.numParameters(), model.numPenalized(), 0);
+  }
+
+  @Override
+  public @Nullable Model smoothed() {
+    return scoreLoss instanceof HingeLoss
+        ? new LinearModel(
+            new RoundedHingeLoss(HINGE_ROUNDING), model.numFeatures(), model.hasIntercepts())
+        : null;
+  }
+
+  @Override
+  public boolean absorbsMeans() {
+    return model.hasIntercepts();
+  }
+
+  @Override
+  public String storedName() {
+    return scoreLoss == null ? "softmax" : "linear";
+  }
+
+  @Override
+  public Map<String, String> fingerprint() {
+    return scoreLoss == null
+        ? Map.of()
+        : Map.of(
+            "loss",
+            BuiltIn.is(scoreLoss) ? scoreLoss.name() : scoreLoss.getClass().getSimpleName(),
+            "intercept",
+            String.valueOf(model.hasIntercepts()));
+  }
+}
