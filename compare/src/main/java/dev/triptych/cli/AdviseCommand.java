@@ -2,7 +2,6 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.cli.progress.ConsoleProgress;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;

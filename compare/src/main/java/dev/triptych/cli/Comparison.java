@@ -4,7 +4,6 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.cli.output.Location;
 import dev.triptych.cli.output.ResultFolder;
-import dev.triptych.cli.progress.ConsoleProgress;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.experiment.ComparedEstimator;

@@ -3,8 +3,6 @@ package dev.triptych.cli;
 import dev.triptych.async.train.Durability;
 import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.cli.output.SharedFolderCheck;
-import dev.triptych.cli.progress.ConsoleProgress;
-import dev.triptych.cli.progress.TrainingTab;
 import dev.triptych.core.training.Decision;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;

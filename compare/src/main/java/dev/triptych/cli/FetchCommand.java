@@ -1,6 +1,5 @@
 package dev.triptych.cli;
 
-import dev.triptych.cli.progress.ConsoleProgress;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.datasets.Catalogue;
 import dev.triptych.datasets.DataFile;

@@ -5,7 +5,6 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.cli.output.Location;
 import dev.triptych.cli.output.StagedOutput;
-import dev.triptych.cli.progress.TaskProgress;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.datasets.RowText;

@@ -1,6 +1,5 @@
 package dev.triptych.cli;
 
-import dev.triptych.cli.progress.ConsoleProgress;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Costs;

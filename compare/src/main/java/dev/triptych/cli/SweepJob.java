@@ -1,7 +1,6 @@
 package dev.triptych.cli;
 
 import dev.triptych.cli.output.ResultFolder;
-import dev.triptych.cli.progress.ConsoleProgress;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;

@@ -6,7 +6,6 @@ import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Transport;
-import dev.triptych.cli.progress.TaskProgress;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.Suggestion;

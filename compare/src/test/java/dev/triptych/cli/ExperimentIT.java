@@ -4,7 +4,6 @@ import static org.apache.spark.sql.functions.expr;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.cli.output.ResultFolder;
-import dev.triptych.cli.progress.ConsoleProgress;
 import dev.triptych.core.model.Model;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;

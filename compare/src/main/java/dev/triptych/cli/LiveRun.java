@@ -1,4 +1,4 @@
-package dev.triptych.cli.progress;
+package dev.triptych.cli;
 
 import static dev.triptych.cli.output.Text.text;
 
@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** What is known of a run while it goes on, and when it is done, as HTML. Thread-safe. */
-public final class LiveRun implements Progress.Step {
+final class LiveRun implements Progress.Step {
   private static final int WIDTH = 480;
   private static final int HEIGHT = 120;
 

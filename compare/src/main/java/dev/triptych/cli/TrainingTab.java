@@ -1,4 +1,4 @@
-package dev.triptych.cli.progress;
+package dev.triptych.cli;
 
 import jakarta.servlet.http.HttpServletRequest;
 import java.lang.reflect.Method;
@@ -20,7 +20,7 @@ import scala.xml.Unparsed;
  * The tab "Training" of Spark's web interface, with the runs of this process. Spark has no public
  * interface for tabs: these classes are private to its packages in Scala, and public to the JVM.
  */
-public final class TrainingTab extends SparkUITab {
+final class TrainingTab extends SparkUITab {
   private static final String PREFIX = "training";
 
   /**
@@ -38,7 +38,7 @@ public final class TrainingTab extends SparkUITab {
   }
 
   /** Adds the tab; returns its address. */
-  public static String attach(SparkUI ui, List<LiveRun> runs) {
+  static String attach(SparkUI ui, List<LiveRun> runs) {
     ui.attachTab(new TrainingTab(ui, runs));
     return ui.webUrl() + "/" + PREFIX + "/";
   }

@@ -1,4 +1,4 @@
-package dev.triptych.cli.progress;
+package dev.triptych.cli;
 
 import dev.triptych.datasets.Dataset;
 import dev.triptych.datasets.Fetch;
@@ -18,28 +18,28 @@ import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
 
 /** Shows an experiment's progress on standard error, and collects its runs for Spark's web UI. */
-public final class ConsoleProgress implements Progress {
+final class ConsoleProgress implements Progress {
   private final TimeBudget budget;
   private final List<LiveRun> live = new CopyOnWriteArrayList<>();
 
-  public ConsoleProgress(TimeBudget budget) {
+  ConsoleProgress(TimeBudget budget) {
     this.budget = budget;
   }
 
   /** Returns a runner whose time starts now; a null limit is none. */
-  public static ExperimentRunner runner(SparkSession spark, @Nullable Duration limit) {
+  static ExperimentRunner runner(SparkSession spark, @Nullable Duration limit) {
     TimeBudget budget = new TimeBudget(limit);
     return new ExperimentRunner(spark, budget, new ConsoleProgress(budget));
   }
 
   /** Loads an experiment's problem and reports the stages of a long load. */
-  public static LoadedProblem load(ExperimentRunner runner, Experiment experiment) {
+  static LoadedProblem load(ExperimentRunner runner, Experiment experiment) {
     try (LoadProgress unused = LoadProgress.start(runner.spark().sparkContext())) {
       return runner.load(experiment);
     }
   }
 
-  public List<LiveRun> liveRuns() {
+  List<LiveRun> liveRuns() {
     return live;
   }
 
@@ -60,7 +60,7 @@ public final class ConsoleProgress implements Progress {
   }
 
   /** Fetches a file, telling how far it is unless it is there already. */
-  public static Fetch.Fetched fetch(Fetch fetch, Dataset dataset, String split, PrintWriter err) {
+  static Fetch.Fetched fetch(Fetch fetch, Dataset dataset, String split, PrintWriter err) {
     String task = dataset.name() + " " + split;
     try (TaskProgress progress = TaskProgress.ofFiles(task, TaskProgress.BYTES, err)) {
       Fetch.Fetched fetched =

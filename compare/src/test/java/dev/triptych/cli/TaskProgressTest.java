@@ -1,4 +1,4 @@
-package dev.triptych.cli.progress;
+package dev.triptych.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

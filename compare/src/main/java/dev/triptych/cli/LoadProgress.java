@@ -1,4 +1,4 @@
-package dev.triptych.cli.progress;
+package dev.triptych.cli;
 
 import static dev.triptych.cli.output.Text.text;
 

@@ -1,4 +1,4 @@
-package dev.triptych.cli.progress;
+package dev.triptych.cli;
 
 import static dev.triptych.cli.output.Text.text;
 
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * most one per interval, the first after one, and one at the end. Says nothing of a task that never
  * moves.
  */
-public final class TaskProgress implements ProgressListener, AutoCloseable {
+final class TaskProgress implements ProgressListener, AutoCloseable {
   private static final int SCALE = 1000;
   private static final int TERMINAL_MILLIS = 200;
   private static final double KILO = 1e3;
@@ -30,17 +30,17 @@ public final class TaskProgress implements ProgressListener, AutoCloseable {
               done, all == Math.rint(all) ? String.valueOf((long) all) : String.valueOf(all));
 
   /** Of a download. */
-  public static final Amounts BYTES =
+  static final Amounts BYTES =
       (done, all) ->
           all < 10 * MEGA
               ? text("%.0f of %.0f kB", done / KILO, all / KILO)
               : text("%.1f of %.1f MB", done / MEGA, all / MEGA);
 
   /** Of files that tasks write side by side. */
-  public static final Amounts PARTS = (done, all) -> text("part %.0f of %.0f", done, all);
+  static final Amounts PARTS = (done, all) -> text("part %.0f of %.0f", done, all);
 
   /** What is counted, in words. */
-  public interface Amounts {
+  interface Amounts {
     String inWords(double done, double all);
   }
 
@@ -74,7 +74,7 @@ public final class TaskProgress implements ProgressListener, AutoCloseable {
   }
 
   /** Of files, which are said to be on their way every five seconds. */
-  public static TaskProgress ofFiles(String task, Amounts amounts, PrintWriter out) {
+  static TaskProgress ofFiles(String task, Amounts amounts, PrintWriter out) {
     return new TaskProgress(task, amounts, Duration.ofSeconds(5), out, System::nanoTime);
   }
 
@@ -85,7 +85,7 @@ public final class TaskProgress implements ProgressListener, AutoCloseable {
   }
 
   /** Whether somebody watches; a log gets lines. */
-  public static boolean isTerminal() {
+  static boolean isTerminal() {
     return System.console() != null && System.getenv("CI") == null;
   }
 
@@ -125,7 +125,7 @@ public final class TaskProgress implements ProgressListener, AutoCloseable {
    *
    * @param result what came of it, at the end of the line
    */
-  public void end(String result) {
+  void end(String result) {
     if (all > 0) {
       out.println(line(clock.getAsLong()) + ", done" + result);
     }
