@@ -1,6 +1,7 @@
 package dev.triptych.ml;
 
 import dev.triptych.core.plan.Plan;
+import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.plan.Request;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -54,7 +55,7 @@ final class IgnoredParams {
       names.addAll(List.of("solver", "blockSize"));
     }
     names.addAll(ofValidation(params));
-    names.add(plan.replicas() == null ? "numReplicas" : "");
+    names.add(plan.steps() instanceof ReplicaPlan ? "" : "numReplicas");
     if (request.method().isLbfgs()) {
       names.addAll(OF_STEPS);
     } else if (!plan.finish().refinement().value()) {

@@ -9,12 +9,11 @@ import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.AdaGrad;
-import dev.triptych.core.optimizer.AutoStepSize;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
 import dev.triptych.core.optimizer.StepSize;
-import dev.triptych.core.optimizer.StepSizeProbe;
 import dev.triptych.core.plan.DataSummary;
-import dev.triptych.core.plan.StepPlan;
+import dev.triptych.core.plan.Layout;
+import dev.triptych.core.plan.Workload;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
@@ -96,13 +95,20 @@ class CertifiedOptimumIT {
     double perRow = (double) DATA.numStored() / DATA.numRows();
     ExampleBlock sample =
         ExampleBlock.concat(DATA.sample(DataSummary.sampledRows(perRow, WORKERS)));
-    double first = AutoStepSize.of("adagrad", 1, DATA.meanSquaredNorm(), perRow);
+    DataSummary summary =
+        new DataSummary(
+            Layout.given(WORKERS, false, ""),
+            DATA.numRows(),
+            DATA.numFeatures(),
+            DATA.numStored(),
+            DATA.meanSquaredNorm(),
+            null,
+            sample);
     return settings(20, 64)
         .with(
             new Steps(
-                StepPlan.smallBatch(DATA.numRows(), WORKERS),
-                StepSize.constant(
-                    StepSizeProbe.find(objective, sample, first, 7, Double.NEGATIVE_INFINITY)),
+                (int) Math.max(4, Math.min(128, DATA.numRows() / (256 * WORKERS))),
+                StepSize.constant(new Workload(objective, summary, 7, () -> 1).tunedStepSize()),
                 AveragedAdaGrad.of(1)));
   }
 

@@ -3,7 +3,6 @@ package dev.triptych.core.plan;
 import dev.triptych.core.conditioning.DataProfile;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
-import dev.triptych.core.optimizer.StepSizeProbe;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,17 +4,16 @@ import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.PoissonLoss;
 import dev.triptych.core.loss.SquaredLoss;
-import dev.triptych.core.minimizer.StopRule;
-import dev.triptych.core.model.Model;
 import dev.triptych.core.optimizer.Optimizer;
+import dev.triptych.core.training.Steps;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What follows the main run: L-BFGS either refines its weights or only checks them. The decrease
  * that L-BFGS achieves is a lower bound on the suboptimality, so a converged run causes no warning.
  *
- * @param refinement whether synchronous L-BFGS continues from the main run's weights
- * @param stop the rule of the refinement, which is that of a synchronous fit
+ * @param refinement whether synchronous L-BFGS continues from the main run's weights, under the
+ *     rule of a synchronous fit
  * @param aggregation of refinement and check
  * @param prunes whether the zeros of an L1 penalty are restored where no refinement has done so
  * @param fitsIntercept whether Newton steps on the intercept alone end the fit
@@ -25,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record Finish(
     Choice<Boolean> refinement,
-    StopRule stop,
     Choice<String> aggregation,
     boolean prunes,
     boolean fitsIntercept,
@@ -47,65 +45,75 @@ public record Finish(
       @Nullable ValidationPlan validation,
       Workload work,
       Resources resources,
-      Optimizer optimizer,
-      MainRun main,
+      Steps steps,
       boolean hasTrainedStart) {
     Request request = safeguards.request();
-    boolean isLong = CostModel.isLongPass(work.data().numStored());
-    double iteration = CostModel.LBFGS_WEIGHT * work.numWeights();
-    boolean isCheap =
-        iteration <= CostModel.LONG_PASS && !(isLong && CostModel.isWide(work.numWeights()));
-    boolean fitsDriver = minDriverBytes(work.numWeights()) < (double) resources.driverHeapBytes();
-    boolean fitsExecutors =
-        minTaskBytes(work.numWeights()) * resources.slotsPerExecutor()
-            < (double) resources.executorHeapBytes();
-    // Replicas can level off above the optimum, so their trace is no substitute for L-BFGS.
-    boolean needsLbfgs = work.isConvex() && work.data().layout().replicasOf(request) != null;
-
-    Choice<Boolean> refinement;
-    String obstacle = obstacle(request, work, optimizer);
-    if (obstacle != null) {
-      refinement = new Choice<>(false, obstacle);
-    } else if (request.refinement() != null) {
-      refinement = new Choice<>(true, Choice.SET);
-    } else if (!fitsDriver || !fitsExecutors) {
-      refinement =
-          Choice.of(false, "too many weights for the %s", fitsDriver ? "executors" : "driver");
-    } else {
-      refinement =
-          new Choice<>(
-              true,
-              validation != null
-                  ? "kept only if it lowers the validation loss"
-                  : "mini-batches end above the optimum");
-    }
+    String obstacle = obstacle(request, work, steps.inner().optimizer());
     boolean hasVectorRows = work.family().rows().hasFeaturesAndLabels();
-    // Pruning needs several dense copies of the model on the driver.
-    boolean prunes =
-        !request.method().isLbfgs()
-            && work.isConvex()
-            && work.objective().regularizer().l1() > 0
-            && (isCheap || !request.method().isModelParallel())
-            && (!request.has(Request.Option.STREAMED_WEIGHTS)
-                || work.numWeights() <= CostModel.MAX_COLLECTED_WEIGHTS);
     return new Finish(
-        refinement,
-        main.lbfgs(),
+        obstacle != null
+            ? new Choice<>(false, obstacle)
+            : refinement(request, validation != null, work, resources),
         Messages.aggregation(safeguards, validation, true, work, resources),
-        prunes,
-        obstacle == null
-            && work.objective().prior() == null
-            && hasCanonicalIntercept(work.objective().model()),
+        prunes(request, work),
+        obstacle == null && work.objective().prior() == null && hasCanonicalIntercept(work),
         // It rotates the factors, away from those that an initial model has for other IDs.
         work.family().canDropFactors() && validation != null && !hasTrainedStart,
-        (isCheap
-                || (needsLbfgs
-                    && fitsDriver
-                    && fitsExecutors
-                    && work.numWeights() <= CostModel.MAX_COLLECTED_WEIGHTS))
-            && hasVectorRows
-            && !request.method().isSharded(),
-        !request.method().isLbfgs() && hasVectorRows && Preparation.isOutOfReach(work));
+        hasVectorRows && !request.method().isSharded() && isCheckWorthwhile(work, resources, steps),
+        hasVectorRows && !request.method().isLbfgs() && Preparation.isOutOfReach(work));
+  }
+
+  /** Without an obstacle, L-BFGS refines if the user asks for it or it fits the heaps. */
+  private static Choice<Boolean> refinement(
+      Request request, boolean isValidated, Workload work, Resources resources) {
+    String tooSmall = tooSmallForLbfgs(work, resources);
+    if (request.refinement() != null) {
+      return new Choice<>(true, Choice.SET);
+    } else if (tooSmall != null) {
+      return new Choice<>(false, "too many weights for the " + tooSmall);
+    }
+    return new Choice<>(
+        true,
+        isValidated
+            ? "kept only if it lowers the validation loss"
+            : "mini-batches end above the optimum");
+  }
+
+  /** Pruning needs several dense copies of the model on the driver. */
+  private static boolean prunes(Request request, Workload work) {
+    return !request.method().isLbfgs()
+        && work.isConvex()
+        && work.objective().regularizer().l1() > 0
+        && (isLbfgsCheap(work) || !request.method().isModelParallel())
+        && (!request.has(Request.Option.STREAMED_WEIGHTS)
+            || work.numWeights() <= CostModel.MAX_COLLECTED_WEIGHTS);
+  }
+
+  /**
+   * L-BFGS checks a run if that is cheap. The mean of local steps can level off above the optimum,
+   * which no trace shows, so it checks those wherever it fits.
+   */
+  private static boolean isCheckWorthwhile(Workload work, Resources resources, Steps steps) {
+    return isLbfgsCheap(work)
+        || (work.isConvex()
+            && steps.local().sendsChanges()
+            && tooSmallForLbfgs(work, resources) == null
+            && work.numWeights() <= CostModel.MAX_COLLECTED_WEIGHTS);
+  }
+
+  private static boolean isLbfgsCheap(Workload work) {
+    return CostModel.LBFGS_WEIGHT * work.numWeights() <= CostModel.LONG_PASS
+        && !(CostModel.isLongPass(work.data().numStored()) && CostModel.isWide(work.numWeights()));
+  }
+
+  /** Returns the processes whose heap has no room for L-BFGS, or null. */
+  private static @Nullable String tooSmallForLbfgs(Workload work, Resources resources) {
+    if (minDriverBytes(work.numWeights()) >= (double) resources.driverHeapBytes()) {
+      return "driver";
+    }
+    // A task's gradient, its two serialized forms and the weights may take half of the heap.
+    double ofTasks = 2.0 * 4 * Double.BYTES * work.numWeights() * resources.slotsPerExecutor();
+    return ofTasks >= (double) resources.executorHeapBytes() ? "executors" : null;
   }
 
   /** L-BFGS may take a quarter of the driver's heap. */
@@ -113,17 +121,11 @@ public record Finish(
     return 4 * (CostModel.LBFGS_VECTORS + 1) * Double.BYTES * numWeights;
   }
 
-  /** A task's gradient, its two serialized forms and the weights may take half of the heap. */
-  private static double minTaskBytes(double numWeights) {
-    return 2 * 4 * Double.BYTES * numWeights;
-  }
-
   /** With these losses, the intercept's gradient is the predicted total minus the observed one. */
-  private static boolean hasCanonicalIntercept(Model model) {
-    ModelFamily family = ModelFamily.of(model);
-    Loss loss = family.scoreLoss();
-    return family.has(ModelFamily.Trait.LINEAR)
-        && model.hasIntercepts()
+  private static boolean hasCanonicalIntercept(Workload work) {
+    Loss loss = work.family().scoreLoss();
+    return work.family().has(ModelFamily.Trait.LINEAR)
+        && work.objective().model().hasIntercepts()
         && (loss instanceof LogisticLoss
             || loss instanceof PoissonLoss
             || loss instanceof SquaredLoss);

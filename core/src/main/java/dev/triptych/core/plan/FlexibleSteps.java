@@ -36,7 +36,7 @@ public class FlexibleSteps {
     int large =
         (int) Math.min(message / row, (double) data.numRows() / data.numWorkers() / minSteps)
             / method.pushEvery();
-    return StepPlan.batchSize(method.family(), data, true, large);
+    return WorkerPlan.batchSize(method.family(), data, true, large);
   }
 
   /** Stale gradients need shorter steps, and a round of gossip costs twice a synchronous step. */

@@ -23,6 +23,18 @@ public record LbfgsPlan(
   /** One pass for the gradient, one for the Hessian, and two steps. */
   private static final int MIN_PASSES_WITH_HESSIAN = 4;
 
+  static LbfgsPlan of(Request request, Workload work, int batchSize, double maxPasses) {
+    Method method = request.method();
+    int localPasses = request.maxLocalPasses();
+    if (method.isSharded()) { // Nothing else corrects the scale of sharded features.
+      return new LbfgsPlan(new Choice<>(0, "local passes need all weights"), null, true);
+    } else if (method.isModelParallel()) {
+      boolean isDiagonal = hasDiagonalPreconditioner(work.objective().model(), localPasses);
+      return new LbfgsPlan(new Choice<>(0, "local passes need whole rows"), null, isDiagonal);
+    }
+    return of(work.objective(), work.data(), localPasses, batchSize, maxPasses);
+  }
+
   /** Plans a data-parallel run of at most {@code maxPasses}, whose mini-batches have this size. */
   public static LbfgsPlan of(
       Objective objective, DataSummary data, int localPasses, int batchSize, double maxPasses) {
@@ -33,7 +45,7 @@ public record LbfgsPlan(
     if (hessian != null && !hessian.isCheap() && localPasses == 0) {
       hessian = null; // It pays only where the first percents count.
     }
-    String obstacle = obstacleToWarmStart(objective, data.layout().inPlace().value(), localPasses);
+    String obstacle = obstacleToWarmStart(objective, data, localPasses);
     long available = Math.round(maxPasses) - 1; // The first gradient takes a pass too.
     Choice<Integer> passes;
     if (obstacle != null || available < 1 || batchSize == 0) {
@@ -50,9 +62,14 @@ public record LbfgsPlan(
         hessian == null && hasDiagonalPreconditioner(objective.model(), localPasses));
   }
 
+  static boolean mayWarmStart(Request request, Objective objective, DataSummary data) {
+    return !request.method().isModelParallel()
+        && obstacleToWarmStart(objective, data, request.maxLocalPasses()) == null;
+  }
+
   /** Returns why there is no warm start, or null if the problem suits one. */
-  public static @Nullable String obstacleToWarmStart(
-      Objective objective, boolean isInPlace, int localPasses) {
+  private static @Nullable String obstacleToWarmStart(
+      Objective objective, DataSummary data, int localPasses) {
     if (localPasses == 0) {
       return "no local passes are requested";
     } else if (objective.regularizer().l1() > 0) {
@@ -60,7 +77,7 @@ public record LbfgsPlan(
     } else if (objective.model().numParameters() > MAX_WARM_STARTED_WEIGHTS) {
       return "dense steps on this many weights cost more than they save";
     }
-    return isInPlace ? "it would need a shuffle" : null;
+    return data.layout().inPlace().value() ? "it would need a shuffle" : null;
   }
 
   /**

@@ -52,56 +52,47 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
         : new Choice<>(limits.defaultEpochs(), "default for non-convex models");
   }
 
-  /** Returns true if L-BFGS leaves a share of its first gradient, which takes few passes. */
-  static boolean endsEarly(Request.Limits limits, Objective objective, DataSummary data) {
-    MainRun rules = rules(objective, data.numStored(), limits.lbfgs(), limits.isToleranceSet());
-    return rules.lbfgs.gradientShare() > 0;
-  }
-
   static MainRun of(Request request, Workload work, Choice<Double> epochs, boolean averages) {
     Request.Limits limits = request.limits();
-    MainRun rules =
-        rules(work.objective(), work.data().numStored(), limits.lbfgs(), limits.isToleranceSet());
+    StopRule given = limits.lbfgs();
+    boolean stopsEarly = stopsEarly(limits, work.objective(), work.data());
     // Only averaged weights give a trace that is smooth enough for the plateau rule.
     boolean mayPlateau =
         averages
+            && work.isConvex()
             && !request.method().isLbfgs()
             && limits.epochs() == null
             && limits.target() == null;
-    return new MainRun(
-        epochs,
-        mayPlateau ? rules.plateauTolerance : 0,
-        request.isTimed() ? limits.lbfgs() : rules.lbfgs);
-  }
-
-  /**
-   * Returns the convergence tests. Passes over small data are cheap, so only large data stops early
-   * by default; non-convex objectives have plateaus and never do.
-   */
-  public static MainRun rules(
-      Objective objective, long numStored, StopRule given, boolean isToleranceSet) {
-    Choice<Double> unlimited = new Choice<>(Double.POSITIVE_INFINITY, "");
-    if (!ModelFamily.of(objective.model()).has(ModelFamily.Trait.CONVEX)) {
-      return new MainRun(unlimited, 0, given);
-    } else if (isToleranceSet || !CostModel.isLongPass(numStored)) {
-      return new MainRun(unlimited, isToleranceSet ? given.tolerance() : 0, given);
-    }
-    return new MainRun(
-        unlimited,
-        DEFAULT_PLATEAU_TOLERANCE,
+    double plateau =
+        limits.isToleranceSet() ? given.tolerance() : stopsEarly ? DEFAULT_PLATEAU_TOLERANCE : 0;
+    Objective objective = work.objective();
+    boolean isStronglyConvex = objective.lambda() > 0 || objective.prior() != null;
+    StopRule early =
         new StopRule(
-                given.maxIterations(),
-                given.tolerance(),
-                objective.lambda() > 0 || objective.prior() != null)
-            .withGradientShare(gradientShare(objective)));
+            given.maxIterations(),
+            given.tolerance(),
+            isStronglyConvex,
+            false,
+            gradientShare(limits, objective, work.data()));
+    return new MainRun(
+        epochs, mayPlateau ? plateau : 0, stopsEarly && !request.isTimed() ? early : given);
+  }
+
+  /** Passes over small data are cheap, and objectives that are not convex have plateaus. */
+  private static boolean stopsEarly(Request.Limits limits, Objective objective, DataSummary data) {
+    return ModelFamily.of(objective.model()).has(ModelFamily.Trait.CONVEX)
+        && !limits.isToleranceSet()
+        && CostModel.isLongPass(data.numStored());
   }
 
   /**
-   * Returns the share of its gradient that a large incremental batch may leave. A diagonal Hessian
-   * loses more than that, whereas a full one can be exact.
+   * Returns the share of its first gradient that L-BFGS leaves on a large incremental batch. A
+   * diagonal Hessian loses more than that, whereas a full one can be exact.
    */
-  private static double gradientShare(Objective objective) {
+  static double gradientShare(Request.Limits limits, Objective objective, DataSummary data) {
     Prior prior = objective.prior();
-    return prior != null && prior.coupling() == null ? 0.01 : 0;
+    return prior != null && prior.coupling() == null && stopsEarly(limits, objective, data)
+        ? 0.01
+        : 0;
   }
 }

@@ -30,6 +30,10 @@ public final class Messages {
 
   private Messages() {}
 
+  static boolean areAsync(Method method) {
+    return method.family().usesServers() || method.family() == Method.Family.SHARED_MEMORY;
+  }
+
   /** Decides whether async workers pull and push only the weights that a mini-batch touches. */
   public static Choice<Boolean> areSparse(Workload work, Steps steps, int pushEvery) {
     Objective objective = work.objective();
@@ -101,11 +105,13 @@ public final class Messages {
   }
 
   /** Refuses a model that gossip nodes could not send to each other or to the driver. */
-  static void checkGossip(
-      Request request, boolean hasReplicas, int numWeights, Resources resources) {
+  static void checkGossip(Request request, Steps steps, int numWeights, Resources resources) {
     Method.Family family = request.method().family();
+    if (family.isSync() || areAsync(request.method()) || request.has(Request.Option.SIMULATED)) {
+      return;
+    }
     int bytesEach =
-        hasReplicas || request.has(Request.Option.ROUNDED_MESSAGES)
+        steps.local().sendsChanges() || request.has(Request.Option.ROUNDED_MESSAGES)
             ? Float.BYTES
             : Double.BYTES * (family == Method.Family.GRADIENT_TRACKING ? 2 : 1);
     require(
@@ -131,39 +137,29 @@ public final class Messages {
     Request request = safeguards.request();
     if (request.method().isSharded()) {
       return new Choice<>("all-reduce", "the workers exchange their ranges of the weights");
-    } else if (validation == null || validation.isOnDriver()) {
-      boolean hasShortSteps = safeguards.smoothsSteps() || request.has(Request.Option.SERVER_STEPS);
-      return aggregation(request, hasShortSteps, isLbfgs, work, resources);
-    }
-    String asked = Objects.requireNonNullElse(request.aggregation(), "tree");
-    require(
-        !request.method().isModelParallel() && asked.equals("tree"),
-        "%s: %d rows are too many for the driver, and long-running tasks leave no slot to evaluate them; use fewer rows, or %s data with %s tree",
-        Setting.VALIDATION,
-        validation.numRows(),
-        Setting.PARALLELISM,
-        Setting.AGGREGATION);
-    return new Choice<>("tree", "validation needs task slots between the steps");
-  }
-
-  private static Choice<String> aggregation(
-      Request request, boolean hasShortSteps, boolean isLbfgs, Workload work, Resources resources) {
-    if (request.method().isModelParallel() && request.method().isLbfgs() == isLbfgs) {
+    } else if (validation != null && !validation.isOnDriver()) {
+      String asked = Objects.requireNonNullElse(request.aggregation(), "tree");
+      require(
+          !request.method().isModelParallel() && asked.equals("tree"),
+          "%s: %d rows are too many for the driver, and long-running tasks leave no slot to evaluate them; use fewer rows, or %s data with %s tree",
+          Setting.VALIDATION,
+          validation.numRows(),
+          Setting.PARALLELISM,
+          Setting.AGGREGATION);
+      return new Choice<>("tree", "validation needs task slots between the steps");
+    } else if (request.method().isModelParallel() && request.method().isLbfgs() == isLbfgs) {
       return new Choice<>("all-reduce", "model parallelism sums scores");
     } else if (request.aggregation() != null
         && !(isLbfgs && request.aggregation().equals("reduce-scatter"))) {
       return new Choice<>(request.aggregation(), request.isTimed() ? "compared" : Choice.SET);
     } else if (!isLbfgs) {
-      return hasShortSteps
+      return safeguards.smoothsSteps() || request.has(Request.Option.SERVER_STEPS)
           ? new Choice<>("all-reduce", "a step takes less time than a Spark job")
           : new Choice<>("tree", "native to Spark");
     }
-    return lbfgsAggregation(work.numWeights(), work.data().numWorkers(), resources);
-  }
-
-  /** Returns all-reduce where one Spark job can safely make all passes of L-BFGS, else tree. */
-  public static Choice<String> lbfgsAggregation(
-      int numWeights, int numWorkers, Resources resources) {
+    // One Spark job makes all passes of L-BFGS where that is safe.
+    int numWeights = work.numWeights();
+    int numWorkers = work.data().numWorkers();
     int numTasks = Math.min(numWorkers, resources.numSlots());
     if (numWorkers > 1 && !resources.ownsSlots()) {
       return new Choice<>("tree", "all-reduce would wait for slots that other jobs may hold");

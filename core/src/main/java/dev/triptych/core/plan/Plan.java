@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
  * @param data after the preparation
  * @param lbfgs null for other algorithms
  * @param aggregation null unless the mode is sync
- * @param sparseMessages null unless the mode is async
- * @param replicas null if every worker exchanges every gradient
  * @param servers null unless the plan places the parameter servers
  */
 public record Plan(
@@ -27,27 +25,14 @@ public record Plan(
     StepPlan steps,
     @Nullable LbfgsPlan lbfgs,
     @Nullable Choice<String> aggregation,
-    @Nullable Choice<Boolean> sparseMessages,
     MainRun main,
     Finish finish,
-    @Nullable ReplicaPlan replicas,
     @Nullable ServerPlan servers) {
 
   /** Returns the same plan with these servers. */
   public Plan with(ServerPlan placed) {
     return new Plan(
-        safeguards,
-        validation,
-        data,
-        preparation,
-        steps,
-        lbfgs,
-        aggregation,
-        sparseMessages,
-        main,
-        finish,
-        replicas,
-        placed);
+        safeguards, validation, data, preparation, steps, lbfgs, aggregation, main, finish, placed);
   }
 
   /** Returns true if the weights and the validation stay away from the driver during training. */
@@ -57,19 +42,18 @@ public record Plan(
 
   /** Returns true if the main run can level off above an optimum that L-BFGS would reach. */
   public boolean hasConvexReplicas() {
-    return replicas != null && family().has(ModelFamily.Trait.CONVEX);
+    return steps.outer().local().sendsChanges() && family().has(ModelFamily.Trait.CONVEX);
   }
 
   /** Returns the replicas, or without them the workers. */
   public int numTrainers() {
-    return replicas == null ? data.numWorkers() : replicas.count();
+    return steps.count();
   }
 
   /** Returns the steps of the mode's trainer, which for replicas are their rounds. */
   public Steps trainerSteps() {
     Choice<Boolean> stealing = stealsWork();
-    return (replicas == null ? steps.steps() : replicas.outer(steps.steps()))
-        .withPinnedRows(stealing != null && !stealing.value());
+    return steps.outer().withPinnedRows(stealing != null && !stealing.value());
   }
 
   /**
@@ -137,6 +121,6 @@ public record Plan(
 
   /** Returns the plan as the lines that users read. */
   public List<Decision> decisions() {
-    return family().describe(this, new PlanText(this).lines());
+    return family().describe(this, PlanText.of(this));
   }
 }

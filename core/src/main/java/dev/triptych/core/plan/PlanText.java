@@ -11,231 +11,200 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Describes a plan in words that suit every front end. */
-record PlanText(Plan plan) {
-  List<Decision> lines() {
-    Method method = plan.request().method();
-    DataSummary data = plan.data();
-    Layout layout = data.layout();
-    List<Decision> lines = new ArrayList<>();
-    lines.add(
-        new Decision(
-            "Mode",
-            plan.replicas() != null && method.family().isAdaptiveGossip()
-                ? "gossip, " + ReplicaPlan.GOSSIP_ALGORITHM + " on " + ReplicaPlan.TOPOLOGY
-                : method.name(),
-            plan.safeguards().replacesLbfgs() ? "mini-batches generalize better than L-BFGS" : ""));
-    lines.add(new Decision("Data", plan.family().rows().describe(data), ""));
-    addValidation(lines);
-    Replicas replicas = plan.replicas() == null ? null : plan.replicas().replicas();
-    if (replicas != null) {
-      lines.add(replicas.count().line("Replicas", text("%d", replicas.count().value())));
-      lines.add(replicas.cores().line("Cores", text("%d per replica", replicas.cores().value())));
+final class PlanText {
+  private final Plan plan;
+  private final Method method;
+  private final List<Decision> lines = new ArrayList<>();
+
+  private PlanText(Plan plan) {
+    this.plan = plan;
+    this.method = plan.request().method();
+  }
+
+  static List<Decision> of(Plan plan) {
+    PlanText text = new PlanText(plan);
+    text.addProblem();
+    text.addLayout();
+    text.addSteps();
+    text.addExchange();
+    text.addMainRun();
+    text.addFinish();
+    return text.lines;
+  }
+
+  private void add(String topic, String value, String reason) {
+    lines.add(new Decision(topic, value, reason));
+  }
+
+  private void add(String topic, String value, Choice<?> choice) {
+    lines.add(choice.line(topic, value));
+  }
+
+  private void addProblem() {
+    Safeguards safeguards = plan.safeguards();
+    add(
+        "Mode",
+        plan.steps().name(method),
+        safeguards.replacesLbfgs() ? "mini-batches generalize better than L-BFGS" : "");
+    add("Data", plan.family().rows().describe(plan.data()), "");
+    Choice<Long> heldOut = safeguards.heldOut();
+    ValidationPlan validation = plan.validation();
+    if (validation != null) {
+      String kind = heldOut.value() > 0 ? "held-out" : "given";
+      String split = safeguards.isStratified() ? ", stratified" : "";
+      boolean isOnDriver = validation.isOnDriver() && !plan.hasServersOnExecutors();
+      String place =
+          method.isSharded() ? "by the workers" : isOnDriver ? "on the driver" : "in Spark jobs";
+      add(
+          "Validation",
+          text("%,d %s rows%s, evaluated %s", validation.numRows(), kind, split, place),
+          heldOut);
+    } else if (safeguards.considersValidation()) {
+      add("Validation", "none", heldOut);
     }
-    lines.add(layout.workers().line("Workers", text("%d", data.numWorkers())));
-    lines.add(
-        layout
-            .inPlace()
-            .line(
-                "Layout",
-                (layout.inPlace().value() ? "in place" : "shuffled")
-                    + (layout.shufflesInMemory() ? " in memory" : "")
-                    + switch (plan.preparation().storage()) {
-                      case ROW_ORDER -> "";
-                      case COLUMN_ORDER -> ", in column order";
-                      case SCALED_ON_READ -> ", scaled on every read";
-                    }));
-    lines.add(plan.preparation().transform().line("Features", plan.transform().describe()));
+    if (plan.objectiveStride() > 1) {
+      String sample = text("objective estimated from 1 row in %d", plan.objectiveStride());
+      add("Trace", sample, "a full pass would slow every check");
+    }
+  }
+
+  private void addLayout() {
+    Layout layout = plan.data().layout();
+    lines.addAll(plan.steps().layoutLines());
+    add("Workers", text("%d", layout.workers().value()), layout.workers());
+    String rows = layout.inPlace().value() ? "in place" : "shuffled";
+    String storage =
+        switch (plan.preparation().storage()) {
+          case ROW_ORDER -> "";
+          case COLUMN_ORDER -> ", in column order";
+          case SCALED_ON_READ -> ", scaled on every read";
+        };
+    add(
+        "Layout",
+        rows + (layout.shufflesInMemory() ? " in memory" : "") + storage,
+        layout.inPlace());
+    add("Features", plan.transform().describe(), plan.preparation().transform());
     lines.addAll(ModelFamily.of(plan.transform().original().model()).penaltyLines(plan.request()));
+  }
+
+  private void addSteps() {
+    StepPlan steps = plan.steps();
     if (!method.family().searchesLines() || plan.warmStartPasses() > 0) {
-      StepPlan steps = plan.steps();
       if (plan.lbfgs() == null) {
-        lines.add(steps.optimizer().line("Optimizer", steps.optimizer().value().name()));
+        add("Optimizer", steps.optimizer().value().name(), steps.optimizer());
       }
       if (method.family() != Method.Family.GRADIENT_DESCENT) {
         int batch = steps.batchSize().value();
-        lines.add(
-            steps
-                .batchSize()
-                .line(
-                    "Batch size",
-                    batch == 0
-                        ? "all rows"
-                        : text("%,d per %s", batch, replicas == null ? "worker" : "replica")));
+        String rows = batch == 0 ? "all rows" : text("%,d per %s", batch, steps.noun());
+        add("Batch size", rows, steps.batchSize());
       }
-      lines.add(
-          steps
-              .stepSize()
-              .line(
-                  "Step size",
-                  number(steps.stepSize().value())
-                      + (plan.replicas() == null || plan.replicas().gain() == 1
-                          ? ""
-                          : ", times " + number(plan.replicas().gain()) + " in local steps")
-                      + (plan.replicas() == null || plan.replicas().serverGain() == 1
-                          ? ""
-                          : " and " + number(plan.replicas().serverGain()) + " on the server")
-                      + ", "
-                      + steps.schedule().value().optionName()));
+      String size = number(steps.stepSize().value()) + steps.gains();
+      add("Step size", size + ", " + steps.schedule().value().optionName(), steps.stepSize());
     }
     if (plan.isSinglePrecision()) {
-      lines.add(
-          new Decision(
-              "Precision",
-              "float32 for the first layer's products",
-              "mini-batches are noisier than its rounding"));
+      add(
+          "Precision",
+          "float32 for the first layer's products",
+          "mini-batches are noisier than its rounding");
     }
-    if (plan.replicas() != null) {
-      if (plan.replicas().count() > 1) {
-        lines.add(plan.replicas().mergeLine());
-      }
-      lines.addAll(plan.replicas().lines(data.numRows()));
-    } else if (plan.sparseMessages() != null) {
-      lines.add(
-          plan.sparseMessages()
-              .line("Messages", plan.sparseMessages().value() ? "sparse" : "dense"));
-    }
+  }
+
+  private void addExchange() {
+    lines.addAll(plan.steps().exchangeLines());
     Choice<Boolean> stealing = plan.stealsWork();
     if (stealing != null) {
-      lines.add(
-          stealing.line(
-              "Stragglers",
-              stealing.value()
-                  ? "faster workers take over their rows"
-                  : "rows stay with their workers"));
+      String rows =
+          stealing.value() ? "faster workers take over their rows" : "rows stay with their workers";
+      add("Stragglers", rows, stealing);
     }
     if (plan.servers() != null && !plan.servers().areOnExecutors().reason().isEmpty()) {
       lines.add(plan.servers().line());
     }
     if (plan.aggregation() != null) {
-      lines.add(plan.aggregation().line("Aggregation", plan.aggregation().value()));
-    }
-    addPhases(lines);
-    return lines;
-  }
-
-  private void addValidation(List<Decision> lines) {
-    Choice<Long> heldOut = plan.safeguards().heldOut();
-    ValidationPlan validation = plan.validation();
-    if (validation != null) {
-      lines.add(
-          heldOut.line(
-              "Validation",
-              text(
-                  "%,d %s rows%s, evaluated %s",
-                  validation.numRows(),
-                  heldOut.value() > 0 ? "held-out" : "given",
-                  plan.safeguards().isStratified() ? ", stratified" : "",
-                  plan.request().method().isSharded()
-                      ? "by the workers"
-                      : validation.isOnDriver() && !plan.hasServersOnExecutors()
-                          ? "on the driver"
-                          : "in Spark jobs")));
-
-    } else if (plan.safeguards().considersValidation()) {
-      lines.add(heldOut.line("Validation", "none"));
-    }
-    if (plan.objectiveStride() > 1) {
-      lines.add(
-          new Decision(
-              "Trace",
-              text("objective estimated from 1 row in %d", plan.objectiveStride()),
-              "a full pass would slow every check"));
+      add("Aggregation", plan.aggregation().value(), plan.aggregation());
     }
   }
 
-  private void addPhases(List<Decision> lines) {
+  private void addMainRun() {
     MainRun main = plan.main();
     LbfgsPlan lbfgs = plan.lbfgs();
     double epochs = main.epochs().value();
     String run = number(epochs) + (epochs == 1 ? " epoch" : " epochs");
     if (lbfgs != null) {
       int passes = plan.warmStartPasses();
-      lines.add(
-          lbfgs
-              .warmStartPasses()
-              .line(
-                  "Warm start",
-                  passes == 0
-                      ? "none"
-                      : passes + (passes == 1 ? " pass" : " passes") + " of local AdaGrad"));
-      run = lbfgs.describe(plan.transform().objective()) + " " + limit(main.lbfgs(), epochs);
+      String local = passes + (passes == 1 ? " pass" : " passes") + " of local AdaGrad";
+      add("Warm start", passes == 0 ? "none" : local, lbfgs.warmStartPasses());
+      run = lbfgs.describe(plan.transform().objective()) + " " + lbfgsLimit(epochs);
     } else if (main.plateauTolerance() > 0) {
-      run +=
-          ", or until under "
-              + number(100 * main.plateauTolerance())
-              + "% of the objective remains to gain";
+      String percent = number(100 * main.plateauTolerance());
+      run += ", or until under " + percent + "% of the objective remains to gain";
     }
-    ValidationPlan validation = plan.validation();
-    if (validation != null && Double.isFinite(validation.patience())) {
-      run +=
-          ", or until " + number(validation.patience()) + " epochs bring no lower validation loss";
-      if (!plan.family().has(ModelFamily.Trait.CONVEX)
-          && validation.patience() < EarlyStopping.PLATEAU_PATIENCE) {
+    double patience = plan.validation() == null ? Double.NaN : plan.validation().patience();
+    if (Double.isFinite(patience)) {
+      run += ", or until " + number(patience) + " epochs bring no lower validation loss";
+      if (!isConvex() && patience < EarlyStopping.PLATEAU_PATIENCE) {
         run += ", " + number(EarlyStopping.PLATEAU_PATIENCE) + " while a constant is as good";
       }
     }
     QualityTarget quality = plan.request().generalization().target();
     run += quality == null ? "" : ", or to " + quality;
     Double target = plan.request().limits().target();
-    lines.add(
-        main.epochs()
-            .line("Main run", run + (target == null ? "" : ", or to objective " + number(target))));
+    run += target == null ? "" : ", or to objective " + number(target);
+    add("Main run", run, main.epochs());
     if (lbfgs != null && main.lbfgs().gradientShare() > 0) {
-      lines.add(
-          new Decision(
-              "Early end",
-              "at " + number(100 * main.lbfgs().gradientShare()) + "% of the first gradient",
-              "the diagonal Hessian of earlier batches is less exact than that; so few passes need no column order"));
+      add(
+          "Early end",
+          "at " + number(100 * main.lbfgs().gradientShare()) + "% of the first gradient",
+          "the diagonal Hessian of earlier batches is less exact than that; so few passes need no column order");
     }
+  }
+
+  private void addFinish() {
     Finish finish = plan.finish();
     boolean refines = finish.refinement().value();
-    if (lbfgs == null) {
-      lines.add(finish.refinement().line("Refinement", refines ? refinement(finish) : "none"));
+    if (plan.lbfgs() == null) {
+      String lbfgs = "synchronous L-BFGS (" + finish.aggregation().value() + ") ";
+      add(
+          "Refinement",
+          refines ? lbfgs + lbfgsLimit(Finish.MAX_PASSES) : "none",
+          finish.refinement());
     }
     if (finish.selectsRank()) {
-      lines.add(
-          new Decision(
-              "Rank",
-              "the weakest factors become 0 if that lowers the validation loss",
-              "factors beyond the rank of the data fit noise"));
+      add(
+          "Rank",
+          "the weakest factors become 0 if that lowers the validation loss",
+          "factors beyond the rank of the data fit noise");
     }
     if (finish.fitsIntercept()) {
-      lines.add(
-          new Decision("Intercept", "fitted last", "predicted and observed totals then agree"));
+      add("Intercept", "fitted last", "predicted and observed totals then agree");
     }
-    if (validation != null) {
-      boolean isConvex = plan.family().has(ModelFamily.Trait.CONVEX);
-      lines.add(
-          new Decision(
-              "Result",
-              "the weights with the lowest validation loss"
-                  + (isConvex ? "" : ", or a constant if that is better"),
-              ""));
+    if (plan.validation() != null) {
+      String constant = isConvex() ? "" : ", or a constant if that is better";
+      add("Result", "the weights with the lowest validation loss" + constant, "");
     } else if (!refines
-        && lbfgs == null
+        && plan.lbfgs() == null
         && !plan.request().isTimed()
         && !plan.safeguards().skipsValidation()) {
-      boolean isUnchecked = plan.hasConvexReplicas() && !finish.checksByLbfgs();
-      lines.add(
-          new Decision(
-              "Check",
-              (finish.prunes() ? "prunes small weights, then " : "")
-                  + (finish.checksByLbfgs()
-                      ? text("%d discarded passes of L-BFGS", Finish.CHECK_PASSES)
-                      : isUnchecked ? "none" : "examines the trace"),
-              isUnchecked
-                  ? "too many weights for L-BFGS on the driver, so the fit warns"
-                  : "warns if the run has not converged"));
+      String pruning = finish.prunes() ? "prunes small weights, then " : "";
+      if (plan.hasConvexReplicas() && !finish.checksByLbfgs()) {
+        add(
+            "Check",
+            pruning + "none",
+            "too many weights for L-BFGS on the driver, so the fit warns");
+      } else {
+        String passes = Finish.CHECK_PASSES + " discarded passes of L-BFGS";
+        String check = finish.checksByLbfgs() ? passes : "examines the trace";
+        add("Check", pruning + check, "warns if the run has not converged");
+      }
     }
   }
 
-  private static String refinement(Finish finish) {
-    return text(
-        "synchronous L-BFGS (%s) %s",
-        finish.aggregation().value(), limit(finish.stop(), Finish.MAX_PASSES));
+  private boolean isConvex() {
+    return plan.family().has(ModelFamily.Trait.CONVEX);
   }
 
-  private static String limit(StopRule stop, double maxPasses) {
+  private String lbfgsLimit(double maxPasses) {
+    StopRule stop = plan.main().lbfgs();
     return text(
         "to tolerance %s%s, at most %s",
         number(stop.tolerance()),

@@ -3,7 +3,6 @@ package dev.triptych.core.plan;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Decision;
-import dev.triptych.core.training.Steps;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,72 +72,28 @@ public final class Planner {
     ValidationPlan validation =
         validationSize == null ? null : ValidationPlan.of(request, work, validationSize);
     Method method = request.method();
-    Objective objective = work.objective();
-    int localPasses = request.maxLocalPasses();
-    boolean mayWarmStart =
-        !method.isModelParallel()
-            && LbfgsPlan.obstacleToWarmStart(
-                    objective, work.data().layout().inPlace().value(), localPasses)
-                == null;
     Choice<Double> epochs = MainRun.epochs(safeguards, work, validation != null, savedEpochs);
-    Replicas layout = work.data().layout().replicasOf(request);
-    ReplicaPlan replicas =
-        layout == null ? null : ReplicaPlan.of(layout, safeguards, saved, work, epochs.value());
-    StepPlan stepPlan =
-        replicas != null
-            ? StepPlan.ofReplicas(replicas, safeguards, saved, work)
-            : StepPlan.of(
-                safeguards, saved, work, epochs.value(), mayWarmStart || !method.isLbfgs());
-    Steps steps = stepPlan.steps();
-    MainRun main = MainRun.of(request, work, epochs, steps.optimizer().averages());
-
-    LbfgsPlan lbfgs = null;
-    if (method.isLbfgs()) {
-      lbfgs =
-          method.isModelParallel() || method.isSharded()
-              ? new LbfgsPlan(
-                  new Choice<>(
-                      0,
-                      method.isSharded()
-                          ? "local passes need all weights"
-                          : "local passes need whole rows"),
-                  null,
-                  // Nothing else corrects the scale of sharded features.
-                  method.isSharded()
-                      || LbfgsPlan.hasDiagonalPreconditioner(objective.model(), localPasses))
-              : LbfgsPlan.of(
-                  objective, work.data(), localPasses, steps.batchSize(), epochs.value());
-    }
-    boolean isAsync =
-        method.family().usesServers() || method.family() == Method.Family.SHARED_MEMORY;
-    if (!isAsync && !method.family().isSync() && !request.has(Request.Option.SIMULATED)) {
-      Messages.checkGossip(request, replicas != null, work.numWeights(), resources);
-    }
+    Replicas replicas = work.data().layout().replicasOf(request);
+    StepPlan steps =
+        replicas == null
+            ? WorkerPlan.of(safeguards, saved, work, epochs.value())
+            : ReplicaPlan.of(replicas, safeguards, saved, work, epochs.value());
+    Messages.checkGossip(request, steps.outer(), work.numWeights(), resources);
+    boolean hasTrainedStart = preparation.transform().value().hasTrainedStart();
     return new Plan(
         safeguards,
         validation,
         work.data(),
         preparation,
-        stepPlan,
-        lbfgs,
+        steps,
+        method.isLbfgs()
+            ? LbfgsPlan.of(request, work, steps.batchSize().value(), epochs.value())
+            : null,
         method.family().isSync()
             ? Messages.aggregation(safeguards, validation, method.isLbfgs(), work, resources)
             : null,
-        !isAsync
-            ? null
-            : replicas != null
-                ? new Choice<>(false, "replicas choose their own keys")
-                : Messages.areSparse(work, steps, method.pushEvery()),
-        main,
-        Finish.of(
-            safeguards,
-            validation,
-            work,
-            resources,
-            steps.optimizer(),
-            main,
-            preparation.transform().value().hasTrainedStart()),
-        replicas,
+        MainRun.of(request, work, epochs, steps.optimizer().value().averages()),
+        Finish.of(safeguards, validation, work, resources, steps.outer(), hasTrainedStart),
         null);
   }
 }

@@ -31,10 +31,8 @@ public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
     if (request.method().isLbfgs()
         && !request.method().isModelParallel()
         && !request.has(Request.Option.SIMULATED)
-        && !MainRun.endsEarly(request.limits(), objective, data) // Too few passes to repay it.
-        && LbfgsPlan.obstacleToWarmStart(
-                objective, data.layout().inPlace().value(), request.maxLocalPasses())
-            != null
+        && MainRun.gradientShare(request.limits(), objective, data) == 0 // Enough passes repay it.
+        && !LbfgsPlan.mayWarmStart(request, objective, data)
         && prefersColumnOrder(objective.model(), data.numRows(), data.numStored())) {
       return new Preparation(transform, Storage.COLUMN_ORDER);
     }
@@ -55,7 +53,7 @@ public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
   /**
    * Returns true if full passes are faster in column order, which reads the weights in sequence.
    */
-  public static boolean prefersColumnOrder(Model model, long numRows, long numStored) {
+  private static boolean prefersColumnOrder(Model model, long numRows, long numStored) {
     return ModelFamily.of(model).has(ModelFamily.Trait.LINEAR)
         && !CostModel.isTiny(model.numFeatures())
         && model.numFeatures() <= numStored

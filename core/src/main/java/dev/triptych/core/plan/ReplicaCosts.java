@@ -85,19 +85,23 @@ public record ReplicaCosts(
         isDense || mayPenalizeAll ? null : input.touched());
   }
 
-  ReplicaCosts inMode(Method.Family other) {
+  private ReplicaCosts with(Method.Family mode, Resources cluster) {
     return new ReplicaCosts(
-        other,
+        mode,
         numRows,
         numStored,
         numFeatures,
         width,
         perValue,
         perPart,
-        resources,
+        cluster,
         cacheBytes,
         hasSparseGradients,
         touched);
+  }
+
+  ReplicaCosts inMode(Method.Family mode) {
+    return with(mode, resources);
   }
 
   public static boolean isSparse(long numRows, long numStored, int numFeatures) {
@@ -221,19 +225,7 @@ public record ReplicaCosts(
 
   /** Returns what an epoch of so many replicas could gain from free links and every executor. */
   double gainFromFreeLinks(int numReplicas) {
-    ReplicaCosts free =
-        new ReplicaCosts(
-            family,
-            numRows,
-            numStored,
-            numFeatures,
-            width,
-            perValue,
-            perPart,
-            resources.withMeasuredLink(1e15),
-            cacheBytes,
-            hasSparseGradients,
-            touched);
+    ReplicaCosts free = with(family, resources.withMeasuredLink(1e15));
     return epoch(numReplicas)
         - Math.min(free.epoch(numReplicas), free.epoch(resources.numExecutors()));
   }

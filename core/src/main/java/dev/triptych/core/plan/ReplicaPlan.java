@@ -1,8 +1,11 @@
 package dev.triptych.core.plan;
 
 import static dev.triptych.core.plan.Choice.text;
+import static dev.triptych.core.plan.StepPlan.pick;
 
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.optimizer.Optimizer;
+import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.MergeRule;
@@ -12,9 +15,10 @@ import java.math.MathContext;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What replicas do between two exchanges.
+ * The steps of replicas, each of which is a sequential run on its own rows between two exchanges.
  *
  * @param gain multiplies the local step size
  * @param serverGain multiplies the mean change that a server applies
@@ -22,13 +26,17 @@ import java.util.stream.IntStream;
  */
 public record ReplicaPlan(
     Replicas replicas,
+    Choice<Optimizer> optimizer,
     Choice<Integer> batchSize,
+    Choice<Double> stepSize,
     Choice<Integer> numSteps,
     double gain,
     double serverGain,
     boolean isSparse,
     double sentShare,
-    Choice<MergeRule> merge) {
+    Choice<MergeRule> merge,
+    long numRows)
+    implements StepPlan {
   /** Synchronous replicas average their optimizers' state in one exchange of this many. */
   public static final int EXCHANGES_PER_STATE = 8;
 
@@ -50,7 +58,10 @@ public record ReplicaPlan(
     DataSummary data = work.data();
     ReplicaRequest.Saved saved = Objects.requireNonNull(safeguards.request().replicas()).saved();
     double rows = (double) data.numRows() / count;
-    FlexibleSteps rules = rules(safeguards, work);
+    FlexibleSteps rules =
+        Objects.requireNonNullElseGet(work.family().steps(safeguards), ConvexLocalSteps::new);
+    Double set = safeguards.request().steps().stepSize();
+    Choice<Double> stepSize = pick(set, savedSteps.stepSize(), () -> rules.stepSize(work));
     Choice<Integer> batch;
     Choice<Integer> numSteps;
     double gain;
@@ -83,11 +94,9 @@ public record ReplicaPlan(
                       : "computing outweighs the overhead of a step");
       numSteps =
           Choice.of(each, "%.0f per epoch, from the time of computing and sending", exchanges);
-      double stepSize =
-          Objects.requireNonNullElseGet(
-              safeguards.request().steps().stepSize(), () -> rules.stepSize(work).value());
-      gain = rules.localGain(work, stepSize, mode, count);
-      double common = rules.commonSquares(work, stepSize) / exchanges / Math.pow(batch.value(), 2);
+      double size = set != null ? set : rules.stepSize(work).value();
+      gain = rules.localGain(work, size, mode, count);
+      double common = rules.commonSquares(work, size) / exchanges / Math.pow(batch.value(), 2);
       merge = merge(rules, mode, count, common);
     }
     boolean isSparse =
@@ -97,15 +106,22 @@ public record ReplicaPlan(
     boolean sendsAll = !isSparse || work.objective().hasPenalty() || family.isAdaptiveGossip();
     double rowsPerMessage =
         (double) batch.value() * numSteps.value() * (family.isSync() ? count : 1);
+    double rowsPerStep = rules.smoothingDivisor(gain, count) * batch.value();
     return new ReplicaPlan(
         replicas,
+        pick(
+            null,
+            savedSteps.optimizer(),
+            () -> rules.optimizer(work, stepSize.value(), rowsPerStep, 1)),
         batch,
+        stepSize,
         numSteps,
         gain,
         family.usesServers() && !merge.value().hasVelocity() ? rules.serverGain(count) : 1,
         isSparse,
         sendsAll ? 1 : touchedShare(work, rowsPerMessage),
-        merge);
+        merge,
+        data.numRows());
   }
 
   private static Choice<MergeRule> merge(
@@ -119,10 +135,6 @@ public record ReplicaPlan(
     return new Choice<>(
         rule,
         rule.hasVelocity() ? "averaging shortens each change" : "so few replicas need no momentum");
-  }
-
-  static FlexibleSteps rules(Safeguards safeguards, Workload work) {
-    return Objects.requireNonNullElseGet(work.family().steps(safeguards), ConvexLocalSteps::new);
   }
 
   private static double touchedShare(Workload work, double numRows) {
@@ -141,14 +153,28 @@ public record ReplicaPlan(
     return Math.min(1, touched / work.data().numFeatures());
   }
 
+  @Override
   public int count() {
     return replicas.count().value();
   }
 
-  /** Returns the steps of the trainer. A server applies the replicas' changes one by one. */
-  Steps outer(Steps inner) {
+  @Override
+  public Choice<StepSize.Schedule> schedule() {
+    return new Choice<>(StepSize.Schedule.CONSTANT, "");
+  }
+
+  @Override
+  public @Nullable Choice<Boolean> sparseMessages() {
+    return replicas.costs().family().usesServers()
+        ? new Choice<>(false, "replicas choose their own keys")
+        : null;
+  }
+
+  /** A server applies the replicas' changes one by one. */
+  @Override
+  public Steps outer() {
     return new LocalSteps(
-            inner,
+            steps(),
             numSteps.value(),
             replicas.cores().value(),
             gain,
@@ -158,15 +184,45 @@ public record ReplicaPlan(
         .outer(replicas.costs().family().usesServers() ? serverGain / count() : 1);
   }
 
+  @Override
+  public boolean outgrowsDriverLink(Request request, Workload work, Resources resources) {
+    return replicas.costs().spreadsServers(count());
+  }
+
+  @Override
+  public String name(Method method) {
+    return method.family().isAdaptiveGossip()
+        ? "gossip, " + GOSSIP_ALGORITHM + " on " + TOPOLOGY
+        : method.name();
+  }
+
+  @Override
+  public String noun() {
+    return "replica";
+  }
+
+  @Override
+  public String gains() {
+    return (gain == 1 ? "" : ", times " + Choice.number(gain) + " in local steps")
+        + (serverGain == 1 ? "" : " and " + Choice.number(serverGain) + " on the server");
+  }
+
+  @Override
+  public List<Decision> layoutLines() {
+    return List.of(
+        replicas.count().line("Replicas", text("%d", count())),
+        replicas.cores().line("Cores", text("%d per replica", replicas.cores().value())));
+  }
+
   /** Returns the payload that all processes together send in an epoch of training. */
-  public double bytesPerEpoch(long numRows) {
+  double bytesPerEpoch() {
     ReplicaCosts costs = replicas.costs();
     double exchanges = (double) numRows / count() / batchSize.value() / numSteps.value();
     double share = sentShare + (costs.family().isSync() ? 1.0 / EXCHANGES_PER_STATE : 0);
     return exchanges * costs.copiesSent(count()) * share * costs.numWeights() * Float.BYTES;
   }
 
-  Decision mergeLine() {
+  private Decision mergeLine() {
     MergeRule rule = merge.value();
     return merge.line(
         "Merge",
@@ -176,23 +232,27 @@ public record ReplicaPlan(
             + (rule.commonSquares() == 0 ? "" : ", equalized steps on rare features"));
   }
 
-  List<Decision> lines(long numRows) {
+  @Override
+  public List<Decision> exchangeLines() {
     ReplicaCosts costs = replicas.costs();
-    return List.of(
-        numSteps.line(
-            "Exchange",
-            text("every %,d %s", numSteps.value(), numSteps.value() == 1 ? "step" : "steps")),
-        new Decision(
-            "Traffic",
-            text("about %s MB per epoch", megabytes(bytesPerEpoch(numRows))),
-            costs.copiesSent(count()) == 0
-                ? "one process"
-                : text(
-                    "%s, %.0f%% of the weights per message, %slinks of %s Gbit/s",
-                    costs.family().usesServers() ? "int8 pushes and float32 pulls" : "float32",
-                    Math.ceil(100 * sentShare),
-                    costs.resources().isLinkMeasured() ? "measured " : "",
-                    Choice.number(8e-9 * costs.resources().linkBytesPerSecond()))));
+    List<Decision> lines =
+        List.of(
+            mergeLine(),
+            numSteps.line(
+                "Exchange",
+                text("every %,d %s", numSteps.value(), numSteps.value() == 1 ? "step" : "steps")),
+            new Decision(
+                "Traffic",
+                text("about %s MB per epoch", megabytes(bytesPerEpoch())),
+                costs.copiesSent(count()) == 0
+                    ? "one process"
+                    : text(
+                        "%s, %.0f%% of the weights per message, %slinks of %s Gbit/s",
+                        costs.family().usesServers() ? "int8 pushes and float32 pulls" : "float32",
+                        Math.ceil(100 * sentShare),
+                        costs.resources().isLinkMeasured() ? "measured " : "",
+                        Choice.number(8e-9 * costs.resources().linkBytesPerSecond()))));
+    return count() > 1 ? lines : lines.subList(1, lines.size());
   }
 
   static String megabytes(double bytes) {

@@ -4,7 +4,6 @@ import static dev.triptych.core.InvalidInputException.require;
 import static dev.triptych.core.plan.Choice.text;
 
 import dev.triptych.core.training.Decision;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,9 +28,6 @@ public record ServerPlan(
 
   /** A server holds a shard and a backup, and after a loss both again, as state in transit. */
   private static final int SHARDS_WITH_BACKUPS = 4;
-
-  /** The key and both values of a weight in a sparse push and pull. */
-  private static final int SPARSE_BYTES = 17;
 
   /** The time in which a server receives and answers an empty message. */
   private static final double SECONDS_PER_MESSAGE = 2e-5;
@@ -64,7 +60,7 @@ public record ServerPlan(
             ? new Choice<>(false, "")
             : bytes > onDriver && numExecutors * onExecutor > onDriver
                 ? new Choice<>(true, "the driver's heap is too small")
-                : isLinkTheLimit(plan, work, resources)
+                : plan.steps().outgrowsDriverLink(plan.request(), work, resources)
                     ? new Choice<>(true, "the driver's link would be the limit")
                     : new Choice<>(false, "its link and heap suffice");
     int numShards =
@@ -124,30 +120,6 @@ public record ServerPlan(
   /** Returns the smallest heap that allows these servers, also while they replace a lost one. */
   double minHeapBytes() {
     return serverBytes * (hasBackups.value() ? SHARDS_WITH_BACKUPS / 2.0 : 1) / HEAP_SHARE;
-  }
-
-  private static boolean isLinkTheLimit(Plan plan, Workload work, Resources resources) {
-    ReplicaPlan replicas = plan.replicas();
-    if (replicas != null) {
-      return replicas.replicas().costs().spreadsServers(replicas.count());
-    }
-    DataSummary data = work.data();
-    int batchSize = plan.trainerSteps().batchSize();
-    double rows =
-        batchSize == 0
-            ? (double) data.numRows() / data.numWorkers()
-            : (double) batchSize * plan.request().method().pushEvery();
-    int width = work.objective().model().parametersPerFeature();
-    double bytes =
-        Objects.requireNonNull(plan.sparseMessages()).value()
-            ? SPARSE_BYTES * width * Messages.touchedFeatures(work.sample(), rows)
-            : 2.0 * Double.BYTES * work.numWeights();
-    Layout.Input input =
-        new Layout.Input(
-            new long[] {data.numRows()}, data.numFeatures(), data.numStored(), width, false);
-    return ReplicaCosts.of(plan.request(), input, resources)
-        .spreadsServers(
-            data.numWorkers(), 1, (double) data.numRows() / data.numWorkers() / rows, bytes);
   }
 
   Decision line() {

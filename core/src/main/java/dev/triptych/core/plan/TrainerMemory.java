@@ -67,8 +67,8 @@ record TrainerMemory(Plan plan, Resources resources) {
   private double mainExecutorBytes() {
     Method.Family family = method().family();
     double optimizer = family.searchesLines() ? Sharding.VECTORS_PER_WEIGHT : OPTIMIZER;
-    if (plan.replicas() != null) {
-      Replicas replicas = plan.replicas().replicas();
+    if (plan.steps() instanceof ReplicaPlan local) {
+      Replicas replicas = local.replicas();
       int count = replicas.count().value();
       boolean keepsSnapshots = family.isAdaptiveGossip() && plan.validation() == null;
       boolean runsJobs = plan.aggregation() != null && isTree(plan.aggregation());
@@ -85,13 +85,13 @@ record TrainerMemory(Plan plan, Resources resources) {
       return syncBytes(plan.aggregation(), optimizer);
     }
     double numWorkers = perExecutor(plan.data().numWorkers());
-    if (plan.sparseMessages() == null) {
+    if (plan.steps().sparseMessages() == null) {
       return numWorkers * bytes(GOSSIP_NODE);
     }
     double perBatch =
         plan.steps().batchSize().value() * plan.data().valuesPerRow() * method().pushEvery();
     double share =
-        plan.sparseMessages().value() ? Math.min(1, perBatch / model().numFeatures()) : 1;
+        plan.steps().sparseMessages().value() ? Math.min(1, perBatch / model().numFeatures()) : 1;
     // The trace is evaluated on broadcast weights.
     return numWorkers * share * bytes(ASYNC_WORKER) + (collectsWeights() ? bytes(3) : 0);
   }

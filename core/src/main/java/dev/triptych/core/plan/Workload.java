@@ -4,8 +4,6 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.optimizer.AutoStepSize;
-import dev.triptych.core.optimizer.StepSizeProbe;
 import java.util.Objects;
 import java.util.function.DoubleSupplier;
 import java.util.stream.IntStream;

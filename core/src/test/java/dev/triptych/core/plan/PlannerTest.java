@@ -84,7 +84,6 @@ class PlannerTest {
     Scenario wide = new Scenario(SERVER, 100_000, 2_000_000, 20, Scenario.Values.ONE_HOT);
     Plan plan = wide.plan();
     assertThat(plan.finish().refinement().value()).isTrue();
-    assertThat(plan.finish().stop()).isEqualTo(plan.main().lbfgs());
 
     Resources crowded = Machines.cluster(false, false, 16, 4L << 30, 2, 8, 1L << 29, 1e9);
     assertThat(wide.on(crowded).plan().finish().refinement())

@@ -15,7 +15,6 @@ import dev.triptych.core.training.MergeRule;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
@@ -38,7 +37,7 @@ class ReplicasTest {
   }
 
   private static ReplicaPlan replicas(Method.Family family, long numRows, Resources resources) {
-    return Objects.requireNonNull(machine(family, numRows, resources).plan().replicas());
+    return (ReplicaPlan) machine(family, numRows, resources).plan().steps();
   }
 
   @Property(tries = 30, seed = "1")
@@ -77,9 +76,9 @@ class ReplicasTest {
         machine(Method.Family.SERVER, 500_000, Scenario.TEST_HOSTS)
             .with(s -> s.replicas = new ReplicaRequest(new Choice<>(count, Choice.SET), null))
             .plan()
-            .replicas()
-            .merge()
-            .value();
+            .trainerSteps()
+            .local()
+            .merge();
     double weight = 1;
     double[] pulled = new double[count];
     Arrays.fill(pulled, weight);
@@ -155,7 +154,7 @@ class ReplicasTest {
             .with(s -> s.epochs = 0.1)
             .plan();
 
-    assertThat(0.1 * 500_000 / plan.replicas().count() / plan.trainerSteps().batchSize())
+    assertThat(0.1 * 500_000 / plan.numTrainers() / plan.trainerSteps().batchSize())
         .isGreaterThan(7.5);
   }
 
@@ -202,8 +201,8 @@ class ReplicasTest {
 
   @Test
   void fullPassesNeedNoReplicas() {
-    assertThat(Scenario.clicks(Method.Family.LBFGS).on(Scenario.TEST_HOSTS).plan().replicas())
-        .isNull();
+    assertThat(Scenario.clicks(Method.Family.LBFGS).on(Scenario.TEST_HOSTS).plan().steps())
+        .isInstanceOf(WorkerPlan.class);
   }
 
   @Test
@@ -212,7 +211,7 @@ class ReplicasTest {
         machine(Method.Family.SERVER, 500_000, Scenario.TEST_HOSTS)
             .with(s -> s.replicas = ReplicaRequest.ruledOutBy("batchSize"));
 
-    assertThat(scenario.plan().replicas()).isNull();
+    assertThat(scenario.plan().steps()).isInstanceOf(WorkerPlan.class);
     assertThat(Decision.text(scenario.decisions()))
         .contains("16 (one per task slot; batchSize rules out replicas)");
   }

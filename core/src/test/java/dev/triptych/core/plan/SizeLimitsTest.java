@@ -72,7 +72,8 @@ class SizeLimitsTest {
 
   @Test
   void gossipRefusesWeightsThatFitNoMessageOrNoResult() {
-    assertThat(Scenario.manyRatings(Method.Family.GRADIENT_TRACKING).plan().replicas()).isNotNull();
+    assertThat(Scenario.manyRatings(Method.Family.GRADIENT_TRACKING).plan().steps())
+        .isInstanceOf(ReplicaPlan.class);
     assertThatThrownBy(
             Scenario.manyRatings(Method.Family.GRADIENT_TRACKING).with(s -> s.replicas = null)
                 ::plan)

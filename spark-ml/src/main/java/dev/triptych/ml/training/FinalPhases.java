@@ -114,7 +114,7 @@ record FinalPhases(
   TrainingRun resume() {
     String from = Checkpoints.refinementDirectory(Objects.requireNonNull(mode.resumeFrom()));
     progress.began(Phase.REFINEMENT);
-    TrainingRun more = lbfgs(objective(), Finish.MAX_PASSES, plan.finish().stop(), from, true);
+    TrainingRun more = lbfgs(objective(), Finish.MAX_PASSES, plan.main().lbfgs(), from, true);
     if (isSmoothed()) {
       more =
           phases.append(more, Phase.REFINEMENT, more.collectedWeights(), new Progress(1, 0, 0, 0));
@@ -149,7 +149,7 @@ record FinalPhases(
         lbfgs(
             objective().startingFrom(run.collectedWeights()),
             Finish.MAX_PASSES,
-            plan.finish().stop(),
+            plan.main().lbfgs(),
             null,
             true);
     FitClock.begin(FitClock.Stage.FINISHING);

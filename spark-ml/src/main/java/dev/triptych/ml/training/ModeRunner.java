@@ -204,7 +204,8 @@ record ModeRunner(
               .withTraffic(
                   settings
                       .traffic()
-                      .withSparseMessages(Objects.requireNonNull(plan.sparseMessages()).value()))
+                      .withSparseMessages(
+                          Objects.requireNonNull(plan.steps().sparseMessages()).value()))
               .withDurability(
                   new Durability(
                       given.replicas(),

@@ -6,6 +6,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Plan;
+import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.training.ModelReplica;
 import dev.triptych.spark.cluster.TaskSlots;
@@ -40,15 +41,15 @@ public record ModelFootprint(int onDriver, int perTask, int perWorker) {
           STEP_VECTORS,
           0,
           STEP_VECTORS + CostModel.LBFGS_VECTORS / plan.data().layout().workers().value());
-    } else if (plan.replicas() != null) {
+    } else if (plan.steps() instanceof ReplicaPlan local) {
       // The gradients, the weights, the sums of squares and the change, over all shares.
-      Replicas replicas = plan.replicas().replicas();
+      Replicas replicas = local.replicas();
       int gradients =
           ModelReplica.numFullGradients(
-              replicas.cores().value(), plan.replicas().isSparse(), replicas.costs().width());
+              replicas.cores().value(), local.isSparse(), replicas.costs().width());
       return new ModelFootprint(
           STEP_VECTORS, 0, (gradients + 3) * replicas.count().value() / replicas.workers().value());
-    } else if (plan.sparseMessages() != null) {
+    } else if (plan.steps().sparseMessages() != null) {
       return new ModelFootprint(collectsWeights ? 1 : 0, 0, 0);
     } else if (plan.aggregation() == null) {
       // A node also holds a message, the mixed weights, and the first and last snapshots.

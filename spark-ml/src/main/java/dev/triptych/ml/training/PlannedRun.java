@@ -10,6 +10,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Planner;
+import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.DivergenceRule;
@@ -276,7 +277,7 @@ public final class PlannedRun implements Training {
         DivergenceRule.judge(
             runner.train(
                 plan,
-                plan.replicas() == null ? data : data.ofReplicas(plan.replicas().count()),
+                plan.steps() instanceof ReplicaPlan ? data.ofReplicas(plan.numTrainers()) : data,
                 run,
                 listener));
     NavigableMap<Long, Phase> phases =

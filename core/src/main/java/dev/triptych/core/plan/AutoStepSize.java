@@ -1,10 +1,13 @@
-package dev.triptych.core.optimizer;
+package dev.triptych.core.plan;
+
+import dev.triptych.core.optimizer.Optimizers;
+import dev.triptych.core.optimizer.StepSize;
 
 /**
  * The step size when the user gives none, from the scale of the data. Measured on a9a, mushrooms,
  * phishing and covtype20k: not the best step size for a problem, but one that works.
  */
-public final class AutoStepSize {
+final class AutoStepSize {
   private AutoStepSize() {}
 
   /**
@@ -19,8 +22,7 @@ public final class AutoStepSize {
    * @param meanSquaredNorm (1/n) Σ ‖x_i‖₂²
    * @param meanStored stored entries per example
    */
-  public static double of(
-      String optimizer, double curvature, double meanSquaredNorm, double meanStored) {
+  static double of(String optimizer, double curvature, double meanSquaredNorm, double meanStored) {
     double meanOneNorm = Math.max(1e-12, Math.sqrt(meanSquaredNorm * meanStored));
     return switch (optimizer) {
       case "momentum", "nesterov" -> 0.1 / curvature;
@@ -34,7 +36,7 @@ public final class AutoStepSize {
    * The schedule that goes with it: AdaGrad and FTRL fall by themselves, the others as
    * 1/√(1+epochs).
    */
-  public static StepSize.Schedule schedule(String optimizer) {
+  static StepSize.Schedule schedule(String optimizer) {
     return optimizer.equals("adagrad") || optimizer.equals("ftrl")
         ? StepSize.Schedule.CONSTANT
         : StepSize.Schedule.INVERSE_SQRT;

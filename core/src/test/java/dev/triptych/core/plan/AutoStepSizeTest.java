@@ -1,8 +1,10 @@
-package dev.triptych.core.optimizer;
+package dev.triptych.core.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.triptych.core.optimizer.Optimizers;
+import dev.triptych.core.optimizer.StepSize;
 import org.junit.jupiter.api.Test;
 
 class AutoStepSizeTest {

@@ -1,4 +1,4 @@
-package dev.triptych.core.optimizer;
+package dev.triptych.core.plan;
 
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
@@ -9,6 +9,8 @@ import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.optimizer.AveragedAdaGrad;
+import dev.triptych.core.optimizer.OptimizerState;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -19,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  * averaged weights falls (cf. Attia, Koren, How free is parameter-free stochastic optimization?,
  * ICML 2024). Deterministic and pure.
  */
-public final class StepSizeProbe {
+final class StepSizeProbe {
   /** Rows that are worth sampling; more bring nothing. */
-  public static final int ROWS = 2048;
+  static final int ROWS = 2048;
 
   /** Over the sample, in each training. */
-  public static final int PASSES = 2;
+  static final int PASSES = 2;
 
   private static final int BATCH = 8;
   private static final int MOST_DOUBLINGS = 40;
@@ -64,7 +66,7 @@ public final class StepSizeProbe {
    * @param first the step size to try first
    * @param lowEnough an objective that ends the search
    */
-  public static double find(
+  static double find(
       Objective objective, ExampleBlock rows, double first, long seed, double lowEnough) {
     StepSizeProbe probe = new StepSizeProbe(objective, rows, seed);
     double lowest = probe.objectiveAfter(first);

@@ -1,4 +1,4 @@
-package dev.triptych.core.optimizer;
+package dev.triptych.core.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
