@@ -278,7 +278,7 @@ public final class Comparison {
   }
 
   private Recipe bestRecipe() {
-    Recipe recipe = Verdict.of(runs).recipe(runs);
+    Recipe recipe = Verdict.of(runs).recipe();
     if (recipe == null || recipe.estimator() == null) {
       throw new IllegalStateException("there is no best estimator: " + headline());
     }
@@ -331,7 +331,7 @@ public final class Comparison {
                 entry.method(),
                 entry.seconds(),
                 entry.passes(),
-                contest.winners(runs).contains(entry.label()),
+                contest.winners().contains(entry.label()),
                 contest.workers()));
       }
     }
@@ -416,8 +416,7 @@ public final class Comparison {
     List<String> lines = new ArrayList<>();
     for (int i = 0; i < labels.size(); i++) {
       lines.add(
-          RunsJson.line(
-              runs.runs().get(i), labels.get(i), Runs.conditions(runs, runs.runs().get(i))));
+          RunsJson.line(runs.runs().get(i), labels.get(i), runs.conditions(runs.runs().get(i))));
     }
     return spark.read().schema(SCHEMA).json(spark.createDataset(lines, Encoders.STRING()));
   }

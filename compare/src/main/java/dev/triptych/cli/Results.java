@@ -19,9 +19,7 @@ import dev.triptych.experiment.ProblemSpec;
 import dev.triptych.experiment.ResultSink;
 import dev.triptych.experiment.TimeBudget;
 import dev.triptych.ml.training.PlannedRun;
-import dev.triptych.report.Question;
 import dev.triptych.report.ReportFiles;
-import dev.triptych.report.Runs;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.Verdict;
 import java.io.IOException;
@@ -246,7 +244,7 @@ final class Results implements ResultSink {
     }
     boolean wanted = experiment.run().hasTarget();
     return file.runs().stream()
-            .filter(run -> Question.of(run) != Question.SAME_OPTIMIZER)
+            .filter(run -> !run.isExtra())
             .anyMatch(
                 run -> run.diverged() || (wanted && !run.stopReason().equals("target-reached")))
         ? ExitStatus.STOPPED_SHORT
@@ -303,7 +301,7 @@ final class Results implements ResultSink {
     }
     String metric = scores.model().isEmpty() ? "" : "; " + scores.text() + " on the test set";
     String validation = run.settings().get(PlannedRun.VALIDATION);
-    String conditions = Runs.conditions(file, run);
+    String conditions = file.conditions(run);
     String refinement = run.settings().get(PlannedRun.REFINEMENT);
     return text(
             "%s: objective %.6g after %.2f s%s%s",

@@ -10,10 +10,10 @@ import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.training.Training;
 import dev.triptych.ml.training.TrainingSession;
-import dev.triptych.report.HeldOut;
 import dev.triptych.report.Question;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.RunsFile.Recipe;
+import dev.triptych.report.RunsFile.Run;
 import dev.triptych.report.RunsFile.Slowdown;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.evaluate.TestMetric;
@@ -384,18 +384,17 @@ final class Trials {
     if (heldOut != RunLimits.HeldOutUse.NONE) {
       result =
           result.withSetting(
-              HeldOut.METRIC, ModelFamily.metricOf(problem.objective().model()).label);
+              Run.HELD_OUT_METRIC, ModelFamily.metricOf(problem.objective().model()).label);
     }
     if (metricOfConstant != null && Double.isFinite(metricOfConstant)) {
       result =
           result.withSetting(
-              HeldOut.CONSTANT,
+              Run.CONSTANT_METRIC,
               Recipes.plain(new BigDecimal(metricOfConstant, new MathContext(4)).doubleValue()));
     }
     QualityTarget target = experiment.run().qualityTarget();
     return heldOut == RunLimits.HeldOutUse.RANKING
-        ? result.withSetting(
-            HeldOut.RANKING, target == null ? HeldOut.NEAR_BEST : target.toString())
+        ? result.withSetting(Run.RANKED_BY, target == null ? Run.NEAR_BEST : target.toString())
         : result;
   }
 

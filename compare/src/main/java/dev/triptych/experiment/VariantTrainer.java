@@ -27,7 +27,7 @@ import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.ml.training.Training;
 import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
-import dev.triptych.report.HeldOut;
+import dev.triptych.report.RunsFile.Run;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
@@ -174,7 +174,7 @@ final class VariantTrainer {
         experiment.compares()
             ? measured(variant, planned, budget, progress)
             : planned.fit(progress, warning -> LOG.warn("{}: {}", variant.label(), warning));
-    run = stop == null ? run : run.withSetting(HeldOut.STOP, stop.toString());
+    run = stop == null ? run : run.withSetting(Run.HELD_OUT_STOP, stop.toString());
     return new Trained(run, planned.model(), sparseWeights);
   }
 

@@ -1,10 +1,8 @@
 package dev.triptych.report;
 
 import dev.triptych.report.Contest.Entry;
-import dev.triptych.report.RunsFile.Run;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -30,17 +28,15 @@ public record Advice(List<String> first, double seconds, String reason, List<Str
     Verdict verdict = Verdict.of(file);
     Contest contest = verdict.contests().isEmpty() ? null : verdict.contests().get(0);
     Entry fastest = contest == null ? null : contest.fastest();
-    Level level = verdict.level();
-    if (contest == null || fastest == null || level == null) {
+    if (contest == null || fastest == null) {
       return new Advice(List.of(), Double.POSITIVE_INFINITY, verdict.headline(), List.of());
     }
-    Run run = Series.of(file.runs()).get(fastest.series()).representative();
-    double bytes = level.reachedAt(run, point -> Objects.requireNonNullElse(point.bytes(), 0L));
+    double bytes = contest.level().bytes(fastest.typical());
     String reason =
         "In the simulation, %s %s in %s and sent %s MB. %s"
             .formatted(
                 fastest.label(),
-                level.words(),
+                contest.level().words(),
                 fastest.result(),
                 Words.significant(bytes / 1e6, 2),
                 verdict.reason());

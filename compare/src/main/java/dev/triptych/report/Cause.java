@@ -2,13 +2,11 @@ package dev.triptych.report;
 
 import dev.triptych.core.training.Phase;
 import dev.triptych.report.Contest.Entry;
-import dev.triptych.report.RunsFile.Run;
-import java.util.ArrayList;
+import dev.triptych.report.RunsFile.Point;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
-import java.util.function.ToDoubleFunction;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,95 +15,72 @@ import org.jspecify.annotations.Nullable;
  * of the other in the two modes, so the contributions add up to the difference in time, and a cost
  * that both modes share contributes nothing.
  *
- * @param sharedRatio the slower mode's time over the faster one's with the same optimizer, if
- *     measured
+ * @param sharedRatio the slower mode's time over the faster one's with the same optimizer, or NaN
  */
-record Cause(
-    Side fast, Side slow, @Nullable Overfitting overfitting, @Nullable Double sharedRatio) {
-  /**
-   * The slower mode's lowest objective and held-out loss, and the other's objective at the level.
-   */
-  record Overfitting(double objective, double objectiveOfFast, double heldOutLoss) {}
-
-  Cause(Side fast, Side slow) {
-    this(fast, slow, null, null);
-  }
-
+record Cause(Level level, Entry fast, Entry slow, double sharedRatio) {
   /** The parts of the time, with the number of passes first. */
   enum Factor {
-    PASSES("passes", Breakdown::total),
-    COMPUTING("computing", Breakdown::computing),
-    COMMUNICATION("communication", Breakdown::communicating),
-    WAITING("waiting", Breakdown::waiting),
-    SCHEDULING("scheduling", Breakdown::scheduling);
+    PASSES,
+    COMPUTING,
+    COMMUNICATION,
+    WAITING,
+    SCHEDULING;
 
-    final String text;
+    /** Returns the seconds of a whole pass for {@link #PASSES}, else of that part of it. */
+    double perPass(Entry entry) {
+      Breakdown spent = entry.spent();
+      double seconds =
+          switch (this) {
+            case PASSES -> entry.secondsRun();
+            case COMPUTING -> spent.computing();
+            case COMMUNICATION -> spent.communicating();
+            case WAITING -> spent.waiting();
+            case SCHEDULING -> spent.scheduling();
+          };
+      return seconds / entry.passesRun();
+    }
 
-    @SuppressWarnings("ImmutableEnumChecker")
-    final ToDoubleFunction<Breakdown> seconds;
-
-    Factor(String text, ToDoubleFunction<Breakdown> seconds) {
-      this.text = text;
-      this.seconds = seconds;
+    String text() {
+      return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** One mode up to the level or, if it missed that, up to the end of its run. */
-  record Side(Entry entry, Run run) {
-    static Side of(Entry entry, List<Run> representatives) {
-      return new Side(entry, representatives.get(entry.series()));
-    }
-
-    double passes() {
-      return entry.passes() != null
-          ? entry.passes()
-          : Objects.requireNonNullElse(entry.passesInVain(), 0.0);
-    }
-
-    /** Returns the seconds of a whole pass for {@link Factor#PASSES}, else of that part of it. */
-    double perPass(Factor factor) {
-      double seconds =
-          entry.seconds() != null
-              ? entry.seconds()
-              : hasBreakdown() ? entry.spent().total() : run.trainSeconds();
-      return (factor == Factor.PASSES ? seconds : factor.seconds.applyAsDouble(entry.spent()))
-          / passes();
-    }
-
-    boolean hasBreakdown() {
-      return entry.spent().total() > 0;
-    }
-
-    boolean usesLbfgs() {
-      return "lbfgs".equals(run.settings().get("sync-algorithm"));
-    }
+  /** Compares a mode with the winner of its contest. */
+  Cause(Contest contest, Entry slow) {
+    this(contest.level(), contest.contenders().get(0), slow, Double.NaN);
   }
 
   /**
    * Returns the factor that explains most of the difference, or null if the runs do not show it.
    */
   @Nullable Factor factor() {
-    if (fast.passes() <= 0 || slow.passes() <= 0 || slow.run.diverged()) {
+    if (fast.passesRun() <= 0 || slow.passesRun() <= 0 || slow.typical().diverged()) {
       return null;
-    }
-    if (slow.passes() * slow.perPass(Factor.PASSES)
-        <= fast.passes() * fast.perPass(Factor.PASSES)) {
+    } else if (slow.secondsRun() <= fast.secondsRun()) {
       return null; // It was stopped before it had taken longer.
+    } else if (fast.spent().total() > 0 && slow.spent().total() > 0) {
+      return Collections.max(
+          List.of(Factor.values()), Comparator.comparingDouble(this::contribution));
     }
-    if (!fast.hasBreakdown() || !slow.hasBreakdown()) {
-      return slow.passes() / fast.passes()
-              >= slow.perPass(Factor.PASSES) / fast.perPass(Factor.PASSES)
-          ? Factor.PASSES
-          : null;
-    }
-    return Collections.max(
-        List.of(Factor.values()), Comparator.comparingDouble(this::contribution));
+    double perPass = Factor.PASSES.perPass(slow) / Factor.PASSES.perPass(fast);
+    return slow.passesRun() / fast.passesRun() >= perPass ? Factor.PASSES : null;
   }
 
   private double contribution(Factor factor) {
     return factor == Factor.PASSES
-        ? (slow.passes() - fast.passes()) * (slow.perPass(factor) + fast.perPass(factor)) / 2
-        : (slow.perPass(factor) - fast.perPass(factor)) * (slow.passes() + fast.passes()) / 2;
+        ? (slow.passesRun() - fast.passesRun()) * (factor.perPass(slow) + factor.perPass(fast)) / 2
+        : (factor.perPass(slow) - factor.perPass(fast)) * (slow.passesRun() + fast.passesRun()) / 2;
+  }
+
+  /** A mode overfits if it fits the training rows better than the winner and misses the level. */
+  private boolean isOverfitting() {
+    return level.objective() == null
+        && slow.seconds() == null
+        && slow.typical().lowestObjective() < objectiveOfFast();
+  }
+
+  private double objectiveOfFast() {
+    return level.reachedAt(fast.typical(), Point::objective);
   }
 
   /**
@@ -116,108 +91,69 @@ record Cause(
    */
   boolean isOptimizer() {
     Factor factor = factor();
-    if (factor == null || overfitting != null) {
+    if (factor == null || isOverfitting() || fast.usesLbfgs() == slow.usesLbfgs()) {
       return false;
-    } else if (sharedRatio != null) {
-      double ratio = slow.passes() * slow.perPass(Factor.PASSES) / fast.entry.orNever();
-      return fast.usesLbfgs() != slow.usesLbfgs() && sharedRatio * sharedRatio < ratio;
     }
-    return fast.entry.isIn(Phase.MAIN)
-        && slow.entry.isIn(Phase.MAIN)
-        && fast.usesLbfgs() != slow.usesLbfgs()
-        && (factor == Factor.PASSES || fast.usesLbfgs());
+    return Double.isNaN(sharedRatio)
+        ? fast.isIn(Phase.MAIN)
+            && slow.isIn(Phase.MAIN)
+            && (factor == Factor.PASSES || fast.usesLbfgs())
+        : sharedRatio * sharedRatio < slow.secondsRun() / fast.secondsRun();
   }
 
   /** Returns one or two sentences that start with the slower mode. */
   String text() {
-    Entry other = slow.entry;
-    if (other.result().startsWith("diverged")) {
-      return "%s %s.".formatted(other.label(), other.result());
-    }
-    if (overfitting != null) {
+    if (slow.hasDiverged()) {
+      return "%s %s.".formatted(slow.label(), slow.result());
+    } else if (isOverfitting()) {
       return "%s did not get there because it overfit: its objective fell to %s, below %s's %s, but its best held-out loss was %s."
           .formatted(
-              other.label(),
-              Words.significant(overfitting.objective, 4),
-              fast.entry.label(),
-              Words.significant(overfitting.objectiveOfFast, 4),
-              Words.significant(overfitting.heldOutLoss, 4));
+              slow.label(),
+              Words.significant(slow.typical().lowestObjective(), 4),
+              fast.label(),
+              Words.significant(objectiveOfFast(), 4),
+              Words.significant(HeldOut.bestLoss(slow.typical()), 4));
     }
     String difference =
-        other.seconds() == null
-            ? other.label() + other.result().replaceFirst("^not", " did not get there")
+        slow.seconds() == null
+            ? slow.label() + " did not get there within " + Words.seconds(slow.secondsRun())
             : "%s took %s as long as %s%s"
                 .formatted(
-                    other.label(),
-                    Words.times(other.orNever() / fast.entry.orNever()),
-                    fast.entry.label(),
+                    slow.label(),
+                    Words.times(slow.orNever() / fast.orNever()),
+                    fast.label(),
                     range());
     Factor factor = factor();
     if (factor == null) {
       return difference + ".";
     }
+    String optimizer =
+        " The optimizer decided this rather than the architecture: %s ran %s, and %s ran %s."
+            .formatted(fast.label(), fast.method(), slow.label(), slow.method());
+    return difference + ", mainly because " + because(factor) + (isOptimizer() ? optimizer : "");
+  }
+
+  private String because(Factor factor) {
     if (factor == Factor.PASSES) {
-      return "%s, mainly because it needed more passes (%s%s versus %s).%s"
-          .formatted(
-              difference,
-              other.seconds() == null ? "over " : "",
-              Words.significant(slow.passes(), 2),
-              Words.significant(fast.passes(), 2),
-              optimizer());
+      return "it needed more passes (%s versus %s)."
+          .formatted(slow.passesInWords(), fast.passesInWords());
     }
-    return "%s, mainly because of %s (%s versus %s per pass).%s"
+    return "of %s (%s versus %s per pass)."
         .formatted(
-            difference,
             switch (factor) {
               case WAITING -> "waiting for other workers";
               case SCHEDULING -> "scheduling Spark tasks";
-              default -> factor.text;
+              default -> factor.text();
             },
-            Words.seconds(slow.perPass(factor)),
-            Words.seconds(fast.perPass(factor)),
-            optimizer());
+            Words.seconds(factor.perPass(slow)),
+            Words.seconds(factor.perPass(fast)));
   }
 
   /** The ratio of the medians can lie outside this range if one mode had more runs. */
   private String range() {
+    String range = slow.pairs().range();
     String pairs =
-        slow.entry.runs().size() == fast.entry.runs().size()
-            ? ", seed by seed"
-            : " on the seeds that both ran";
-    return slow.entry.ratioRange().isEmpty() ? "" : " (" + slow.entry.ratioRange() + pairs + ")";
-  }
-
-  private String optimizer() {
-    return !isOptimizer()
-        ? ""
-        : " The optimizer decided this rather than the architecture: %s ran %s, and %s ran %s."
-            .formatted(
-                fast.entry.label(), fast.entry.method(), slow.entry.label(), slow.entry.method());
-  }
-
-  /** Returns a sentence for each phase but the main one in which modes reached the level. */
-  static List<String> phases(Level level, Contest contest) {
-    List<String> sentences = new ArrayList<>();
-    for (Phase phase : Phase.values()) {
-      List<String> labels =
-          contest.entries().stream()
-              .filter(entry -> entry.seconds() != null && entry.isIn(phase))
-              .map(Entry::label)
-              .toList();
-      String when =
-          switch (phase) {
-            case WARM_START ->
-                "during the warm start, before any L-BFGS step: workers ran AdaGrad locally and averaged their weights after each pass";
-            case MAIN -> "";
-            case REFINEMENT -> "only during the refinement with synchronous L-BFGS";
-            case PRUNING -> "only when small weights were pruned after training";
-            case BEST_WEIGHTS -> "only when training returned to its best validated weights";
-            case INTERCEPT -> "only when the intercept was fitted after training";
-          };
-      if (!labels.isEmpty() && !when.isEmpty()) {
-        sentences.add("%s %s %s.".formatted(Words.and(labels), level.words(), when));
-      }
-    }
-    return sentences;
+        slow.runs().size() == fast.runs().size() ? ", seed by seed" : " on the seeds that both ran";
+    return range.isEmpty() ? "" : " (" + range + pairs + ")";
   }
 }

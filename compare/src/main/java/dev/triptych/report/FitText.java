@@ -1,6 +1,5 @@
 package dev.triptych.report;
 
-import dev.triptych.report.RunsFile.Protocol;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;
 import java.util.ArrayList;
@@ -16,12 +15,12 @@ record FitText(RunsFile file, WholeFits ranking) {
   String headline() {
     Candidate advised = ranking.advised();
     Candidate given = ranking.given();
-    boolean isSampled = file.protocol() != null && file.protocol().sample() != null;
+
     String time =
         Words.seconds(advised.seconds())
             + (typical(advised).share() < 1
                 ? " on %s of the rows".formatted(Words.percent(typical(advised).share()))
-                : isSampled ? " on a sample" : "");
+                : file.sample() != null ? " on a sample" : "");
     List<Candidate> open = ranking.open();
     if (!open.isEmpty()) {
       return "Undecided: use %s for now. Its whole fit took %s, but %s. %s"
@@ -71,21 +70,15 @@ record FitText(RunsFile file, WholeFits ranking) {
             : " was stopped after " + Words.seconds(candidate.timings().get(0).seconds()));
   }
 
-  /** A larger budget would also enlarge a sample. */
   private String remedy() {
-    Protocol protocol = file.protocol();
-    if (protocol == null || protocol.budgetSeconds() == null || protocol.sample() != null) {
+    Double budget = file.limitingBudget();
+    if (budget == null) {
       return "--seeds %d without a budget should settle it.".formatted(WholeFits.MAX_PAIRS);
     }
     double slowest =
-        ranking.candidates().stream()
-            .mapToDouble(Candidate::seconds)
-            .filter(Double::isFinite)
-            .max()
-            .orElseThrow();
+        ranking.finished().stream().mapToDouble(Candidate::seconds).max().orElseThrow();
     double more = WholeFits.MAX_PAIRS * (1 + ranking.open().size()) * slowest;
-    return "--budget %dm should settle it."
-        .formatted((long) Math.ceil((protocol.budgetSeconds() + more) / 60));
+    return "--budget %dm should settle it.".formatted((long) Math.ceil((budget + more) / 60));
   }
 
   /** Names the stage that cost the runner-up most, and the candidates that lost on quality. */
@@ -136,12 +129,11 @@ record FitText(RunsFile file, WholeFits ranking) {
   List<String> notes() {
     List<String> notes = new ArrayList<>();
     Candidate advised = ranking.advised();
-    Protocol protocol = file.protocol();
-    if (protocol != null && protocol.sample() != null) {
-      Double share = Objects.requireNonNull(file.fits()).sampleShare();
+    if (file.sample() != null) {
+      Double share = ranking.sampleShare();
       notes.add(
           "To fit the budget, the fits and their saved models used a sample: %s. "
-                  .formatted(protocol.sample())
+                  .formatted(file.sample())
               + (share == null
                   ? "The number of all rows is unknown, so their plans and times may differ."
                   : "They had as many replicas as all rows would get. Extrapolated linearly, %s takes %s on all rows."
@@ -150,9 +142,7 @@ record FitText(RunsFile file, WholeFits ranking) {
                           Words.seconds(advised.seconds() / typical(advised).share() / share))));
     }
     List<Candidate> cold =
-        ranking.candidates().stream()
-            .filter(each -> each.run() != null && typical(each).round() == 0)
-            .toList();
+        ranking.finished().stream().filter(each -> typical(each).round() == 0).toList();
     if (!cold.isEmpty()) {
       notes.add(
           "The times and models of %s are those of a warm-up on %s of the rows, which includes JIT compilation."
@@ -164,8 +154,8 @@ record FitText(RunsFile file, WholeFits ranking) {
         .filter(each -> each.run() == null && !ranking.open().contains(each))
         .forEach(each -> notes.add(outcome(each) + "."));
     List<String> unscored =
-        ranking.candidates().stream()
-            .filter(each -> each.run() != null && each.quality() == null)
+        ranking.finished().stream()
+            .filter(each -> each.quality() == null)
             .map(Candidate::label)
             .toList();
     if (!unscored.isEmpty()) {

@@ -6,6 +6,7 @@ import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -54,20 +55,20 @@ public record Level(double share, double value, String words, Quantity quantity)
    */
   public record Way(double start, double end, boolean isKnown) {
     /** Null if no run improved. */
-    static @Nullable Way of(RunsFile file) {
+    static @Nullable Way of(RunsFile.Problem problem, List<Run> runs) {
       double start = Double.NEGATIVE_INFINITY;
       double lowest = Double.POSITIVE_INFINITY;
-      boolean onlyMllib = file.runs().stream().allMatch(Run::isYardstick);
-      for (Run run : file.runs()) {
+      boolean onlyMllib = runs.stream().allMatch(Run::isYardstick);
+      for (Run run : runs) {
         if (!run.trace().isEmpty() && (onlyMllib || !run.isYardstick())) {
           start = Math.max(start, run.trace().get(0).objective());
         }
         lowest = Math.min(lowest, run.lowestObjective());
       }
-      Double optimum = file.problem().optimum();
+      Double optimum = problem.optimum();
       double end = optimum == null ? lowest : optimum;
       return lowest < start
-          ? new Way(Level.start(file.problem(), start, end), end, optimum != null)
+          ? new Way(Level.start(problem, start, end), end, optimum != null)
           : null;
     }
   }
@@ -151,6 +152,16 @@ public record Level(double share, double value, String words, Quantity quantity)
         i > 1 && fall > 0 && Double.isFinite(fall) ? Math.max(0, excess(before) / fall) : 1;
     double from = axis.applyAsDouble(before);
     return part == 1 ? axis.applyAsDouble(after) : from + part * (axis.applyAsDouble(after) - from);
+  }
+
+  /** Returns the training time until a run reaches the level, or infinity. */
+  double seconds(Run run) {
+    return reachedAt(run, Point::seconds);
+  }
+
+  /** Returns the payload that a run has sent by then, or infinity. */
+  double bytes(Run run) {
+    return reachedAt(run, point -> Objects.requireNonNullElse(point.bytes(), 0L));
   }
 
   /** Returns how far a point is from the level; at most 0 once it is there. */

@@ -2,8 +2,10 @@ package dev.triptych.report;
 
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.Phase;
+import dev.triptych.report.Contest.Entry;
 import dev.triptych.report.RunsFile.Protocol;
 import dev.triptych.report.RunsFile.Run;
+import dev.triptych.spark.read.InputNotes;
 import dev.triptych.sync.ModelParallelTrainer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -12,8 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What limits an answer, or happened on the way to it, as far as the runs themselves show it. */
@@ -22,112 +22,199 @@ final class Notes {
   private static final Set<String> BIASED =
       Set.of("dpsgd", "dpsgd-atc", "push-sum", "choco", "ad-psgd", "quasi-global-momentum");
 
-  private static final String INTERRUPTED =
-      "The comparison did not finish; these are its completed runs.";
+  private final Set<String> notes = new LinkedHashSet<>();
+  private final Race race;
+  private final RunsFile file;
 
-  private Notes() {}
+  private Notes(Race race) {
+    this.race = race;
+    this.file = race.file;
+  }
 
-  /** Returns the notes; {@code main} is the contest behind the recommendation, if there is one. */
-  static List<String> of(
-      RunsFile file,
-      List<Series> all,
-      @Nullable Level ranking,
-      List<Level> levels,
-      List<Contest> contests,
-      @Nullable Contest main) {
-    List<String> notes = new ArrayList<>();
-    List<Run> runs = all.stream().map(Series::representative).toList();
-    if (file.protocol() != null) {
-      addProtocol(notes, file.protocol(), main);
+  /** Returns the notes on a race, or on whole fits and the race beside them. */
+  static List<String> of(Race race, @Nullable FitText fits) {
+    return new Notes(race).collect(fits);
+  }
+
+  private List<String> collect(@Nullable FitText fits) {
+    List<Run> runs = race.all.stream().map(Series::representative).toList();
+    if (fits != null) {
+      notes.addAll(fits.notes());
     }
-    RunsFile.Environment environment = file.environment();
-    if (environment != null && environment.isSimulated()) {
-      notes.add("Times are not measured: " + environment.master() + ".");
+    if (file.protocol() != null) {
+      addProtocol(file.protocol());
+    }
+    if (file.environment() != null && file.isSimulated()) {
+      add("Times are not measured: %s.", file.environment().master());
     }
     notes.addAll(network(file));
-    int mostRuns = all.stream().mapToInt(series -> series.runs().size()).max().orElse(1);
-    notes.add(
-        mostRuns == 1
-            ? "One run per mode: only differences of 1.5 times or more count. More --seeds resolve smaller ones."
-            : "Times are medians of up to " + mostRuns + " runs with different seeds.");
-    addNoise(notes, contests);
-    if (main != null) {
-      levels.stream()
-          .filter(level -> !Precision.isMeasured(all, level, main))
-          .findFirst()
-          .ifPresent(
-              level ->
-                  notes.add(
-                      "The modes were not compared at " + Words.percent(level.share()) + "."));
-      main.entries().stream()
-          .filter(entry -> entry.contends() && entry.seconds() == null && entry.spent().total() > 0)
-          .filter(entry -> main.leastRatio(entry) < 1)
-          .forEach(
-              entry ->
-                  notes.add(
-                      entry.label()
-                          + " was stopped before the winner's time, so it could still be faster."));
-    }
-    if (HeldOut.NEAR_BEST.equals(HeldOut.setting(all, HeldOut.RANKING)) && main != null) {
+    if (fits == null) {
+      int mostRuns = race.all.stream().mapToInt(series -> series.runs().size()).max().orElse(1);
       notes.add(
-          "The level is near the best held-out %s of any run, %s."
-              .formatted(HeldOut.quantity(all), HeldOut.value(all, HeldOut.bestLoss(all))));
+          mostRuns == 1
+              ? "One run per mode: only differences of 1.5 times or more count. More --seeds resolve smaller ones."
+              : "Times are medians of up to " + mostRuns + " runs with different seeds.");
     }
-    if (ranking != null && ranking.isReachedByConstant(file.problem())) {
-      notes.add(
-          (HeldOut.isRanking(all)
-                  ? "The most popular items reach"
-                  : "A constant prediction reaches")
-              + " this level too.");
+    addNoise();
+    if (fits == null) {
+      addLevel(runs);
     }
-    if (HeldOut.setting(all, HeldOut.RANKING) == null) {
-      addBound(notes, runs);
-    }
-    for (Run run : runs) {
-      addIncidents(notes, run);
-      addBias(notes, file, run);
-    }
+    runs.forEach(this::addIncidents);
     runs.stream()
         .map(run -> run.counters().get(ModelParallelTrainer.PARTITIONING_MICROS))
-        .filter(Objects::nonNull)
+        .filter(micros -> micros != null && fits == null)
         .findFirst()
         .ifPresent(
             micros ->
-                notes.add(
-                    "Model parallelism first partitioned the columns, in %s. Like loading, that is not part of its times."
-                        .formatted(Words.seconds((double) micros / 1e6))));
+                add(
+                    "Model parallelism first partitioned the columns, in %s. Like loading, that is not part of its times.",
+                    Words.seconds((double) micros / 1e6)));
     if (runs.stream().anyMatch(Run::isYardstick)) {
-      notes.add(
-          "MLlib is an unranked baseline, timed as one fit without throttling or stragglers.");
+      add(
+          "MLlib is an unranked baseline%s.",
+          fits == null ? ", timed as one fit without throttling or stragglers" : "");
     }
-    return notes.stream().distinct().toList();
+    return List.copyOf(notes);
   }
 
-  /** Adds to the notes on whole fits; {@code shared} are the contests with one optimizer. */
-  static List<String> ofWholeFits(
-      RunsFile file, List<String> own, List<Run> runs, List<Contest> shared) {
-    List<String> notes = new ArrayList<>(own);
-    Protocol protocol = file.protocol();
-    if (protocol != null) {
-      if (protocol.ending().equals(Protocol.INTERRUPTED)) {
-        notes.add(INTERRUPTED);
-      } else if (protocol.unfinished().stream()
+  @SuppressWarnings("AnnotateFormatMethod")
+  private void add(String format, @Nullable Object... arguments) {
+    notes.add(format.formatted(arguments));
+  }
+
+  /** Whole fits have their own notes on the sample and on candidates without a fit. */
+  private void addProtocol(Protocol protocol) {
+    boolean hasFits = file.fits() != null;
+    if (!hasFits && protocol.sample() != null) {
+      add(
+          "To fit the budget, the runs and their saved models used a sample: %s. The ranking may differ on all rows; a larger --budget uses more.",
+          protocol.sample());
+    }
+    if (protocol.ending().equals(Protocol.INTERRUPTED)) {
+      add("The comparison did not finish; these are its completed runs.");
+    } else if (hasFits) {
+      if (protocol.unfinished().stream()
           .anyMatch(label -> label.endsWith(Protocol.SAME_OPTIMIZER_SUFFIX))) {
-        notes.add(
+        add(
             "No time was left to run every mode with the same optimizer; a larger --budget allows that.");
       }
-      addFailures(notes, protocol);
+    } else if (protocol.ending().equals(Protocol.OUT_OF_TIME) && protocol.budgetSeconds() != null) {
+      String limit = Words.seconds(protocol.budgetSeconds());
+      if (race.main != null && race.main.entries().stream().allMatch(Entry::settled)) {
+        add("The recommendation is settled, but the time limit of %s cut other runs short.", limit);
+      } else {
+        add(
+            "The time limit of %s ended the comparison before the ranking was settled; a larger --budget allows more runs.",
+            limit);
+      }
     }
-    notes.addAll(network(file));
-    addNoise(notes, shared);
-    for (Run run : runs) {
-      addIncidents(notes, run);
-      addBias(notes, file, run);
+    if (protocol.approximateOptimum()) {
+      add("The search for the optimum ran out of time, so the levels are approximate.");
     }
-    if (runs.stream().anyMatch(Run::isYardstick)) {
-      notes.add("MLlib is an unranked baseline.");
+    protocol
+        .failures()
+        .forEach(
+            (mode, reason) ->
+                add("%s could not train: %s.", mode, reason.replaceFirst("\\.$", "")));
+    if (!hasFits && !protocol.unfinished().isEmpty()) {
+      add("Not ranked, because no run finished: %s.", Words.and(protocol.unfinished()));
     }
-    return notes.stream().distinct().toList();
+  }
+
+  /** Says what the level is, and where the runs say nothing about one. */
+  private void addLevel(List<Run> runs) {
+    Contest main = race.main;
+    HeldOut heldOut = race.heldOut;
+    String rankedBy = heldOut.setting(Run.RANKED_BY);
+    if (main != null) {
+      race.levels.stream()
+          .filter(level -> !race.isMeasured(main, level))
+          .findFirst()
+          .ifPresent(
+              level -> add("The modes were not compared at %s.", Words.percent(level.share())));
+      for (Entry entry : main.contenders()) {
+        if (entry.seconds() == null && entry.spent().total() > 0 && main.leastRatio(entry) < 1) {
+          add(
+              "%s was stopped before the winner's time, so it could still be faster.",
+              entry.label());
+        }
+      }
+      if (Run.NEAR_BEST.equals(rankedBy)) {
+        add(
+            "The level is near the best held-out %s of any run, %s.",
+            heldOut.quantity(), heldOut.value(heldOut.bestLoss()));
+      }
+    }
+    if (race.level != null && race.level.isReachedByConstant(file.problem())) {
+      add(
+          "%s this level too.",
+          heldOut.isRanking() ? "The most popular items reach" : "A constant prediction reaches");
+    }
+    // Where runs ended with their epochs, another bound might have let more of them get there.
+    String plus =
+        runs.stream().anyMatch(run -> run.has(Phase.REFINEMENT)) ? ", plus refinement" : "";
+    runs.stream()
+        .filter(run -> rankedBy == null && run.stopReason().equals("completed"))
+        .map(run -> run.settings().get("epochs"))
+        .filter(Objects::nonNull)
+        .findFirst()
+        .ifPresent(epochs -> add("Each mode ran for at most %s epochs%s.", epochs, plus));
+  }
+
+  private void addNoise() {
+    Set<String> faster = new LinkedHashSet<>();
+    for (Contest control : race.explained) {
+      Map<String, Double> seconds = new HashMap<>();
+      control.contenders().stream()
+          .filter(entry -> control.isPlain() && entry.seconds() != null)
+          .forEach(entry -> seconds.put(entry.label(), entry.orNever()));
+      race.explained.stream()
+          .filter(contest -> contest.slowed() && contest.question() == control.question())
+          .flatMap(contest -> contest.entries().stream())
+          .filter(entry -> entry.orNever() < 0.95 * seconds.getOrDefault(entry.label(), 0.0))
+          .forEach(entry -> faster.add(entry.label()));
+    }
+    if (!faster.isEmpty()) {
+      add(
+          "%s took less time with a straggler than without, which suggests noise; more rows or more --seeds reduce it.",
+          Words.and(List.copyOf(faster)));
+    }
+  }
+
+  private void addIncidents(Run run) {
+    Map<String, String> settings = run.settings();
+    String servers = settings.get("servers-lost");
+    if (servers != null) {
+      add(
+          "During %s the server %s was lost and its backup took over; the longest pause was %s.",
+          run.mode(), servers, settings.get("longest-pause"));
+    }
+    String nodes = settings.get("missed-nodes");
+    if (nodes != null) {
+      add(
+          "During %s the nodes %s were temporarily unreachable; the others continued.",
+          run.mode(), nodes);
+    }
+    String absent = settings.get("underrepresented-workers");
+    if (absent != null) {
+      add(
+          "During %s the workers %s were lost for too long, so their rows are underrepresented.",
+          run.mode(), absent);
+    }
+    if (settings.containsKey("restarts") || settings.containsKey("membership")) {
+      add("The %s run recovered from lost tasks; its settings have the details.", run.mode());
+    }
+    if (run.algorithm().equals("hogwild")) {
+      add("Hogwild updates weights without locks, so runs are not reproducible.");
+    }
+    String partition = file.data().details().getOrDefault(RunsFile.Data.PARTITION, "iid");
+    if (BIASED.contains(run.algorithm())
+        && !partition.equals("iid")
+        && "constant".equals(settings.get("schedule"))) {
+      add(
+          "%s can converge to a biased point on non-IID data (partition %s); gradient-tracking does not.",
+          run.algorithm(), partition);
+    }
   }
 
   /** Returns a note if the runs used no network. */
@@ -140,35 +227,15 @@ final class Notes {
         : List.of();
   }
 
-  private static void addNoise(List<String> notes, List<Contest> contests) {
-    Set<String> faster = new LinkedHashSet<>();
-    for (Contest control : contests) {
-      Map<String, Double> seconds = new HashMap<>();
-      control.entries().stream()
-          .filter(entry -> control.isPlain() && entry.contends() && entry.seconds() != null)
-          .forEach(entry -> seconds.put(entry.label(), entry.orNever()));
-      contests.stream()
-          .filter(contest -> contest.slowed() && contest.question() == control.question())
-          .flatMap(contest -> contest.entries().stream())
-          .filter(entry -> entry.orNever() < 0.95 * seconds.getOrDefault(entry.label(), 0.0))
-          .forEach(entry -> faster.add(entry.label()));
-    }
-    if (!faster.isEmpty()) {
-      notes.add(
-          Words.and(List.copyOf(faster))
-              + " took less time with a straggler than without, which suggests noise; more rows or more --seeds reduce it.");
-    }
-  }
-
   /** Returns a sentence about everything that is not real time, or an empty string. */
-  static String conditions(RunsFile file, List<Run> runs) {
+  static String conditions(Race race) {
     List<String> parts = new ArrayList<>();
-    if (file.isSimulated()) {
+    if (race.file.isSimulated()) {
       parts.add("Times are simulated.");
-    } else if (runs.stream().anyMatch(run -> run.slowed().hasStragglers())) {
+    } else if (race.raced.stream().anyMatch(run -> run.slowed().hasStragglers())) {
       parts.add("Slow workers are simulated.");
     }
-    runs.stream()
+    race.raced.stream()
         .map(run -> run.slowed().throttle())
         .filter(throttle -> !throttle.isEmpty())
         .distinct()
@@ -176,60 +243,20 @@ final class Notes {
     return String.join(" ", parts);
   }
 
-  private static void addProtocol(List<String> notes, Protocol protocol, @Nullable Contest main) {
-    if (protocol.sample() != null) {
-      notes.add(
-          "To fit the budget, the runs and their saved models used a sample: %s. The ranking may differ on all rows; a larger --budget uses more."
-              .formatted(protocol.sample()));
-    }
-    if (protocol.ending().equals(Protocol.INTERRUPTED)) {
-      notes.add(INTERRUPTED);
-    } else if (protocol.ending().equals(Protocol.OUT_OF_TIME) && protocol.budgetSeconds() != null) {
-      boolean isSettled = main != null && main.entries().stream().allMatch(Contest.Entry::settled);
-      notes.add(
-          (isSettled
-                  ? "The recommendation is settled, but the time limit of %s cut other runs short."
-                  : "The time limit of %s ended the comparison before the ranking was settled; a larger --budget allows more runs.")
-              .formatted(Words.seconds(protocol.budgetSeconds())));
-    }
-    addFailures(notes, protocol);
-    if (!protocol.unfinished().isEmpty()) {
-      notes.add("Not ranked, because no run finished: " + Words.and(protocol.unfinished()) + ".");
-    }
-  }
-
-  private static void addFailures(List<String> notes, Protocol protocol) {
-    if (protocol.approximateOptimum()) {
-      notes.add("The search for the optimum ran out of time, so the levels are approximate.");
-    }
-    protocol
-        .failures()
-        .forEach(
-            (mode, reason) ->
-                notes.add(
-                    "%s could not train: %s.".formatted(mode, reason.replaceFirst("\\.$", ""))));
-  }
-
   /** Returns text such as {@code 4 workers on 2 cores (local[2], AMD EPYC)}, or an empty string. */
-  static String hardware(RunsFile file, List<Run> runs) {
-    RunsFile.Environment environment = file.environment();
-    String workers =
-        Stream.of(trainers(runs, false), trainers(runs, true))
-            .filter(text -> !text.isEmpty())
-            .collect(Collectors.joining(" or "));
+  static String hardware(Race race) {
+    RunsFile.Environment environment = race.file.environment();
+    String workers = Words.joined(" or ", trainers(race.raced, false), trainers(race.raced, true));
     if (environment == null || environment.cores() == null || workers.isEmpty()) {
       return "";
     }
-    String cpu = runs.get(0).versions().get("cpu");
-    return "%s on %d %s (%s%s)"
+    String cpu = race.raced.get(0).versions().get("cpu");
+    String separator = environment.master().startsWith("local") ? ", " : ", driver: ";
+    return "%s on %s (%s)"
         .formatted(
             workers,
-            environment.cores(),
-            environment.cores() == 1 ? "core" : "cores",
-            environment.master(),
-            cpu == null
-                ? ""
-                : (environment.master().startsWith("local") ? ", " : ", driver: ") + cpu);
+            InputNotes.count(environment.cores(), "core"),
+            environment.master() + (cpu == null ? "" : separator + cpu));
   }
 
   private static String trainers(List<Run> runs, boolean areReplicas) {
@@ -239,63 +266,6 @@ final class Notes {
             .mapToInt(run -> run.workers().size())
             .max()
             .orElse(0);
-    return count == 0
-        ? ""
-        : count + (areReplicas ? " replica" : " worker") + (count == 1 ? "" : "s");
-  }
-
-  /** Where runs ended with their epochs, another bound might have let more of them get there. */
-  private static void addBound(List<String> notes, List<Run> runs) {
-    String plus =
-        runs.stream().anyMatch(run -> run.has(Phase.REFINEMENT)) ? ", plus refinement" : "";
-    runs.stream()
-        .filter(run -> run.stopReason().equals("completed"))
-        .map(run -> run.settings().get("epochs"))
-        .filter(epochs -> epochs != null)
-        .findFirst()
-        .ifPresent(
-            epochs -> notes.add("Each mode ran for at most %s epochs%s.".formatted(epochs, plus)));
-  }
-
-  private static void addIncidents(List<String> notes, Run run) {
-    String servers = run.settings().get("servers-lost");
-    if (servers != null) {
-      notes.add(
-          "During %s the server %s was lost and its backup took over; the longest pause was %s."
-              .formatted(run.mode(), servers, run.settings().get("longest-pause")));
-    }
-    String nodes = run.settings().get("missed-nodes");
-    if (nodes != null) {
-      notes.add(
-          "During %s the nodes %s were temporarily unreachable; the others continued."
-              .formatted(run.mode(), nodes));
-    }
-    String absent = run.settings().get("underrepresented-workers");
-    if (absent != null) {
-      notes.add(
-          "During %s the workers %s were lost for too long, so their rows are underrepresented."
-              .formatted(run.mode(), absent));
-    }
-    if (run.settings().containsKey("restarts") || run.settings().containsKey("membership")) {
-      notes.add(
-          "The %s run recovered from lost tasks; its settings have the details."
-              .formatted(run.mode()));
-    }
-    if (run.algorithm().equals("hogwild")) {
-      notes.add("Hogwild updates weights without locks, so runs are not reproducible.");
-    }
-  }
-
-  /** Plain gossip with a constant step over data that differ from node to node. */
-  private static void addBias(List<String> notes, RunsFile file, Run run) {
-    String partition = file.data().details().getOrDefault("partition", "iid");
-    if (run.mode().equals("gossip")
-        && !partition.equals("iid")
-        && "constant".equals(run.settings().get("schedule"))
-        && BIASED.contains(run.algorithm())) {
-      notes.add(
-          "%s can converge to a biased point on non-IID data (partition %s); gradient-tracking does not."
-              .formatted(run.algorithm(), partition));
-    }
+    return count == 0 ? "" : InputNotes.count(count, areReplicas ? "replica" : "worker");
   }
 }

@@ -15,64 +15,54 @@ import java.util.function.ToDoubleFunction;
 final class Precision {
   private Precision() {}
 
-  /**
-   * Returns a few sentences, or an empty string if the winner is the same at all levels.
-   *
-   * @param headline position of the level of the recommendation
-   * @param byLevel the ranking on the same workers at each level, coarsest first
-   */
-  static String of(
-      RunsFile file, List<Series> all, List<Level> levels, int headline, List<Contest> byLevel) {
-    Contest main = byLevel.get(headline);
-    List<String> others = new ArrayList<>();
-    int lastOther = -1;
+  /** Returns a few sentences, or an empty string if the winner is the same by every measure. */
+  static String of(Race race, Contest main) {
+    int position = race.contests.indexOf(main);
+    boolean isObjective = main.level().objective() != null;
+    Level other = isObjective ? race.heldOut.nearBest() : Level.headline(race.levels);
+    return Words.joined(
+        " ",
+        isObjective ? otherLevels(race, main, position) : "",
+        other == null ? "" : otherCriterion(main, race.at(other).get(position)));
+  }
 
-    for (int k = 0; k < levels.size(); k++) {
-      Contest contest = byLevel.get(k);
+  private static String otherLevels(Race race, Contest main, int position) {
+    List<String> others = new ArrayList<>();
+    Level last = main.level();
+    for (Level level : race.levels) {
+      Contest contest = race.at(level).get(position);
       Entry fastest = contest.fastest();
-      Level level = levels.get(k);
-      if (isMeasured(all, level, contest)
+      if (race.isMeasured(contest, level)
           && fastest != null
           && !contest.first().contains(main.first().get(0))) {
         others.add(
             "%s is faster to %s (%s)"
-                .formatted(
-                    fastest.label(), Words.percent(levels.get(k).share()), fastest.result()));
-        lastOther = k;
+                .formatted(fastest.label(), Words.percent(level.share()), fastest.result()));
+        last = level;
       }
     }
     if (others.isEmpty()) {
       return "";
     }
+    String tested =
+        last.share() > main.level().share()
+            ? testMetric(race.file, last, main.level())
+            : testMetric(race.file, main.level(), last);
     return "The winner depends on the precision: %s%s.%s"
-        .formatted(
-            Words.and(others),
-            main.isPlain() ? "" : " " + main.where(),
-            testMetric(
-                file,
-                levels.get(Math.min(headline, lastOther)),
-                levels.get(Math.max(headline, lastOther))));
-  }
-
-  /** Returns false if a mode was told to stop before the level. */
-  static boolean isMeasured(List<Series> all, Level level, Contest contest) {
-    return contest.entries().stream()
-        .noneMatch(entry -> all.get(entry.series()).stoppedBefore(level));
+        .formatted(Words.and(others), main.unlessPlain(" "), tested);
   }
 
   /** Returns a sentence if the other criterion, held-out loss or objective, has another winner. */
-  static String otherCriterion(Contest main, Level level, Contest contest) {
-    Entry fastest = contest.fastest();
-    return fastest == null || !Collections.disjoint(main.first(), contest.first())
-        ? ""
-        : "%s another winner: %s %s first, in %s."
-            .formatted(
-                level.objective() == null
-                    ? "The held-out rows name"
-                    : "The training objective names",
-                fastest.label(),
-                level.words(),
-                fastest.result());
+  private static String otherCriterion(Contest main, Contest other) {
+    Entry fastest = other.fastest();
+    if (fastest == null || !Collections.disjoint(main.first(), other.first())) {
+      return "";
+    }
+    Level level = other.level();
+    String subject =
+        level.objective() == null ? "The held-out rows name" : "The training objective names";
+    return "%s another winner: %s %s first, in %s."
+        .formatted(subject, fastest.label(), level.words(), fastest.result());
   }
 
   /** Compares the metric within runs that passed both levels, against its standard error. */

@@ -98,9 +98,7 @@ public final class ReportFiles {
         String within = run.source();
         runs.add(run.from(within == null ? labelled.getKey() : labelled.getKey() + "/" + within));
       }
-      if (other.protocol() != null && other.protocol().sample() != null) {
-        sample = other.protocol().sample();
-      }
+      sample = other.sample() == null ? sample : other.sample();
       if (other.command() != null) {
         commands.add(other.command());
       }

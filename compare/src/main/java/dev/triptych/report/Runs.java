@@ -21,10 +21,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Converts what a trainer returns, and gives runs the names they have in reports. */
@@ -118,11 +116,7 @@ public final class Runs {
         runs.stream().anyMatch(run -> !run.isYardstick() && !run.slowed().hasStragglers());
     boolean hasOwnPlans = runs.stream().anyMatch(run -> Question.of(run) == Question.BEST_EFFORT);
     Function<Run, String> name =
-        run ->
-            name(run)
-                + (hasOwnPlans && Question.of(run) == Question.SAME_OPTIMIZER
-                    ? ", same optimizer"
-                    : "");
+        run -> name(run) + (hasOwnPlans && run.isExtra() ? ", same optimizer" : "");
     List<String> labels = new ArrayList<>();
     for (Run run : runs) {
       boolean slowed = run.slowed().hasStragglers();
@@ -156,25 +150,11 @@ public final class Runs {
     return List.of(labels);
   }
 
-  /** Returns what was simulated or throttled in a run, or an empty string for a real one. */
-  public static String conditions(RunsFile file, Run run) {
-    return Stream.of(
-            file.isSimulated() ? "simulated" : "",
-            run.slowed().throttle(),
-            run.slowed().stragglers())
-        .filter(text -> !text.isEmpty())
-        .collect(Collectors.joining("; "));
-  }
-
   private static String name(Run run) {
     return run.settings()
         .getOrDefault(
             WholeFits.CANDIDATE,
-            isModelParallel(run) ? run.mode() + " model-parallel" : run.mode());
-  }
-
-  static boolean isModelParallel(Run run) {
-    return "model".equals(run.settings().get("parallelism"));
+            run.isModelParallel() ? run.mode() + " model-parallel" : run.mode());
   }
 
   private static String distinction(Run run, List<Run> ofMode) {

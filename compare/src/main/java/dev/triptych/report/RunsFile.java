@@ -3,6 +3,7 @@ package dev.triptych.report;
 import static dev.triptych.core.InvalidInputException.require;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -56,6 +57,32 @@ public record RunsFile(
 
   boolean isSimulated() {
     return environment != null && environment.isSimulated();
+  }
+
+  /** Returns the cores that Spark could use, or null if they are unknown or simulated. */
+  @Nullable Integer cores() {
+    return environment == null ? null : environment.cores;
+  }
+
+  /** Returns which rows were used, or null for all. */
+  @Nullable String sample() {
+    return protocol == null ? null : protocol.sample;
+  }
+
+  /** Returns the budget if a larger one would allow more runs, and not just enlarge a sample. */
+  @Nullable Double limitingBudget() {
+    return protocol == null || protocol.sample != null ? null : protocol.budgetSeconds;
+  }
+
+  /** Returns the labels of the modes without a single finished run. */
+  List<String> unfinished() {
+    return protocol == null ? List.of() : protocol.unfinished;
+  }
+
+  /** Returns what was simulated or throttled in a run, or an empty string for a real one. */
+  public String conditions(Run run) {
+    return Words.joined(
+        "; ", isSimulated() ? "simulated" : "", run.slowed().throttle(), run.slowed().stragglers());
   }
 
   /** The runs under the current schema. */
@@ -222,6 +249,20 @@ public record RunsFile(
     /** {@link #stopReason} of a run whose weights or objective left the finite numbers. */
     public static final String DIVERGED = "diverged";
 
+    /** The setting that names the metric beside the held-out loss, such as {@code AUC}. */
+    public static final String HELD_OUT_METRIC = "held-out-metric";
+
+    /** The setting with the best constant's value in the metric of the verdict's table. */
+    public static final String CONSTANT_METRIC = "constant-metric";
+
+    /** The setting that is {@link #NEAR_BEST} or a quality target if held-out quality ranks. */
+    public static final String RANKED_BY = "ranked-by";
+
+    public static final String NEAR_BEST = "held-out loss";
+
+    /** The setting of a run that could stop at the level, which earlier runs had set. */
+    public static final String HELD_OUT_STOP = "held-out-stop";
+
     public Run {
       String legacy = settings.get("stragglers");
       if (slowdown == null && legacy != null) {
@@ -232,6 +273,21 @@ public record RunsFile(
 
     Slowdown slowed() {
       return slowdown == null ? Slowdown.NONE : slowdown;
+    }
+
+    boolean isModelParallel() {
+      return "model".equals(settings.get("parallelism"));
+    }
+
+    /** Returns true if it only compares the architectures, and so does not bear on the advice. */
+    @JsonIgnore
+    public boolean isExtra() {
+      return Question.of(this) == Question.SAME_OPTIMIZER;
+    }
+
+    /** Returns the passes of the whole run, or null without a trace. */
+    @Nullable Double passes() {
+      return trace.isEmpty() ? null : (Double) trace.get(trace.size() - 1).epochs;
     }
 
     boolean has(Phase phase) {

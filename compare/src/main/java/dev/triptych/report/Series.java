@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import org.apache.commons.lang3.math.NumberUtils;
@@ -16,18 +17,19 @@ import org.apache.commons.lang3.math.NumberUtils;
 /**
  * Runs that differ in nothing but the seed; a single run is a series of one.
  *
+ * @param position among the series of the file
  * @param indices of the runs in their file, ascending
  * @param runs the same runs
  * @param median index in the file of the one that stands for all: the middle one in time
  */
-record Series(List<Integer> indices, List<Run> runs, int median) {
+record Series(int position, List<Integer> indices, List<Run> runs, int median) {
   /** Settings that tell what happened in a run, or where, rather than what was asked for. */
   static final Set<String> OUTCOMES =
       Set.of(
           ("seed bytes tasks servers-lost longest-pause shards-moved missed-nodes rejoined-nodes"
                   + " checkpoints resumed target restarts membership underrepresented-workers"
                   + " refinement decommissioned-executors "
-                  + HeldOut.STOP)
+                  + Run.HELD_OUT_STOP)
               .split(" "));
 
   /** The series of a file, in the order of their first runs. A seed that comes twice is no seed. */
@@ -46,9 +48,12 @@ record Series(List<Integer> indices, List<Run> runs, int median) {
       }
     }
     parts.sort(Comparator.comparing(part -> part.get(0)));
-    return parts.stream()
-        .map(part -> new Series(part, part.stream().map(runs::get).toList(), middle(part, runs)))
-        .toList();
+    List<Series> all = new ArrayList<>();
+    for (List<Integer> part : parts) {
+      all.add(
+          new Series(all.size(), part, part.stream().map(runs::get).toList(), middle(part, runs)));
+    }
+    return all;
   }
 
   private static Object key(Run run) {
@@ -86,10 +91,7 @@ record Series(List<Integer> indices, List<Run> runs, int median) {
   /** Returns the run with the median time to a level; of two in the middle, the slower. */
   Run medianAt(Level level) {
     List<Run> sorted =
-        attempts(level).stream()
-            .sorted(
-                Comparator.comparingDouble(run -> level.reachedAt(run, RunsFile.Point::seconds)))
-            .toList();
+        attempts(level).stream().sorted(Comparator.comparingDouble(level::seconds)).toList();
     return sorted.get(sorted.size() / 2);
   }
 
@@ -101,7 +103,7 @@ record Series(List<Integer> indices, List<Run> runs, int median) {
   /** Returns a run that missed a level, preferably the representative. */
   Run miss(Level level) {
     return Stream.concat(Stream.of(representative()), attempts(level).stream())
-        .filter(run -> Double.isInfinite(level.reachedAt(run, RunsFile.Point::seconds)))
+        .filter(run -> Double.isInfinite(level.seconds(run)))
         .findFirst()
         .orElse(representative());
   }
@@ -113,6 +115,17 @@ record Series(List<Integer> indices, List<Run> runs, int median) {
             run ->
                 run.stopReason().equals("target-reached")
                     && run.trace().stream().allMatch(point -> level.excess(point) > 0));
+  }
+
+  /** Leaves out some series, unless that would leave none. */
+  static List<Series> without(List<Series> all, Predicate<Run> isLeftOut) {
+    List<Series> rest =
+        all.stream().filter(each -> !isLeftOut.test(each.representative())).toList();
+    return rest.isEmpty() ? all : rest;
+  }
+
+  RunsFile.Slowdown slowed() {
+    return representative().slowed();
   }
 
   /** A short name for each. */

@@ -52,7 +52,7 @@ public final class SweepReport {
    */
   private @Nullable Level level() {
     return files.stream()
-        .map(file -> Verdict.of(file).level())
+        .map(file -> new Race(file).level)
         .filter(Objects::nonNull)
         .max(Comparator.comparingDouble(Level::value))
         .orElse(null);
@@ -63,8 +63,8 @@ public final class SweepReport {
     Level level = level();
     Map<String, List<@Nullable Double>> seconds = new LinkedHashMap<>();
     for (int k = 0; level != null && k < files.size(); k++) {
-      RunsFile file = files.get(k);
-      for (Entry entry : new Contests(file, Series.of(file.runs())).at(level).get(0).entries()) {
+
+      for (Entry entry : new Race(files.get(k)).at(level).get(0).entries()) {
         seconds
             .computeIfAbsent(
                 entry.label(), label -> new ArrayList<>(Collections.nCopies(files.size(), null)))
@@ -90,11 +90,9 @@ public final class SweepReport {
     if (COUNTS.contains(axis)) {
       seconds().forEach((label, line) -> notes.addAll(scaling(label, line)));
     }
-    RunsFile.Environment environment = files.get(0).environment();
-    if (environment != null
-        && environment.cores() != null
-        && Collections.max(values) > environment.cores()) {
-      notes.add("More than %d %s share the task slots.".formatted(environment.cores(), axis));
+    Integer cores = files.get(0).cores();
+    if (cores != null && Collections.max(values) > cores) {
+      notes.add("More than %d %s share the task slots.".formatted(cores, axis));
     }
     notes.addAll(Notes.network(files.get(0)));
     List<String> once =

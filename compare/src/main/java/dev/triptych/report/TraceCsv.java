@@ -21,7 +21,7 @@ final class TraceCsv {
   static String write(RunsFile file) {
     StringBuilder csv = new StringBuilder(COLUMNS).append('\n');
     for (Run run : file.runs()) {
-      String conditions = Runs.conditions(file, run);
+      String conditions = file.conditions(run);
       for (Point point : run.trace()) {
         ObjectNode fields = RunsJson.MAPPER.valueToTree(point);
         fields.put("mode", run.mode()).put("algorithm", run.algorithm()).put("seed", run.seed());

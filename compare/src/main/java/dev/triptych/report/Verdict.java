@@ -1,13 +1,10 @@
 package dev.triptych.report;
 
-import dev.triptych.report.Contest.Entry;
-import dev.triptych.report.RunsFile.Protocol;
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.triptych.report.RunsFile.Recipe;
-import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param commands what to run next; the last ones train with the winner
  * @param recommendation absent unless whole fits were timed; it then decides headline, reason and
  *     commands, and the level and its tables compare the architectures
+ * @param recipe how to train like the recommended mode, if known
  */
 public record Verdict(
     String headline,
@@ -41,156 +39,101 @@ public record Verdict(
     List<Contest> contests,
     List<String> answers,
     @Nullable ResultTable table,
-    @Nullable TextTable breakdown,
+    @Nullable ResultTable breakdown,
     String hardware,
     String conditions,
     List<String> notes,
     List<Snippet> commands,
-    @Nullable Recommendation recommendation) {
+    @Nullable Recommendation recommendation,
+    @JsonIgnore @Nullable Recipe recipe) {
 
   /** Text to copy, with its purpose. */
   public record Snippet(String title, String text) {}
 
   /** Returns the verdict on some runs. */
   public static Verdict of(RunsFile file) {
-    return file.fits() == null ? ofRace(file) : ofWholeFits(file, file.fits());
-  }
-
-  /** Whole fits choose their own validation rows, so the other runs alone set the level. */
-  private static Verdict ofWholeFits(RunsFile file, WholeFits ranking) {
-    List<Series> all = Series.of(file.runs());
-    List<Run> runs = all.stream().map(Series::representative).toList();
-    List<Run> raced =
-        file.runs().stream().filter(run -> Question.of(run) == Question.SAME_OPTIMIZER).toList();
-    Verdict race =
-        ofRace(
-            new RunsFile(
-                null,
-                file.environment(),
-                file.problem(),
-                file.data(),
-                raced.isEmpty() ? file.runs() : raced));
-    Level level = race.level;
-    List<Contest> contests = level == null ? List.of() : new Contests(file, all).at(level);
-    List<Contest> shared =
-        contests.stream().filter(each -> each.question() == Question.SAME_OPTIMIZER).toList();
-    Contest main = shared.stream().filter(each -> !each.first().isEmpty()).findFirst().orElse(null);
-    Answers answers = level == null ? null : new Answers(file, level, shared, main, runs);
-    Recommendation advice =
-        Recommendation.of(
-            file,
-            all,
-            ranking,
-            level == null || shared.isEmpty() ? null : ResultTable.of(file, all, level, shared));
-    FitText text = new FitText(file, ranking);
-    return new Verdict(
-        text.headline(),
-        text.reason(),
-        "",
-        race.way,
-        level,
-        race.levels,
-        contests,
-        contests.stream()
-            .map(
-                each -> answers != null && shared.contains(each) ? answers.of(each) : text.reason())
-            .toList(),
-        level == null ? null : ResultTable.of(file, all, level, contests),
-        shared.isEmpty() ? null : TextTable.ofBreakdown(shared.get(0), runs),
-        race.hardware,
-        race.conditions,
-        Notes.ofWholeFits(file, text.notes(), runs, shared),
-        commands(advice.advised(), advice.recipe(file)),
-        advice);
-  }
-
-  private static Verdict ofRace(RunsFile file) {
-    List<Series> all = Series.of(file.runs());
-    List<Run> runs = all.stream().map(Series::representative).toList();
-    Contests rankings = new Contests(file, all);
-    Level.Way way = Level.Way.of(file);
-    Level heldOut = HeldOut.ranking(file, all);
-    List<Level> levels =
-        way == null || (heldOut != null && !way.isKnown())
-            ? List.of()
-            : Level.of(way, file.problem().target());
-    Level level = heldOut != null ? heldOut : headlineLevel(rankings, way, levels);
-    List<Contest> contests = level == null ? List.of() : rankings.at(level);
-    Contest main = Contests.decisive(contests);
-    Answers answers = level == null ? null : new Answers(file, level, contests, main, runs);
-    return new Verdict(
-        level == null ? Headline.withoutProgress(runs) : Headline.of(file, level, contests),
-        main == null ? "" : Objects.requireNonNull(answers).of(main),
-        main == null
-            ? ""
-            : precision(
-                rankings, levels, Objects.requireNonNull(level), contests.indexOf(main), main),
-        way,
-        level,
-        levels,
-        contests,
-        answers == null ? List.of() : contests.stream().map(answers::of).toList(),
-        level == null ? null : ResultTable.of(file, all, level, contests),
-        contests.isEmpty()
-            ? null
-            : TextTable.ofBreakdown(main == null ? contests.get(0) : main, runs),
-        Notes.hardware(file, runs),
-        Notes.conditions(file, runs),
-        Notes.of(file, all, level, levels, contests, main),
-        main == null ? List.of() : commands(Objects.requireNonNull(answers), main),
-        null);
-  }
-
-  /** Returns the table, the recommendation and its limits, for a terminal. */
-  public List<String> lines() {
-    if (recommendation != null) {
-      return linesOfWholeFits(recommendation);
+    Race race = new Race(file);
+    Answers answers = new Answers(race);
+    Contest main = race.main;
+    WholeFits fits = file.fits();
+    FitText text = fits == null ? null : new FitText(file, fits);
+    String reason = text != null ? text.reason() : main == null ? "" : answers.of(main);
+    List<Snippet> commands = new ArrayList<>();
+    Recipe recipe = null;
+    if (fits != null) {
+      recipe = file.runs().get(Objects.requireNonNull(fits.advised().run())).recipe();
+      addCommands(commands, fits.advised().label(), recipe);
+    } else if (main != null) {
+      Cause cause = answers.cause(main);
+      String likeForLike = file.protocol() == null ? null : file.protocol().likeForLike();
+      if (cause != null && cause.isOptimizer() && likeForLike != null) {
+        commands.add(new Snippet("Compare the architectures with one optimizer", likeForLike));
+      }
+      recipe = main.contenders().get(0).typical().recipe();
+      addCommands(commands, main.first().get(0), recipe);
     }
-    List<String> lines = new ArrayList<>(List.of(headline));
+    return new Verdict(
+        text != null ? text.headline() : Headline.of(race),
+        reason,
+        fits != null || main == null ? "" : Precision.of(race, main),
+        race.way,
+        race.level,
+        race.levels,
+        race.contests,
+        race.contests.stream()
+            .map(each -> race.explained.contains(each) ? answers.of(each) : reason)
+            .toList(),
+        RaceTables.results(race, race.contests),
+        race.explained.isEmpty()
+            ? null
+            : RaceTables.breakdown(main == null ? race.explained.get(0) : main),
+        Notes.hardware(race),
+        Notes.conditions(race),
+        Notes.of(race, text),
+        commands,
+        fits == null ? null : Recommendation.of(race, fits),
+        recipe);
+  }
+
+  private static void addCommands(List<Snippet> commands, String label, @Nullable Recipe recipe) {
+    if (recipe != null && recipe.command() != null) {
+      commands.add(new Snippet("Train with " + label, recipe.command()));
+    }
+    if (recipe != null && recipe.estimator() != null) {
+      List<String> missing = recipe.commandLineOnly();
+      String but = missing.isEmpty() ? "" : ", which has no param for " + Words.or(missing);
+      commands.add(new Snippet("As an estimator from triptych.ml" + but, recipe.estimator()));
+    }
+  }
+
+  /** Returns the tables, the recommendation and its limits, for a terminal. */
+  public List<String> lines() {
+    String workers = hardware.isEmpty() ? "" : hardware + ". ";
+    String limits = String.join(" ", notes);
+    if (recommendation != null) {
+      ResultTable shared = recommendation.sameOptimizer();
+      return Words.joined(
+              "\n\n",
+              Words.joined("\n", text(recommendation.table()), headline, reason),
+              shared == null ? "" : text(shared) + "\n" + workers + answers.get(1),
+              limits)
+          .lines()
+          .toList();
+    }
+    String advice = headline;
     for (int k = 0; k < contests.size(); k++) {
       Contest contest = contests.get(k);
       // The table has the rest.
-      if (contest.question() != Question.SAME_OPTIMIZER
-          || contest.workers().equals(contests.get(0).workers())) {
-        lines.add(answers.get(k));
+      if (!contest.isExtra() || contest.workers().equals(contests.get(0).workers())) {
+        advice = Words.joined("\n", advice, answers.get(k));
       }
     }
-    lines.add(precision);
-    lines.add((hardware.isEmpty() ? "" : hardware + ". ") + String.join(" ", notes));
-    lines.removeIf(String::isEmpty);
-    if (table != null) {
-      lines.add(0, "");
-      lines.addAll(0, table.lines());
-    }
-    return lines;
+    advice = Words.joined("\n", advice, precision, workers + limits);
+    return Words.joined("\n\n", table == null ? "" : text(table), advice).lines().toList();
   }
 
-  private List<String> linesOfWholeFits(Recommendation advice) {
-    List<String> lines = new ArrayList<>(advice.table().lines());
-    lines.addAll(reason.isEmpty() ? List.of(headline) : List.of(headline, reason));
-    if (advice.sameOptimizer() != null) {
-      lines.add("");
-      lines.addAll(advice.sameOptimizer().lines());
-      lines.add((hardware.isEmpty() ? "" : hardware + ". ") + answers.get(1));
-    }
-    if (!notes.isEmpty()) {
-      lines.addAll(List.of("", String.join(" ", notes)));
-    }
-    return lines;
-  }
-
-  /** Returns how to train like the fastest mode of the file that this is about, or null. */
-  public @Nullable Recipe recipe(RunsFile file) {
-    if (recommendation != null) {
-      return recommendation.recipe(file);
-    }
-    Contest main = Contests.decisive(contests);
-    return main == null
-        ? null
-        : Series.of(file.runs())
-            .get(Objects.requireNonNull(main.fastest()).series())
-            .representative()
-            .recipe();
+  private static String text(ResultTable table) {
+    return String.join("\n", table.lines());
   }
 
   /** Returns the commands for a terminal. */
@@ -198,72 +141,5 @@ public record Verdict(
     return commands.stream()
         .flatMap(command -> Stream.of(command.title + ":", "  " + command.text))
         .toList();
-  }
-
-  /**
-   * Returns the level of the headline. Without an optimum, one lucky seed can put 1% out of reach
-   * for every mode's median; they are then ranked at 10%.
-   */
-  private static @Nullable Level headlineLevel(
-      Contests rankings, Level.@Nullable Way way, List<Level> levels) {
-    Level usual = Level.headline(levels);
-    boolean isOutOfReach =
-        way != null
-            && !way.isKnown()
-            && usual != null
-            && rankings.at(usual).get(0).first().isEmpty();
-    return isOutOfReach ? levels.get(0) : usual;
-  }
-
-  private static String precision(
-      Contests rankings, List<Level> levels, Level level, int position, Contest main) {
-    boolean isObjective = level.objective() != null;
-    Level other =
-        isObjective ? HeldOut.nearBest(rankings.file(), rankings.all()) : Level.headline(levels);
-    return Stream.of(
-            !isObjective
-                ? ""
-                : Precision.of(
-                    rankings.file(),
-                    rankings.all(),
-                    levels,
-                    levels.indexOf(level),
-                    levels.stream().map(each -> rankings.at(each).get(position)).toList()),
-            other == null
-                ? ""
-                : Precision.otherCriterion(main, other, rankings.at(other).get(position)))
-        .filter(text -> !text.isEmpty())
-        .collect(Collectors.joining(" "));
-  }
-
-  private static List<Snippet> commands(Answers answers, Contest main) {
-    List<Snippet> snippets = new ArrayList<>();
-    Cause cause = answers.cause(main);
-    Protocol protocol = answers.file().protocol();
-    if (cause != null
-        && cause.isOptimizer()
-        && protocol != null
-        && protocol.likeForLike() != null) {
-      snippets.add(
-          new Snippet("Compare the architectures with one optimizer", protocol.likeForLike()));
-    }
-    Entry winner = Objects.requireNonNull(main.fastest());
-    snippets.addAll(commands(winner.label(), answers.runs().get(winner.series()).recipe()));
-    return snippets;
-  }
-
-  private static List<Snippet> commands(String label, @Nullable Recipe recipe) {
-    List<Snippet> snippets = new ArrayList<>();
-    if (recipe != null && recipe.command() != null) {
-      snippets.add(new Snippet("Train with " + label, recipe.command()));
-    }
-    if (recipe != null && recipe.estimator() != null) {
-      String missing =
-          recipe.commandLineOnly().isEmpty()
-              ? ""
-              : ", which has no param for " + Words.or(recipe.commandLineOnly());
-      snippets.add(new Snippet("As an estimator from triptych.ml" + missing, recipe.estimator()));
-    }
-    return snippets;
   }
 }

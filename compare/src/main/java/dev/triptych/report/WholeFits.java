@@ -116,9 +116,7 @@ public record WholeFits(List<Candidate> candidates, @Nullable Double sampleShare
   }
 
   void check(int numRuns) {
-    require(
-        candidates.stream().anyMatch(each -> each.run != null),
-        "fits: expected a candidate with a run");
+    require(!finished().isEmpty(), "fits: expected a candidate with a run");
     for (Candidate each : candidates) {
       require(
           each.run == null
@@ -161,6 +159,11 @@ public record WholeFits(List<Candidate> candidates, @Nullable Double sampleShare
 
   private static double secondsOnAllRows(Candidate candidate) {
     return candidate.seconds() / Objects.requireNonNull(candidate.typical()).share();
+  }
+
+  /** Returns the candidates that have finished a fit. */
+  public List<Candidate> finished() {
+    return candidates.stream().filter(each -> each.run != null).toList();
   }
 
   @Nullable Candidate given() {

@@ -2,8 +2,10 @@ package dev.triptych.report;
 
 import java.math.BigDecimal;
 import java.math.MathContext;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 
 /** Numbers and lists as an English sentence wants them. */
 final class Words {
@@ -48,11 +50,6 @@ final class Words {
         + " times";
   }
 
-  /** A share of the whole, to two digits, such as {@code 74%}. */
-  static String share(double fraction) {
-    return significant(fraction * 100, 2) + "%";
-  }
-
   /** To so many significant digits, without trailing zeros; very small and large ones with e. */
   static String significant(double value, int digits) {
     double size = Math.abs(value);
@@ -81,6 +78,13 @@ final class Words {
   /** {@code a}, {@code a or b}, {@code a, b or c}. */
   static String or(List<String> items) {
     return list(items, " or ");
+  }
+
+  /** Joins the texts that are not empty. */
+  static String joined(String separator, String... texts) {
+    return Arrays.stream(texts)
+        .filter(text -> !text.isEmpty())
+        .collect(Collectors.joining(separator));
   }
 
   private static String list(List<String> items, String beforeLast) {

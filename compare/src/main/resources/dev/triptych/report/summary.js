@@ -39,9 +39,9 @@ function drawBreakdown() {
   byId("breakdown").hidden = false;
   byId("breakdown").append(element("table", {},
     element("caption", {}, caption),
-    element("thead", {}, element("tr", {}, ...columns.map((title) => element("th", { scope: "col" }, title || "Mode")))),
-    element("tbody", {}, ...rows.map(([label, ...cells]) => element("tr", {},
-      element("th", { scope: "row" }, ...prose(label)), ...cells.map((cell) => element("td", {}, cell)))))));
+    element("thead", {}, element("tr", {}, ...["Mode", ...columns].map((title) => element("th", { scope: "col" }, title)))),
+    element("tbody", {}, ...rows.map(({ label, cells }) => element("tr", {},
+      element("th", { scope: "row" }, ...prose(label)), ...cells.map((cell) => element("td", {}, cell.text)))))));
 }
 
 function drawNextSteps() {

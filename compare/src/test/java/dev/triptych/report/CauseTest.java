@@ -81,8 +81,9 @@ class CauseTest {
     Verdict verdict = verdict(jobs, run("async", 3, .01).timeline(2, 1, 0));
 
     assertThat(verdict.reason()).endsWith("scheduling Spark tasks (5 s versus 0 s per pass).");
-    assertThat(verdict.breakdown().rows().get(0))
-        .containsExactly("sync", "1", "10 s", "3 s", "2 s", "–", "5 s", "scheduling");
+    assertThat(verdict.breakdown().rows().get(0).cells())
+        .extracting(ResultTable.Cell::text)
+        .containsExactly("1", "10 s", "3 s", "2 s", "–", "5 s", "scheduling");
   }
 
   @Test

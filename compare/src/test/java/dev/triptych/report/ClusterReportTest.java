@@ -5,6 +5,7 @@ import static dev.triptych.report.HandMade.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.training.LinkBytes;
+import dev.triptych.report.RunsFile.Run;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -53,7 +54,8 @@ class ClusterReportTest {
   void aMetricStandsBesideThatOfAConstant() {
     Verdict verdict =
         Verdict.of(
-            file(null, 0.0, run("sync", 1, .01).accuracy(0.8).setting(HeldOut.CONSTANT, "0.76")));
+            file(
+                null, 0.0, run("sync", 1, .01).accuracy(0.8).setting(Run.CONSTANT_METRIC, "0.76")));
 
     assertThat(verdict.table().columns()).endsWith("Final test accuracy (constant: 0.76)");
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.report.RunsFile.Problem;
+import dev.triptych.report.RunsFile.Run;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,8 +58,7 @@ class ConstantLevelTest {
 
   @Test
   void aHeldOutLevelBeatsTheConstant() {
-    HandMade run =
-        run("sync", 1, .2, .1).heldOut(.2, .1).setting(HeldOut.RANKING, HeldOut.NEAR_BEST);
+    HandMade run = run("sync", 1, .2, .1).heldOut(.2, .1).setting(Run.RANKED_BY, Run.NEAR_BEST);
 
     assertThat(level(file(false, null, .11, run))).isCloseTo(.1003, within(1e-12));
     assertThat(level(file(false, null, null, run))).isCloseTo(.12, within(1e-12));

@@ -137,7 +137,7 @@ final class HandMade {
       point.put("validationLoss", loss).put("validationMetric", 1 - loss / 2);
       trace.set(i, RunsJson.MAPPER.convertValue(point, Point.class));
     }
-    return setting(HeldOut.METRIC, "AUC");
+    return setting(Run.HELD_OUT_METRIC, "AUC");
   }
 
   HandMade setting(String name, String value) {

@@ -3,6 +3,7 @@ package dev.triptych.report;
 import static dev.triptych.report.HandMade.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.report.RunsFile.Run;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
@@ -14,7 +15,7 @@ class HeldOutVerdictTest {
       run("async", 2, .3, .2, .01).heldOut(.6, .5, .55)
     };
     if (ranking != null) {
-      Arrays.stream(runs).forEach(run -> run.setting(HeldOut.RANKING, ranking));
+      Arrays.stream(runs).forEach(run -> run.setting(Run.RANKED_BY, ranking));
     }
     return Verdict.of(RunsJson.read("f", RunsJson.write(HandMade.file(null, 0.0, runs))));
   }
@@ -31,7 +32,7 @@ class HeldOutVerdictTest {
 
   @Test
   void aModeThatFitsBetterAndPredictsWorseHasOverfit() {
-    Verdict verdict = verdict(HeldOut.NEAR_BEST);
+    Verdict verdict = verdict(Run.NEAR_BEST);
 
     assertThat(verdict.headline())
         .isEqualTo("Use async: it reached a held-out loss of 0.515 first, in 3.7 s.");
@@ -51,7 +52,7 @@ class HeldOutVerdictTest {
       run("sync", 1, .1).heldOut(.6).seed(2),
       run("async", 1, .1).heldOut(.7)
     };
-    Arrays.stream(runs).forEach(run -> run.setting(HeldOut.RANKING, HeldOut.NEAR_BEST));
+    Arrays.stream(runs).forEach(run -> run.setting(Run.RANKED_BY, Run.NEAR_BEST));
 
     assertThat(Verdict.of(HandMade.file(null, null, runs)).headline())
         .startsWith("Use sync: it reached a held-out loss of 0.6 first");

@@ -314,6 +314,9 @@ class VerdictTest {
                 null, 0.0, run("sync", 1, .01), run("async", 2, .01), run("async", 9, .5).seed(2)));
 
     assertThat(verdict.reason()).startsWith("async did not get there within 9 s");
+    assertThat(verdict.table().rows().get(1).cells())
+        .extracting(ResultTable.Cell::text)
+        .endsWith("over 1", "9 s");
   }
 
   @Test
