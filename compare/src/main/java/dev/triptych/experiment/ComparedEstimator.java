@@ -12,12 +12,10 @@ import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.Fitting;
 import dev.triptych.ml.ModeParams;
-import dev.triptych.ml.RatingProblem;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.ml.ValidationColumn;
-import dev.triptych.ml.feature.Word2Vec;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.SummarizedData;
@@ -39,13 +37,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.PipelineStage;
-import org.apache.spark.ml.classification.MultilayerPerceptronClassifier;
 import org.apache.spark.ml.param.Param;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.param.Params;
-import org.apache.spark.ml.recommendation.ALS;
-import org.apache.spark.ml.regression.GeneralizedLinearRegression;
-import org.apache.spark.ml.regression.LinearRegression;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 
@@ -68,7 +62,7 @@ public final class ComparedEstimator {
             : Trainable.named(estimator.getClass().getName());
     if (ours == null) {
       throw new InvalidInputException(
-          "estimator: expected a linear model, a factorization machine, a multilayer perceptron, ALS or Word2Vec, got %s; of a pipeline, pass the last stage and transformed rows"
+          "estimator: expected one of Triptych's or its MLlib namesake, got %s; of a pipeline, pass the last stage and transformed rows"
               .formatted(estimator.getClass().getSimpleName()));
     }
     given = (ModeParams<?>) estimator.copyValues(ours, ParamMap.empty());
@@ -126,7 +120,10 @@ public final class ComparedEstimator {
     InputNotes notes = new InputNotes();
     RawTable all = RawTable.of("DataFrame", table);
     RawTable sample =
-        new RowLimit(limit.maxValues() / costPerValue(), limit.maxScan(), limit.seed())
+        new RowLimit(
+                limit.maxValues() / ModelSpec.costPerValue(given().width()),
+                limit.maxScan(),
+                limit.seed())
             .apply(all, notes.ofSample());
     Dataset<Row> rows =
         notes.sample() == null ? table : sample.rows().drop(RawTable.STATUS).toDF(table.columns());
@@ -134,8 +131,8 @@ public final class ComparedEstimator {
     own.clear(own.checkpointDir()).clear(own.resumeFrom());
     own.setNumWorkers(workers.value());
     own.setSeed(experiment.run().seed);
-    if (own instanceof ALS als && experiment.run().epochs != null) {
-      als.setMaxIter((int) Math.ceil(experiment.run().epochs));
+    if (experiment.run().epochs != null) {
+      ((Trainable<?>) own).limitIterations((int) Math.ceil(experiment.run().epochs));
     }
     boolean caches = experiment.timesWholeFits() && !rows.storageLevel().isValid();
     Runnable uncache =
@@ -168,24 +165,14 @@ public final class ComparedEstimator {
     return OptionName.parse(Mode.class, given.getMode());
   }
 
-  /** Returns true if sync mode takes {@code stepSize} even without an explicit algorithm. */
-  boolean alwaysUsesStepSize() {
-    return given instanceof Word2Vec;
+  /** Returns the estimator as it was given. */
+  Trainable<?> given() {
+    return (Trainable<?>) given;
   }
 
   /** Returns the plan of a mode that fits without a trainer, or no lines. */
   List<Decision> directPlan(Mode mode) {
     return directPlans.getOrDefault(mode, List.of());
-  }
-
-  /** Factors and hidden units make a value more expensive, as in {@link ModelSpec}. */
-  private double costPerValue() {
-    int width =
-        given instanceof MultilayerPerceptronClassifier network ? network.getLayers()[1] : 1;
-    for (String name : List.of("rank", "factorSize", "vectorSize")) {
-      width = given.hasParam(name) ? (Integer) given.getOrDefault(given.getParam(name)) : width;
-    }
-    return ModelSpec.costPerValue(width);
   }
 
   /** Asks each mode for its problem. They share one, so a mode with another model is left out. */
@@ -210,7 +197,8 @@ public final class ComparedEstimator {
         TrainingProblem problem = timed.problem() == null ? null : timed.problem().get();
         if (problem == null) {
           refusals.put(mode.optionName(), "it leaves the fit to " + nameOf(solver));
-        } else if (shared != null && (shared.ratings() == null) != (problem.ratings() == null)) {
+        } else if (shared != null
+            && (shared.ownSolver() == null) != (problem.ownSolver() == null)) {
           refusals.put(
               mode.optionName(),
               "explicit steps make the other modes train another model; clear them");
@@ -245,11 +233,7 @@ public final class ComparedEstimator {
   }
 
   private Solver<?> ownSolver(ModeParams<?> own, Fitting<?> fitting) {
-    if (own instanceof LinearRegression linear && linear.getSolver().equals("auto")) {
-      ofSync.put("solver", "l-bfgs");
-    } else if (own instanceof GeneralizedLinearRegression && own.allowsLbfgs()) {
-      ofSync.put("syncAlgorithm", "lbfgs");
-    }
+    ofSync.putAll(((Trainable<?>) own).trainerParams());
     ofSync.forEach(own::set);
     return fitting.solver().get();
   }
@@ -268,17 +252,9 @@ public final class ComparedEstimator {
         "--target %s: implicit feedback takes no such target; name an objective, or no target",
         target);
     experiment.checkTarget(objective.model().labelKind(), name());
-    RatingProblem ratings =
-        problem.ratings() == null
-                || request.replicas() == null
-                || request.replicas().conflict() != null
-            ? null
-            : problem.ratings().assigned(request);
-    TrainingProblem assigned =
-        ratings == null ? problem : ratings.problem(problem.generalization());
-    SummarizedData rows = assigned.rows().apply(request);
+    SummarizedData rows = problem.rows().apply(request);
     return new LoadedProblem(
-        assigned,
+        problem,
         new LoadedInput(
             rows, InputSchema.ofVectors(rows.data().numFeatures(), List.of(), 1), null, null),
         notes,
@@ -295,12 +271,7 @@ public final class ComparedEstimator {
             null,
             Map.of("estimator", call(Map.of(), Set.of("mode")))),
         null,
-        () -> {
-          if (ratings != null) {
-            ratings.close();
-          }
-          fitting.close();
-        });
+        fitting::close);
   }
 
   private String name() {
@@ -335,25 +306,6 @@ public final class ComparedEstimator {
   /** Returns the params that a recommended call changes. */
   public Map<String, Object> params(String call) {
     return new LinkedHashMap<>(Objects.requireNonNull(paramsByCall.get(call)));
-  }
-
-  /** Returns MLlib's namesake of the estimator, with those of its params that MLlib has. */
-  Estimator<?> mllib() {
-    Params namesake =
-        given instanceof Word2Vec
-            ? new org.apache.spark.ml.feature.Word2Vec()
-            : newMllibSuperclass(given.getClass());
-    return (Estimator<?>) given.copyValues(namesake, ParamMap.empty());
-  }
-
-  private static Params newMllibSuperclass(Class<?> type) {
-    try {
-      return type.getName().startsWith("org.apache.spark.")
-          ? (Params) type.getConstructor().newInstance()
-          : newMllibSuperclass(type.getSuperclass());
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("cannot create " + type.getName(), e);
-    }
   }
 
   /** Returns the rows that the estimator does not mark for validation. */

@@ -4,12 +4,12 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Transport;
-import dev.triptych.core.family.ratings.RatingLoss;
+import dev.triptych.core.family.ratings.FeedbackPlan;
 import dev.triptych.core.family.ratings.RatingsPlan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.ml.RatingProblem;
+import dev.triptych.ml.recommendation.RatingProblem;
 import dev.triptych.sync.SyncSettings;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -57,8 +57,7 @@ record EstimatorCall(
   private boolean estimatorStepsOnSingleRatings() {
     Request request =
         new Requests(experiment).of(variant, experiment.run().settings().budget(), null);
-    return variant.mode() != Mode.SYNC
-        && RatingsPlan.ofStochastic(request, false, false).value() == RatingsPlan.Solver.BY_RATING;
+    return variant.mode() != Mode.SYNC && RatingsPlan.reasonForSingleRatings(request) != null;
   }
 
   private Map<String, Object> params() {
@@ -170,11 +169,11 @@ record EstimatorCall(
 
   private String als(int rank) {
     if (problem.ranksItems()) {
-      RatingLoss loss = Objects.requireNonNull(problem.training().ratings()).mllibLoss();
+      double regParam = Objects.requireNonNull(problem.grouped()).regParam();
       return "ALS(..., implicitPrefs=True, alpha=%s, regParam=%s, rank=%d"
-          .formatted(Recipes.plain(loss.alpha()), Recipes.plain(loss.decay().ofFactors()), rank);
+          .formatted(Recipes.plain(FeedbackPlan.ALPHA), Recipes.plain(regParam), rank);
     }
-    RatingProblem grouped = problem.training().ratings();
+    RatingProblem grouped = problem.grouped();
     return (problem.ratings() == null ? "ALS(rank=" : "ALS(..., rank=")
         + rank
         + (grouped != null && experiment.arguments().has("--lambda")

@@ -82,7 +82,7 @@ final class EstimatorFitter implements Fitter {
 
   /** The baseline is never recommended, and its word vectors cannot be scored. */
   private Result fitByMllib(long seed, Dataset<Row> data) {
-    Estimator<?> estimator = compared.mllib();
+    Estimator<?> estimator = compared.given().mllib();
     if (estimator.hasParam("seed")) {
       estimator.set("seed", seed);
     }

@@ -13,6 +13,7 @@ import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.RowKind;
 import dev.triptych.ml.TrainingProblem;
+import dev.triptych.ml.recommendation.RatingProblem;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.cluster.TaskSlots;
@@ -95,7 +96,7 @@ public record LoadedProblem(
 
   /** Returns true if a variant runs alternating least squares. */
   boolean alternates(Variant variant) {
-    return training.ratings() != null && variant.mode() == Mode.SYNC && !variant.isExtra();
+    return training.ownSolver() != null && variant.mode() == Mode.SYNC && !variant.isExtra();
   }
 
   Layout layout() {
@@ -131,6 +132,11 @@ public record LoadedProblem(
   /** Returns true for implicit feedback, which is judged by its top items. */
   public boolean ranksItems() {
     return ModelFamily.metricOf(objective().model()).isRanking();
+  }
+
+  /** Returns the ratings of a factorization that groups them by user, else null. */
+  public @Nullable RatingProblem grouped() {
+    return training.ownSolver() instanceof RatingProblem ratings ? ratings : null;
   }
 
   /** Returns the users and items of a factorization that steps on single ratings, else null. */

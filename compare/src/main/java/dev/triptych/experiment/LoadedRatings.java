@@ -5,7 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.family.ratings.FeedbackPlan;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.Model;
-import dev.triptych.ml.RatingProblem;
+import dev.triptych.ml.recommendation.RatingProblem;
 import dev.triptych.spark.data.RatingSource;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.evaluate.RankingQuality;

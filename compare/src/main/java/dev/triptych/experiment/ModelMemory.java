@@ -7,7 +7,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
-import dev.triptych.ml.RatingProblem;
+import dev.triptych.ml.TrainingProblem;
 import dev.triptych.ml.training.ModelFootprint;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.ModelParallelTrainer;
@@ -39,9 +39,9 @@ final class ModelMemory {
   /** Checks a variant's plan, before it runs. */
   static void check(Experiment experiment, Variant variant, Plan plan, LoadedProblem problem) {
     Model model = problem.objective().model();
-    RatingProblem ratings = problem.training().ratings();
-    if (ratings != null) {
-      ratings.requireRoom(plan.request());
+    TrainingProblem.OwnSolver own = problem.training().ownSolver();
+    if (own != null) {
+      own.requireRoom(plan.request());
     }
     boolean isSaved = experiment.savesModels() && !variant.isExtra();
     boolean isSimulated = experiment.simulated() != null;

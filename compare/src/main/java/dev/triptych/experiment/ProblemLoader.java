@@ -337,7 +337,7 @@ record ProblemLoader(
         loader.notes(),
         new RunsFile.Problem(
             spec.name(),
-            training.ratings() != null
+            training.ownSolver() != null
                 ? 0
                 : spec.elasticNet() == 0 || defaults.isFitted()
                     ? penalty.l1() + penalty.l2()

@@ -4,16 +4,17 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.family.fm.FactorizationMachine;
-import dev.triptych.core.family.ratings.DefaultLambda;
 import dev.triptych.core.family.ratings.FeedbackPlan;
+import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.core.family.ratings.RatingsPlan;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
-import dev.triptych.ml.RatingProblem;
 import dev.triptych.ml.TrainingProblem;
+import dev.triptych.ml.recommendation.ALS;
+import dev.triptych.ml.recommendation.RatingProblem;
 import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.RatingSource;
 import dev.triptych.spark.data.RatingTable;
@@ -23,9 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import org.apache.commons.collections4.ListUtils;
-import org.apache.spark.SparkContext;
-import org.apache.spark.ml.recommendation.ALS;
 import org.jspecify.annotations.Nullable;
 
 /** Loads {@code --problem mf} for the solver that the planner chooses. */
@@ -66,11 +64,10 @@ record RatingsProblemLoader(ProblemLoader load) {
     LoadedRatings ratings =
         LoadedRatings.of(load.loader().spark(), source, tables, feedback, load.loader().notes());
     try {
-      Choice<RatingsPlan.Solver> solver =
-          ratings.isImplicit() ? implicitSolver(ratings) : explicitSolver(ratings);
+      Choice<RatingsPlan.Solver> solver = solver(ratings);
       LoadedProblem loaded = layOut(source, ratings, share, solver, feedback, null);
       if (!experiment.compares() && experiment.savesModels() && ratings.holdsOutPairs()) {
-        RatingProblem tested = loaded.training().ratings();
+        RatingProblem tested = loaded.grouped();
         ratings.refitWith(
             () -> {
               LoadedRatings all = ratings.withHeldOutPairs();
@@ -114,17 +111,37 @@ record RatingsProblemLoader(ProblemLoader load) {
         : grouped(source, ratings, feedback, tested);
   }
 
-  private Choice<RatingsPlan.Solver> explicitSolver(LoadedRatings ratings) {
-    Choice<RatingsPlan.Solver> solver = solver();
-    String obstacle = obstacleToAlternating(ratings);
-    return obstacle == null || solver.value() == RatingsPlan.Solver.BY_RATING
-        ? solver
-        : new Choice<>(RatingsPlan.Solver.BY_RATING, obstacle);
+  /** MLlib's solver is no mode of a command, so single ratings replace it. */
+  private Choice<RatingsPlan.Solver> solver(LoadedRatings ratings) {
+    Experiment experiment = load.experiment();
+    if (ratings.isImplicit()) {
+      refuseSingleRatings(experiment);
+    }
+    Requests requests = new Requests(experiment);
+    Choice<RatingsPlan.Solver> solver =
+        RatingsPlan.ofGradients(
+            Variant.all(experiment).stream()
+                .map(each -> requests.of(each, experiment.run().settings().budget(), null))
+                .toList(),
+            RatingLoss.ofMllib(ratings.isImplicit(), FeedbackPlan.ALPHA, 0),
+            settingOfSingleRatings(),
+            load.resumedManifest());
+    Choice<RatingsPlan.Solver> sync =
+        RatingProblem.syncSolver(ratings.training(), experiment.problem().model().factors(), false);
+    if (solver.value() == RatingsPlan.Solver.BY_RATING
+        || sync.value() == RatingsPlan.Solver.ALTERNATING
+        || !experiment.modes().contains(Mode.SYNC)) {
+      return solver;
+    }
+    require(
+        !ratings.isImplicit(),
+        "--problem mf: %s in sync mode; add memory, or lower --factors",
+        sync.reason());
+    return new Choice<>(RatingsPlan.Solver.BY_RATING, sync.reason());
   }
 
   /** Refuses what needs single ratings, or an error on them. */
-  private Choice<RatingsPlan.Solver> implicitSolver(LoadedRatings ratings) {
-    Experiment experiment = load.experiment();
+  private void refuseSingleRatings(Experiment experiment) {
     require(
         experiment.simulated() == null,
         "--problem mf: implicit feedback cannot be simulated; use compare, or fit ratings with --feedback explicit");
@@ -138,22 +155,6 @@ record RatingsProblemLoader(ProblemLoader load) {
         setting == null,
         "%s: not supported with implicit feedback; omit it, or fit ratings with --feedback explicit",
         setting);
-    String obstacle = obstacleToAlternating(ratings);
-    require(
-        obstacle == null,
-        "--problem mf: %s in sync mode; add memory, or lower --factors",
-        obstacle);
-    return RatingsPlan.byUser(true);
-  }
-
-  private @Nullable String obstacleToAlternating(LoadedRatings ratings) {
-    Choice<RatingsPlan.Solver> sync =
-        RatingProblem.syncSolver(
-            ratings.training(), load.experiment().problem().model().factors(), false, spark());
-    return sync.value() != RatingsPlan.Solver.ALTERNATING
-            && load.experiment().modes().contains(Mode.SYNC)
-        ? sync.reason()
-        : null;
   }
 
   private LoadedProblem grouped(
@@ -165,9 +166,10 @@ record RatingsProblemLoader(ProblemLoader load) {
     ModelSpec model = experiment.problem().model();
     RatingTable table = loaded.training();
     ALS als = new ALS().setRank(model.factors()).setSeed(experiment.run().seed);
-    boolean hasLambda = experiment.arguments().has("--lambda");
-    if (hasLambda) {
+    if (experiment.arguments().has("--lambda")) {
       als.setRegParam(model.lambda());
+    } else if (loaded.isImplicit() && tested != null) {
+      als.setRegParam(tested.regParam());
     }
     Generalization generalization = Requests.generalization(experiment);
     Map<String, String> facts = new LinkedHashMap<>(sizes(table.numUsers(), table.numItems()));
@@ -196,16 +198,9 @@ record RatingsProblemLoader(ProblemLoader load) {
         ProblemLoader.workers(
             experiment, load.request().workers(), load.loader().plan().numSlots());
     RatingProblem ratings =
-        new RatingProblem(
-                als, table, RatingsPlan.workers(workers, 0, table.numUsers()), load.request())
-            .resuming(load.resumedManifest());
+        new RatingProblem(als, table, workers, load.request(), load.resumedManifest());
     if (loaded.isImplicit()) {
-      Choice<Double> lambda =
-          hasLambda || tested != null
-              ? new Choice<>((tested == null ? ratings : tested).regParam(), Choice.SET)
-              : DefaultLambda.ofEvents(ratings.penaltyPath(), load.resumedManifest());
-      als.setRegParam(lambda.value());
-      ratings.after(ListUtils.union(feedback.decisions(), List.of(DefaultLambda.line(lambda))));
+      ratings.planFeedback(feedback);
     }
     TrainingProblem training = ratings.problem(generalization);
     return load.problem(
@@ -227,37 +222,13 @@ record RatingsProblemLoader(ProblemLoader load) {
             .orElse(null);
   }
 
-  private SparkContext spark() {
-    return load.loader().spark().sparkContext();
-  }
-
-  private Choice<RatingsPlan.Solver> solver() {
-    Experiment experiment = load.experiment();
-    String setting = settingOfSingleRatings();
-    Requests requests = new Requests(experiment);
-    List<Variant> variants = Variant.all(experiment);
-    return RatingsPlan.ofCommand(
-        variants.stream()
-            .map(each -> requests.of(each, experiment.run().settings().budget(), null))
-            .toList(),
-        setting,
-        RatingsPlan.hasUserFactors(load.resumedManifest()));
-  }
-
   private LoadedProblem byRating(
       RatingSource source, LoadedRatings loaded, double share, Choice<RatingsPlan.Solver> solver) {
     Experiment experiment = load.experiment();
     ModelSpec spec = experiment.problem().model();
     LoadedInput input = source.asRows(load.loader().options(), share);
     Ratings ratings = Objects.requireNonNull(input.ratings());
-    Model model =
-        FactorizationMachine.ofRatings(
-            ratings.users().length,
-            ratings.items().length,
-            spec.factors(),
-            true,
-            ratings.mean(),
-            initialScale(experiment));
+    Model model = ratings.model(spec.factors(), true, initialScale(experiment));
     return load.problem(
         new Objective(model, Regularizer.elasticNet(spec.lambda(), spec.elasticNet())),
         input,

@@ -73,7 +73,7 @@ record Requests(Experiment experiment, Generalization ofProblem) {
   private Request.StepSettings steps(Variant variant) {
     Request.StepSettings set = experiment.run().steps();
     return experiment.estimator() != null
-            && !experiment.estimator().alwaysUsesStepSize()
+            && !experiment.estimator().given().alwaysUsesStepSize()
             && variant.mode() == Mode.SYNC
             && experiment.sync().algorithm(variant) == SyncSettings.Algorithm.LBFGS
         ? new Request.StepSettings(set.optimizer(), null, set.schedule(), set.batchSize())

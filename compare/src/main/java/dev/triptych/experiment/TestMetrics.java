@@ -8,7 +8,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.ml.RatingProblem;
+import dev.triptych.ml.recommendation.RatingProblem;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.evaluate.TestMetric;
 import dev.triptych.spark.model.MllibModels;
@@ -72,7 +72,7 @@ final class TestMetrics {
     Double metric =
         run.trace().isEmpty() ? null : run.trace().get(run.trace().size() - 1).testMetric();
     LoadedRatings log = problem.log();
-    RatingProblem grouped = problem.training().ratings();
+    RatingProblem grouped = problem.grouped();
     if (trained != null
         && grouped != null
         && log != null

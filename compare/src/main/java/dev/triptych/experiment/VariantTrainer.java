@@ -185,8 +185,8 @@ final class VariantTrainer {
             .of(variant, settings.budget(), null);
     if (problem.alternates(variant)) {
       Durability saved = durability(keep);
-      return Objects.requireNonNull(problem.training().ratings())
-          .alternating(request, settings, saved.checkpoints(), saved.resumeFrom());
+      return Objects.requireNonNull(problem.training().ownSolver())
+          .plan(request, settings, saved.checkpoints(), saved.resumeFrom());
     }
     PlannedRun planned = session.plan(request, method(variant, keep), settings);
     ModelMemory.check(experiment, variant, planned.plan(), problem);

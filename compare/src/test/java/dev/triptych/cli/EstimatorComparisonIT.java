@@ -234,7 +234,7 @@ class EstimatorComparisonIT {
     assertThatThrownBy(
             () ->
                 of(new org.apache.spark.ml.classification.NaiveBayes()).run(SparkSessions.local()))
-        .hasMessageStartingWith("estimator: expected a linear model");
+        .hasMessageStartingWith("estimator: expected one of Triptych's");
     assertThatThrownBy(() -> of(new ALS()).lambda(1).run(SparkSessions.local()))
         .hasMessageStartingWith("--lambda: not supported with an estimator");
     assertThatThrownBy(() -> of(new LinearRegression().setLoss("huber")).run(SparkSessions.local()))

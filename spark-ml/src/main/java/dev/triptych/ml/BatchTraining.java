@@ -13,6 +13,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Prior;
 import dev.triptych.core.training.Decision;
+import dev.triptych.ml.Incremental.Learnable;
 import dev.triptych.ml.history.Version;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.ExecutorValue;

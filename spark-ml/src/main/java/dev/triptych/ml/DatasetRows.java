@@ -31,7 +31,6 @@ import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.PackedRows;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.VectorRows;
-import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.InternalRows;
 import java.util.ArrayList;
@@ -44,7 +43,6 @@ import java.util.stream.IntStream;
 import org.apache.commons.lang3.ArrayUtils;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
-import org.apache.spark.ml.PredictionModel;
 import org.apache.spark.ml.PredictorParams;
 import org.apache.spark.ml.classification.Classifier;
 import org.apache.spark.ml.feature.Instance;
@@ -179,7 +177,7 @@ public final class DatasetRows implements AutoCloseable {
    * Returns label, weight and features behind the physical plan that read them, which lists the
    * input's files as they were then. Remains valid after {@link #close}.
    */
-  Supplier<Dataset<Row>> asRead() {
+  public Supplier<Dataset<Row>> asRead() {
     Dataset<Row> read = executed;
     return () -> InternalRows.planned(read);
   }
@@ -371,20 +369,11 @@ public final class DatasetRows implements AutoCloseable {
 
   /**
    * Returns the number of features to give a model. Unless it starts from another model, features
-   * that never occur are left out until {@link #widened}, so no array has their length.
+   * that never occur are left out until {@link Fit#mllibModel}, so no array has their length.
    */
   public int modelWidth(boolean hasInitialModel) {
     int numFeatures = statistics().numFeatures();
     return columns == null || hasInitialModel ? numFeatures : columns.length;
-  }
-
-  /** Returns a model of {@link #modelWidth} features as one over all features. */
-  @SuppressWarnings("unchecked") // The class stays the same.
-  public <M extends PredictionModel<?, ?>> M widened(M model) {
-    int numFeatures = statistics().numFeatures();
-    return columns == null || model.numFeatures() == numFeatures
-        ? model
-        : (M) MllibModels.widened(model, columns, numFeatures);
   }
 
   /**

@@ -34,7 +34,7 @@ public record DatasetStatistics(
   }
 
   /** Returns the statistics with further rows, without changing the class weights. */
-  DatasetStatistics plus(ExampleBlock more) {
+  public DatasetStatistics plus(ExampleBlock more) {
     FeatureStatistics allFeatures = new FeatureStatistics(features.numFeatures()).merge(features);
     allFeatures.add(more);
     FeatureStatistics allLabels = new FeatureStatistics(1).merge(labels);

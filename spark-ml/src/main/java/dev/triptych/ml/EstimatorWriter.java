@@ -34,12 +34,11 @@ public final class EstimatorWriter extends MLWriter {
   private final Params mllib;
   private final MLWriter own;
 
-  /** Takes a new instance of MLlib's class with the estimator's uid. */
-  public EstimatorWriter(Params estimator, Params mllib) {
-    this(estimator, mllib, new DefaultParamsWriter(estimator));
+  public EstimatorWriter(Trainable<?> estimator) {
+    this(estimator, estimator.mllib(), new DefaultParamsWriter(estimator));
   }
 
-  /** The same for an estimator that {@code own} saves under its own class name. */
+  /** Takes MLlib's class with the same uid, and a writer that saves under the estimator's own. */
   public EstimatorWriter(Params estimator, Params mllib, MLWriter own) {
     this.estimator = estimator;
     this.mllib = mllib;

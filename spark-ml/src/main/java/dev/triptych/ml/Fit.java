@@ -2,60 +2,50 @@ package dev.triptych.ml;
 
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.ml.training.Residuals;
 import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.model.MllibModels;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.apache.spark.ml.param.shared.HasStandardization;
-import org.apache.spark.ml.regression.FMRegressor;
-import org.apache.spark.ml.regression.FactorizationMachinesParams;
+import org.apache.spark.ml.PredictionModel;
 import org.apache.spark.ml.regression.LinearRegression;
+import org.apache.spark.ml.util.HasTrainingSummary;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A trained model, and the run behind it.
+ * A model that was trained on {@link DatasetRows}. Internal; public for the subpackages.
  *
  * @param weights of the features as the data set has them, length numParameters
  * @param run whose own weights are those of the features that it was trained on
  * @param residuals only for a linear regression, whose summary MLlib computes during the fit
+ * @param converter makes a model of all features, even if this one lacks those that never occur
  */
 @SuppressWarnings("ArrayRecordComponent")
-public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Residuals residuals) {
+public record Fit(
+    Model model,
+    double[] weights,
+    TrainingRun run,
+    @Nullable Residuals residuals,
+    MllibModels converter) {
   private static final Logger LOG = LoggerFactory.getLogger(Fit.class);
 
   /**
-   * MLlib erases its weights at a {@code regParam} of 1, and a weight decay most factors at 0.1.
-   */
-  private static final double DECAY_PER_REG_PARAM = 0.1;
-
-  /**
-   * Trains in the mode that the params name. Features are standardized first where the estimator
-   * has MLlib's param for that.
+   * Trains a linear or softmax model, in which constant features take no part.
    *
-   * @param objective over the standardized features; its penalty is one on their weights
-   * @param start weights of the features as the data set has them, or null to start as the model
-   *     does
+   * @param objective its penalty refers to the standardized features, if they are
+   * @param start weights of the features as the data set has them, or null for zeros
    */
-  public static Solver<Fit> of(
-      ModeParams<?> params, DatasetRows rows, Objective objective, double @Nullable [] start) {
-    if (params instanceof HasStandardization linear) {
-      return linear(params, rows, objective, start, linear.getStandardization());
-    }
-    double[] factors = new double[rows.statistics().features().numFeatures()];
-    Arrays.fill(factors, 1);
-    return of(params, rows, objective, start, factors);
-  }
-
-  /** Trains a linear or softmax model, in which constant features take no part. */
   public static Solver<Fit> linear(
       ModeParams<?> params,
       DatasetRows rows,
@@ -69,7 +59,7 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
     }
     ShardedFit sharded = rows.sharded();
     return sharded == null
-        ? of(params, rows, objective, start, statistics.factors(standardizes))
+        ? solver(params, rows, objective, start, statistics.factors(standardizes), null, false)
         : sharded.solver(params, rows, objective, start, standardizes);
   }
 
@@ -85,36 +75,32 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
   }
 
   /**
-   * Trains in the mode that the params name.
+   * Trains a factorization machine or a network on the features as they are.
    *
-   * @param objective over the features times {@code factors}
-   * @param start weights of the features as the data set has them, or null to start as the model
-   *     does
-   * @param factors by column, see {@link DatasetStatistics#factors}
+   * @param start null to start as the model does
+   * @param decay what {@code regParam} means, or null for the objective's penalty
+   * @param isContinued whether the start is a trained model
    */
-  public static Solver<Fit> of(
+  public static Solver<Fit> nonlinear(
       ModeParams<?> params,
       DatasetRows rows,
       Objective objective,
       double @Nullable [] start,
-      double[] factors) {
-    return of(params, rows, objective, start, factors, false);
-  }
-
-  /** Trains a factorization machine or a network, starting from the weights of a trained one. */
-  public static Solver<Fit> continuing(
-      ModeParams<?> params, DatasetRows rows, Objective objective, double[] start) {
+      @Nullable WeightDecay decay,
+      boolean isContinued) {
     double[] factors = new double[rows.statistics().features().numFeatures()];
     Arrays.fill(factors, 1);
-    return of(params, rows, objective, start, factors, true);
+    return solver(params, rows, objective, start, factors, decay, isContinued);
   }
 
-  private static Solver<Fit> of(
+  /** The objective refers to the columns times the {@link DatasetStatistics#factors}. */
+  private static Solver<Fit> solver(
       ModeParams<?> params,
       DatasetRows rows,
       Objective objective,
       double @Nullable [] start,
       double[] factors,
+      @Nullable WeightDecay decay,
       boolean isContinued) {
     Model model = objective.model();
     boolean isCompact = model.numFeatures() == factors.length;
@@ -141,43 +127,58 @@ public record Fit(Model model, double[] weights, TrainingRun run, @Nullable Resi
             request -> rows.assign(request, problem.model()),
             FeatureTransform.unlessOnes(effective),
             () -> rows.validation(problem.model()),
-            training.generalization(model, weightDecay(params, rows.statistics().labelDeviation())),
+            training.generalization(model, decay),
             List.of(),
             isContinued,
             null),
-        (planned, run) ->
-            new Fit(
-                model,
-                // A machine's factors are all 1, and a copy of its weights can be large.
-                isCompact && params instanceof FactorizationMachinesParams
-                    ? run.collectedWeights()
-                    : columns.weightsTo(run.collectedWeights(), model),
-                run,
-                params instanceof LinearRegression ? planned.residuals() : null));
+        (planned, run) -> {
+          // A machine's factors are all 1, and a copy of its weights can be large.
+          boolean isSame = isCompact && model instanceof FactorizationMachine;
+          double[] weights = run.collectedWeights();
+          return of(
+              params,
+              rows,
+              model,
+              isSame ? weights : columns.weightsTo(weights, model),
+              planned,
+              run);
+        });
   }
 
-  /**
-   * MLlib's AdamW decays the weights by {@code regParam} whatever the gradient's size, so the label
-   * sets its unit. Its {@code gd} solver has an L2 penalty.
-   */
-  static @Nullable WeightDecay weightDecay(ModeParams<?> params, double labelDeviation) {
-    if (!(params instanceof FactorizationMachinesParams machine)
-        || !machine.isSet(machine.regParam())
-        || machine.getSolver().equals("gd")) {
-      return null;
-    }
-    double unit = params instanceof FMRegressor ? labelDeviation : 1;
-    return new WeightDecay(DECAY_PER_REG_PARAM * machine.getRegParam() * unit, 0);
+  static Fit of(
+      ModeParams<?> params,
+      DatasetRows rows,
+      Model model,
+      double[] weights,
+      PlannedRun planned,
+      TrainingRun run) {
+    int numFeatures = rows.statistics().numFeatures();
+    return new Fit(
+        model,
+        weights,
+        run,
+        params instanceof LinearRegression ? planned.residuals() : null,
+        new MllibModels(
+            params.uid(),
+            model.numFeatures() == numFeatures ? null : rows.columns(),
+            numFeatures,
+            false));
   }
 
-  /** MLlib's own model of these weights, of the class that goes with the kind of model. */
-  public org.apache.spark.ml.Model<?> mllibModel(String uid) {
-    return MllibModels.of(uid, model, weights).orElseThrow();
+  /** Returns MLlib's own model of these weights, of the class that goes with the kind of model. */
+  public PredictionModel<?, ?> mllibModel() {
+    return converter.convert(model, weights).orElseThrow();
   }
 
-  /** F at every point of the trace, for MLlib's summary. */
+  /** Returns F at every point of the trace, for MLlib's summary. */
   public double[] objectiveHistory() {
     return run.trace().stream().mapToDouble(TracePoint::objective).toArray();
+  }
+
+  /** Gives a model a training summary that is made on first access, and returns the model. */
+  public <S, M extends HasTrainingSummary<S>> M withSummary(M fitted, Supplier<S> summary) {
+    fitted.setSummary(new LaterSummary<>(summary, run));
+    return fitted;
   }
 
   /**

@@ -1,6 +1,15 @@
 package dev.triptych.ml;
 
+import static dev.triptych.core.InvalidInputException.require;
+
+import dev.triptych.core.incremental.BatchProblem.Penalty;
+import dev.triptych.core.model.Model;
+import dev.triptych.spark.model.MllibModels;
+import java.util.Arrays;
+import java.util.function.Function;
+import java.util.function.IntFunction;
 import org.apache.spark.ml.param.Params;
+import org.apache.spark.sql.Dataset;
 
 /**
  * An estimator that can learn from one batch after another.
@@ -20,4 +29,49 @@ public interface Incremental<M extends org.apache.spark.ml.Model<M>> extends Par
 
   /** Internal; public for the subpackages. Throws if the params rule out incremental training. */
   Learnable learnable();
+
+  /**
+   * What an estimator learns incrementally. Internal; public for the subpackages.
+   *
+   * @param rows reads a batch
+   * @param model of any width, given the number of classes
+   */
+  record Learnable(
+      Function<Dataset<?>, LearnerBatch> rows,
+      IntFunction<Model> model,
+      Penalty penalty,
+      Conversion conversion) {
+    /** Describes a model of feature vectors that {@link MllibModels} converts by its kind. */
+    public static Learnable ofVectors(
+        Params estimator,
+        Function<Dataset<?>, DatasetRows> rows,
+        IntFunction<Model> model,
+        Penalty penalty) {
+      return new Learnable(
+          rows.andThen(LearnerBatch::of),
+          model,
+          penalty,
+          (trained, weights, keys, numFeatures) ->
+              converter(estimator, keys, numFeatures).convert(trained, weights).orElseThrow());
+    }
+
+    /** Returns the converter of weights whose keys are features. */
+    public static MllibModels converter(Params estimator, long[] keys, int numFeatures) {
+      int[] features = Arrays.stream(keys).mapToInt(key -> (int) key).toArray();
+      return new MllibModels(estimator.uid(), features, numFeatures, false);
+    }
+
+    /** Rejects something that only {@code fit} can do. */
+    public static void refuse(boolean isAsked, String what) {
+      require(
+          !isAsked, "incremental training does not support %s; leave that out, or use fit", what);
+    }
+  }
+
+  /**
+   * Internal. Makes MLlib's model of the weights of some ascending keys of a {@link LearnerBatch}.
+   */
+  interface Conversion {
+    org.apache.spark.ml.Model<?> of(Model trained, double[] weights, long[] keys, int numFeatures);
+  }
 }

@@ -5,22 +5,17 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.incremental.BatchProblem;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.training.Decision;
+import dev.triptych.ml.Incremental.Learnable;
 import dev.triptych.ml.history.LearnerFolder;
 import dev.triptych.ml.history.Version;
 import dev.triptych.ml.history.Version.LearnedBatch;
 import dev.triptych.spark.files.HadoopConf;
-import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.rdd.LocalClasses;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.apache.spark.ml.PipelineStage;
 import org.apache.spark.ml.classification.Classifier;
-import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.ml.param.ParamMap;
-import org.apache.spark.ml.recommendation.ALS;
-import org.apache.spark.ml.regression.GeneralizedLinearRegression;
-import org.apache.spark.ml.regression.GeneralizedLinearRegressionModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.RowFactory;
@@ -116,10 +111,7 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
       }
       long begin = System.nanoTime();
       ((PipelineStage) params).transformSchema(batch.schema());
-      LearnerBatch rows =
-          learnable.rows() == null
-              ? new RatingBatch(params, batch)
-              : LearnerBatch.of(learnable.rows().apply(batch));
+      LearnerBatch rows = learnable.rows().apply(batch);
       Solver.with(batch, rows, open -> learn(open, batch, batchId, stream, latest, begin));
     } catch (Exception e) { // Spark throws checked exceptions without declaring them.
       throw BadBatch.rethrow(batchId, e);
@@ -215,20 +207,7 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
     long[] keys = folder.rows().keys();
     Model trained = kind(latest).withNumFeatures(keys.length);
     double[] weights = folder.rows().weights(trained, keys, latest.totals());
-    org.apache.spark.ml.Model<?> model;
-    if (params instanceof ALS als) {
-      model = RatingBatch.model(als.uid(), als.getRank(), keys, weights, SparkSession.active());
-    } else {
-      int[] features = Arrays.stream(keys).mapToInt(key -> (int) key).toArray();
-      model =
-          params instanceof GeneralizedLinearRegression
-              ? new GeneralizedLinearRegressionModel(
-                  params.uid(),
-                  Vectors.dense(Arrays.copyOf(weights, keys.length)),
-                  trained.hasIntercepts() ? weights[keys.length] : 0)
-              : MllibModels.of(params.uid(), trained, weights).orElseThrow();
-      model = MllibModels.widened(model, features, latest.totals().numFeatures());
-    }
+    var model = learnable.conversion().of(trained, weights, keys, latest.totals().numFeatures());
     return (M) params.copyValues(model, ParamMap.empty());
   }
 

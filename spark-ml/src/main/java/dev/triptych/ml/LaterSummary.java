@@ -12,7 +12,7 @@ import scala.Option;
  * which takes longer than training on small data. Making it reads no data. It does not travel with
  * the model. Thread-safe.
  */
-public final class LaterSummary<S> extends Option<S> {
+final class LaterSummary<S> extends Option<S> {
   private static final long serialVersionUID = 1L;
 
   final transient TrainingRun run;
@@ -24,7 +24,7 @@ public final class LaterSummary<S> extends Option<S> {
    *
    * @param run behind it, for {@link RunSummary#of}
    */
-  public LaterSummary(Supplier<S> maker, TrainingRun run) {
+  LaterSummary(Supplier<S> maker, TrainingRun run) {
     this.maker = maker;
     this.run = run;
   }

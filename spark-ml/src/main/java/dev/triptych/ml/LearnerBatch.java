@@ -11,8 +11,8 @@ import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 
-/** The cached rows of one batch, as vectors or as ratings. */
-interface LearnerBatch extends AutoCloseable {
+/** The cached rows of one batch, as vectors or as ratings. Internal; public for the subpackages. */
+public interface LearnerBatch extends AutoCloseable {
   /** Reads and validates the rows, when called for the first time. */
   DatasetStatistics statistics();
 
@@ -42,6 +42,7 @@ interface LearnerBatch extends AutoCloseable {
   @Override
   void close();
 
+  /** Returns a batch of feature vectors. */
   static LearnerBatch of(DatasetRows rows) {
     return new LearnerBatch() {
       @Override

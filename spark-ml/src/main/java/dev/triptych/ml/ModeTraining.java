@@ -75,12 +75,12 @@ import org.slf4j.LoggerFactory;
  * @param features the feature behind each column of the rows, or null if none is left out
  */
 @SuppressWarnings("ArrayRecordComponent")
-record ModeTraining(
+public record ModeTraining(
     ModeParams<?> params, @Nullable ShardedTrainer sharded, int @Nullable [] features) {
   private static final Logger LOG = LoggerFactory.getLogger(ModeTraining.class);
   private static final double DEFAULT_EPOCHS = 10;
 
-  ModeTraining(ModeParams<?> params) {
+  public ModeTraining(ModeParams<?> params) {
     this(params, null, null);
   }
 
@@ -89,7 +89,8 @@ record ModeTraining(
    *
    * @param result makes the result of a run, while its rows are still cached
    */
-  <T> Solver<T> solver(TrainingProblem problem, BiFunction<PlannedRun, TrainingRun, T> result) {
+  public <T> Solver<T> solver(
+      TrainingProblem problem, BiFunction<PlannedRun, TrainingRun, T> result) {
     return new Solver<>(
         () -> withPlan(problem, run -> result.apply(run, fit(run))),
         () -> withPlan(problem, PlannedRun::decisions),
@@ -153,7 +154,7 @@ record ModeTraining(
   }
 
   /** Translates the params. */
-  Request request(Generalization generalization) {
+  public Request request(Generalization generalization) {
     Method method =
         switch (params.getMode()) {
           case "sync" -> Methods.sync(algorithm(), params.isModelParallel());
@@ -188,7 +189,7 @@ record ModeTraining(
    *
    * @param weightDecay what {@code regParam} means for a factorization, or null for an L2 penalty
    */
-  Generalization generalization(Model model, @Nullable WeightDecay weightDecay) {
+  public Generalization generalization(Model model, @Nullable WeightDecay weightDecay) {
     return ModelFamily.metricOf(model).isRanking()
         ? Generalization.NONE
         : new Generalization(
@@ -307,7 +308,7 @@ record ModeTraining(
                 resumeFrom()));
   }
 
-  @Nullable Checkpoints checkpoints() {
+  public @Nullable Checkpoints checkpoints() {
     if (!params.isDefined(params.checkpointDir())) {
       return null;
     }
@@ -316,7 +317,7 @@ record ModeTraining(
         params.getCheckpointDir(), every, 0, Map.of(Checkpoints.ESTIMATOR, params.uid()));
   }
 
-  @Nullable String resumeFrom() {
+  public @Nullable String resumeFrom() {
     return params.isDefined(params.resumeFrom()) ? params.getResumeFrom() : null;
   }
 
@@ -334,7 +335,7 @@ record ModeTraining(
   }
 
   /** A run whose steps are still to be chosen. */
-  RunSettings settings(int numWorkers, double epochs, SparkContext spark) {
+  public RunSettings settings(int numWorkers, double epochs, SparkContext spark) {
     return new RunSettings(
         numWorkers,
         Budget.of(epochs, params.getTracePoints()),

@@ -17,7 +17,7 @@ public final class ResumedManifest {
   private ResumedManifest() {}
 
   /** Returns the manifest that the estimator resumes, or an empty map. */
-  static Map<String, String> of(ModeParams<?> params, SparkContext spark) {
+  public static Map<String, String> of(ModeParams<?> params, SparkContext spark) {
     if (!params.isDefined(params.resumeFrom())) {
       return Map.of();
     }

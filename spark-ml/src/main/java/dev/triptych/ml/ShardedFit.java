@@ -12,7 +12,6 @@ import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.data.PackedRows;
 import dev.triptych.sync.ShardedTrainer;
 import java.util.List;
-import org.apache.spark.ml.regression.LinearRegression;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
@@ -85,14 +84,16 @@ record ShardedFit(Sharding sharding, int @Nullable [] kept) {
                 false,
                 null),
             (planned, run) ->
-                new Fit(
+                Fit.of(
+                    params,
+                    rows,
                     model,
                     columns == null
                         ? run.collectedWeights()
                         : SparseWeights.expand(run.collectedWeights(), columns, model)
                             .toArray(model.numParameters()),
-                    run,
-                    params instanceof LinearRegression ? planned.residuals() : null));
+                    planned,
+                    run));
     return new Solver<>(
         solver.model(),
         solver.plan(),

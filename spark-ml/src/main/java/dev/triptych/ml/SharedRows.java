@@ -1,9 +1,12 @@
 package dev.triptych.ml;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.apache.commons.lang3.function.Failable;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.Model;
 import org.apache.spark.ml.param.ParamMap;
@@ -30,7 +33,7 @@ public final class SharedRows implements AutoCloseable {
 
   private final Dataset<Row> dataset;
   private final List<DatasetRows> loaded = new ArrayList<>();
-  private final RatingCache ratings = new RatingCache();
+  private final Map<Class<?>, AutoCloseable> caches = new HashMap<>();
   private boolean isClosed;
 
   private SharedRows(Dataset<Row> dataset) {
@@ -67,14 +70,19 @@ public final class SharedRows implements AutoCloseable {
     return shared == null ? null : shared.load(wanted);
   }
 
-  /** Returns the cache of a dataset's ratings, shared or not. The caller must release it. */
-  static RatingCache ratings(Dataset<?> dataset) {
+  /**
+   * Returns the cache of an estimator's own kind of rows, which is closed when the sharing ends, or
+   * null if the dataset is not shared.
+   */
+  public static <C extends AutoCloseable> @Nullable C cache(
+      Dataset<?> dataset, Class<C> kind, Supplier<C> create) {
     SharedRows shared = find(dataset);
-    return shared == null ? new RatingCache() : shared.retainRatings();
+    return shared == null ? null : kind.cast(shared.cache(kind, create));
   }
 
-  private synchronized RatingCache retainRatings() {
-    return isClosed ? new RatingCache() : ratings.retain();
+  private synchronized @Nullable AutoCloseable cache(
+      Class<?> kind, Supplier<? extends AutoCloseable> create) {
+    return isClosed ? null : caches.computeIfAbsent(kind, unused -> create.get());
   }
 
   private static @Nullable SharedRows find(Dataset<?> dataset) {
@@ -102,9 +110,8 @@ public final class SharedRows implements AutoCloseable {
   /** Releases the cached rows. */
   @Override
   public synchronized void close() {
-    if (!isClosed) {
-      ratings.release();
-    }
+    caches.values().forEach(cache -> Failable.run(cache::close));
+    caches.clear();
     isClosed = true;
     OPEN.remove(alias);
     if (!dataset.sparkSession().sparkContext().isStopped()) {

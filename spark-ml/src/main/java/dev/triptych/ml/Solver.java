@@ -1,7 +1,10 @@
 package dev.triptych.ml;
 
 import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.training.FitClock;
+import dev.triptych.ml.training.Training;
+import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.cluster.ReplicaPlacement;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.read.SessionSettings;
@@ -46,6 +49,19 @@ public record Solver<M>(
         },
         () -> plan,
         null);
+  }
+
+  /** Fits with a solver that replaces the synchronous trainer. */
+  public static Solver<TrainingRun> own(
+      ModeParams<?> params, Training planned, Supplier<TrainingProblem> problem) {
+    return new Solver<>(
+        () -> {
+          log(params, planned.decisions());
+          IgnoredParams.warnForAlternating(params);
+          return planned.fit(ProgressListener.SILENT, warning -> {});
+        },
+        planned::decisions,
+        problem);
   }
 
   static void log(ModeParams<?> params, List<Decision> plan) {

@@ -1,7 +1,10 @@
 package dev.triptych.ml;
 
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.spark.ml.Estimator;
+import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.param.Params;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.types.StructType;
@@ -21,14 +24,49 @@ public interface Trainable<M> extends Params {
     return open(dataset).explain();
   }
 
+  /** Internal. Returns MLlib's namesake, with this uid and those of the params that it has. */
+  default Estimator<?> mllib() {
+    Class<?> type = getClass();
+    while (!type.getName().startsWith("org.apache.spark.")) {
+      type = type.getSuperclass();
+    }
+    try {
+      return copyValues(
+          (Estimator<?>) type.getConstructor(String.class).newInstance(uid()), ParamMap.empty());
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("cannot create " + type.getName(), e);
+    }
+  }
+
+  /**
+   * Internal. Returns the factors or hidden units, which make each value of a row more expensive.
+   */
+  default int width() {
+    return 1;
+  }
+
+  /** Internal. Returns the params that make sync mode use a trainer instead of a direct solver. */
+  default Map<String, Object> trainerParams() {
+    return Map.of();
+  }
+
+  /**
+   * Internal. Returns true if sync mode takes {@code stepSize} even without an explicit algorithm.
+   */
+  default boolean alwaysUsesStepSize() {
+    return false;
+  }
+
+  /** Internal. Passes the epochs of a comparison on to a solver that counts them by itself. */
+  default void limitIterations(int count) {}
+
   /**
    * Internal. Returns a new estimator of one of our classes or its MLlib namesake, or null for any
    * other.
    */
   static @Nullable Trainable<?> named(String className) {
     Matcher name =
-        Pattern.compile(
-                "(?:dev\\.triptych|org\\.apache\\.spark)\\.ml\\.((?:classification|feature|regression|recommendation)\\.\\w+)")
+        Pattern.compile("(?:dev\\.triptych|org\\.apache\\.spark)\\.ml\\.(\\w+\\.\\w+)")
             .matcher(className);
     try {
       return !name.matches()

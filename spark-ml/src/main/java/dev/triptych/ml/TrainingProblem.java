@@ -5,7 +5,10 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.ml.training.Training;
 import dev.triptych.ml.training.TrainingSession;
+import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.SummarizedData;
 import java.util.List;
 import java.util.function.Function;
@@ -22,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param validation loads the rows that the user gave for validation, or returns null
  * @param earlier decisions that precede the plan
  * @param isContinued whether the objective starts from an initial model
- * @param ratings null unless sync mode runs alternating least squares on them
+ * @param ownSolver null if the trainers serve every mode
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record TrainingProblem(
@@ -33,7 +36,20 @@ public record TrainingProblem(
     Generalization generalization,
     List<Decision> earlier,
     boolean isContinued,
-    @Nullable RatingProblem ratings) {
+    @Nullable OwnSolver ownSolver) {
+  /** What a model does itself in place of the synchronous trainer, as alternating least squares. */
+  public interface OwnSolver {
+    /** Plans a run; runs no job. */
+    Training plan(
+        Request request,
+        RunSettings settings,
+        @Nullable Checkpoints saving,
+        @Nullable String resumeFrom);
+
+    /** Throws an {@code InvalidInputException} if a trainer would lack memory; may run a job. */
+    void requireRoom(Request request);
+  }
+
   /** Returns a session for the assigned {@link #rows}. */
   public TrainingSession session(SummarizedData input, long seed) {
     return new TrainingSession(objective, input, factors, seed)

@@ -9,11 +9,11 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /** Turns a test's own checkpoints into those of a release that left no such fixture. */
-final class Manifests {
+public final class Manifests {
   private Manifests() {}
 
   /** Changes the text of every manifest below a folder, and renews its checksum. */
-  static void rewrite(Path folder, UnaryOperator<String> change) throws IOException {
+  public static void rewrite(Path folder, UnaryOperator<String> change) throws IOException {
     try (Stream<Path> files = Files.walk(folder)) {
       for (Path manifest : files.filter(file -> file.endsWith("manifest")).toList()) {
         String text = change.apply(Files.readString(manifest).replaceAll("\nchecksum .*", ""));

@@ -1,11 +1,10 @@
 package dev.triptych.cli.output;
 
 import dev.triptych.core.data.FeatureScaling;
-import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.model.Model;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.LoadedRatings;
-import dev.triptych.ml.RatingProblem;
+import dev.triptych.ml.recommendation.RatingProblem;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.model.ColdStart;
 import dev.triptych.spark.model.MllibModels;
@@ -20,7 +19,6 @@ import java.util.stream.IntStream;
 import org.apache.spark.ml.PipelineModel;
 import org.apache.spark.ml.PredictionModel;
 import org.apache.spark.ml.recommendation.ALSModel;
-import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.ml.util.MLWritable;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -57,23 +55,14 @@ public final class ModelFiles {
     FeatureScaling scaling = problem.input().scaling();
     Ratings ratings = problem.ratings();
     Supplier<PipelineModel> pipeline;
-    RatingProblem grouped = problem.training().ratings();
+    RatingProblem grouped = problem.grouped();
     LoadedRatings log = problem.log();
     if (log != null) {
       ALSModel als =
           grouped != null
-              ? grouped
-                  .model(fitted, weights, spark)
-                  .setUserCol("user")
-                  .setItemCol("item")
-                  .setColdStartStrategy("nan")
-              : MllibModels.als(
-                  Identifiable.randomUID("triptych"),
-                  (FactorizationMachine) model,
-                  weights,
-                  Objects.requireNonNull(ratings).users(),
-                  ratings.items(),
-                  spark);
+              ? grouped.model(fitted, weights, spark)
+              : RatingProblem.model(Objects.requireNonNull(ratings), model, weights, spark);
+      als.setUserCol("user").setItemCol("item").setColdStartStrategy("nan");
       als.write().overwrite().save(path);
       pipeline = () -> pipeline(spark, schema, als, log);
     } else if (MllibModels.of(model, weights).isPresent()) {
@@ -81,12 +70,7 @@ public final class ModelFiles {
       FittedModel raw = scaling == null ? trained : trained.unscaled(scaling);
       ((MLWritable) mllib(raw)).write().overwrite().save(path);
       pipeline =
-          () ->
-              ServingPipeline.of(
-                  spark,
-                  schema,
-                  (PredictionModel<?, ?>)
-                      MllibModels.dense(mllib(raw.truncated(schema.numFeatures()))));
+          () -> ServingPipeline.of(spark, schema, served(raw.truncated(schema.numFeatures())));
     } else {
       table(weights).write().mode(SaveMode.Overwrite).parquet(path);
       if (scaling != null) {
@@ -124,7 +108,11 @@ public final class ModelFiles {
   }
 
   static PredictionModel<?, ?> mllib(FittedModel fitted) {
-    return (PredictionModel<?, ?>) MllibModels.of(fitted.model(), fitted.weights()).orElseThrow();
+    return MllibModels.of(fitted.model(), fitted.weights()).orElseThrow();
+  }
+
+  private static PredictionModel<?, ?> served(FittedModel fitted) {
+    return MllibModels.dense(fitted.model(), fitted.weights()).orElseThrow();
   }
 
   private static Dataset<Row> table(FeatureScaling scaling, int numFeatures) {

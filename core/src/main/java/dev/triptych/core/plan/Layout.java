@@ -95,6 +95,21 @@ public record Layout(
     return new Layout(new Choice<>(numWorkers, reason), new Choice<>(isInPlace, reason));
   }
 
+  /** Shuffles the rows to the cores of the replicas, or without them to these workers. */
+  public static Layout shuffled(
+      Choice<Integer> workers, @Nullable Replicas replicas, String reason) {
+    return new Layout(
+        replicas == null ? workers : replicas.workers(), new Choice<>(false, reason), replicas);
+  }
+
+  /**
+   * Returns true if concurrent fits can share rows in this layout. They spread their replicas over
+   * the executors, and each needs its rows there.
+   */
+  public boolean isShareable() {
+    return replicas == null || replicas.areOnEveryExecutor();
+  }
+
   /** Gives each core of the replicas a share of the rows. */
   public static Layout of(Replicas replicas) {
     return new Layout(

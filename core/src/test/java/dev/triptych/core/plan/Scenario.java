@@ -210,7 +210,8 @@ final class Scenario {
                   numRows * valuesPerRow,
                   (int) numRows,
                   numFeatures,
-                  RatingsPlan.workers(null, resources.numSlots(), (int) numRows)));
+                  RatingsPlan.workers(
+                      new Choice<>(resources.numSlots(), "one per task slot"), (int) numRows)));
     }
     Plan plan = plan();
     lastDescribed = plan;

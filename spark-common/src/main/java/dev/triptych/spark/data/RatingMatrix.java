@@ -3,18 +3,13 @@ package dev.triptych.spark.data;
 import dev.triptych.core.conditioning.DataProfile;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.RatingRows;
-import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Layout;
-import dev.triptych.core.plan.Replicas;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.rdd.GroupedRdd;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.HashPartitioner;
@@ -28,27 +23,23 @@ import scala.Tuple2;
 
 /**
  * Shuffles a {@link RatingTable} into cached {@link RatingRows}, one block per partition. Users and
- * items are numbered in a random order, and the blocks hold consecutive numbers.
+ * items are numbered in a random order, and the blocks hold consecutive numbers. Thread-safe.
  */
 public final class RatingMatrix implements AutoCloseable {
   private static final long RATINGS_PER_BLOCK = 1 << 19;
 
   private final RatingTable table;
   private final int numWorkers;
-  private final @Nullable Replicas replicas;
+  private final Layout layout;
   private final Broadcast<IdIndex[]> indexes;
-  private final List<JavaRDD<?>> caches = new ArrayList<>();
-  private final @Nullable RatingMatrix owner;
+  private final JavaRDD<ExampleBlock> byUser;
+  private @Nullable JavaRDD<ExampleBlock> byItem;
 
-  /** The ratings by user and by item, once a borrower has asked for them. */
-  private final Map<Integer, JavaRDD<ExampleBlock>> lent = new HashMap<>();
-
-  /** The same for workers that may be the cores of replicas. */
-  public RatingMatrix(RatingTable table, int numWorkers, @Nullable Replicas replicas, long seed) {
-    this.replicas = replicas;
+  /** Places the blocks for the workers of a layout. Runs no job. */
+  public RatingMatrix(RatingTable table, Layout layout, long seed) {
     this.table = table;
-    this.numWorkers = numWorkers;
-    this.owner = null;
+    this.layout = layout;
+    this.numWorkers = layout.workers().value();
     // Never destroyed, because lost blocks are computed again from it.
     indexes =
         JavaSparkContext.fromSparkContext(table.triples.context())
@@ -56,28 +47,7 @@ public final class RatingMatrix implements AutoCloseable {
                 new IdIndex[] {
                   new IdIndex(table.summary.users, seed), new IdIndex(table.summary.items, seed + 1)
                 });
-  }
-
-  private RatingMatrix(RatingMatrix owner, @Nullable Replicas replicas) {
-    this.owner = owner;
-    this.replicas = replicas;
-    table = owner.table;
-    numWorkers = owner.numWorkers;
-    indexes = owner.indexes;
-  }
-
-  /**
-   * Returns a matrix whose {@link #byUser()} and {@link #byItem()} belong to this one, and outlive
-   * it. Each thread may have its own.
-   *
-   * @param planned as many replicas as this matrix has
-   */
-  public RatingMatrix borrowed(@Nullable Replicas planned) {
-    return new RatingMatrix(this, planned);
-  }
-
-  private synchronized JavaRDD<ExampleBlock> lend(int side) {
-    return lent.computeIfAbsent(side, unused -> side == 0 ? byUser() : byItem());
+    byUser = shuffle(table, 0).setName("ratings by user").persist(StorageLevel.MEMORY_AND_DISK());
   }
 
   /** Returns the IDs of the users by their numbers. */
@@ -110,16 +80,19 @@ public final class RatingMatrix implements AutoCloseable {
   }
 
   public JavaRDD<ExampleBlock> byUser() {
-    return owner != null ? owner.lend(0) : shuffle(table, 0, "ratings by user");
+    return byUser;
   }
 
-  /** Groups other ratings in the same way, without those of unknown users and items. */
+  /** Groups other ratings in the same way, without those of unknown users and items; not cached. */
   public JavaRDD<ExampleBlock> byUser(RatingTable others) {
-    return shuffle(others, 0, "validation ratings");
+    return shuffle(others, 0);
   }
 
-  public JavaRDD<ExampleBlock> byItem() {
-    return owner != null ? owner.lend(1) : shuffle(table, 1, "ratings by item");
+  public synchronized JavaRDD<ExampleBlock> byItem() {
+    if (byItem == null) {
+      byItem = shuffle(table, 1).setName("ratings by item").persist(StorageLevel.MEMORY_AND_DISK());
+    }
+    return byItem;
   }
 
   /** Each worker gets the same number of blocks, if there are enough rows. */
@@ -129,7 +102,7 @@ public final class RatingMatrix implements AutoCloseable {
     return new EvenRanges(numRows, (int) Math.min(numRows, perWorker * numWorkers));
   }
 
-  private JavaRDD<ExampleBlock> shuffle(RatingTable source, int side, String name) {
+  private JavaRDD<ExampleBlock> shuffle(RatingTable source, int side) {
     Broadcast<IdIndex[]> numbers = indexes;
     EvenRanges blocks = blocks(side == 0 ? table.numUsers() : table.numItems());
     int numColumns = side == 0 ? table.numItems() : table.numUsers();
@@ -151,19 +124,13 @@ public final class RatingMatrix implements AutoCloseable {
                                 IteratorUtils.toList(pieces)))
                         .iterator(),
                 true);
-    return cached(TaskSlots.placed(rows, replicas), name);
+    return TaskSlots.placed(rows, layout.replicas());
   }
 
   /** Joins the same users' training and held-out ratings; see {@link RatingRows#withContext}. */
   public static JavaRDD<ExampleBlock> withContext(
       JavaRDD<ExampleBlock> training, JavaRDD<ExampleBlock> heldOut) {
     return training.zip(heldOut).map(both -> RatingRows.withContext(both._1(), both._2()));
-  }
-
-  /** Caches rows until {@link #close}. */
-  public JavaRDD<ExampleBlock> cached(JavaRDD<ExampleBlock> rows, String name) {
-    caches.add(rows);
-    return rows.setName(name).persist(StorageLevel.MEMORY_AND_DISK());
   }
 
   /** Replaces IDs by numbers, and splits the ratings by their blocks. */
@@ -206,12 +173,10 @@ public final class RatingMatrix implements AutoCloseable {
     return GroupedRdd.concat(view, GroupedRdd.consecutive(count, Math.max(1, count / numWorkers)));
   }
 
-  /**
-   * Assigns the blocks of {@link #byUser()} to the workers; they stay cached until {@link #close}.
-   */
-  public SummarizedData forWorkers(JavaRDD<ExampleBlock> byUser, Choice<Integer> workers) {
+  /** Assigns the blocks of {@link #byUser()} to as many workers as this matrix was made for. */
+  public SummarizedData forWorkers(Layout planned) {
     EvenRanges blocks = blocks(table.numUsers());
-    BlockLayout layout =
+    BlockLayout assigned =
         new BlockLayout(
             BlockLayout.Kind.CONSECUTIVE,
             GroupedRdd.consecutive(blocks.count(), blocks.count() / numWorkers),
@@ -219,19 +184,22 @@ public final class RatingMatrix implements AutoCloseable {
             TreeReduction.DEFAULT_DEPTH);
     return SummarizedData.of(
         TrainingData.of(
-            new WorkerBlocks(byUser, layout, List.of()).toJavaRDD(),
+            new WorkerBlocks(byUser, assigned, List.of()).toJavaRDD(),
             table.numItems(),
-            layout.rowsPerWorker(),
+            assigned.rowsPerWorker(),
             table.numRatings(),
             table.summary.squares / table.numUsers()),
-        new Layout(workers, new Choice<>(false, "each row holds all ratings of a user"), replicas),
+        planned,
         new DataProfile(0),
         null,
         0);
   }
 
   @Override
-  public void close() {
-    caches.forEach(cache -> cache.unpersist(false));
+  public synchronized void close() {
+    byUser.unpersist(false);
+    if (byItem != null) {
+      byItem.unpersist(false);
+    }
   }
 }

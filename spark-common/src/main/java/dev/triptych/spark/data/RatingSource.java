@@ -36,7 +36,7 @@ public record RatingSource(
   public Tables asTables(long seed, double testShare) {
     return ReadFailure.unwrapped(
         () -> {
-          try (PackedRows rows = RatingsLoader.read(input);
+          try (PackedRows rows = Ratings.read(input);
               PackedRows others = readTest()) {
             double share = test == null ? testShare : 0;
             Tables both =
@@ -75,12 +75,11 @@ public record RatingSource(
                 RatingTable.put(
                     chunk,
                     length,
-                    RatingsLoader.number(block, r, 0),
-                    RatingsLoader.number(block, r, 1),
+                    Ratings.number(block, r, 0),
+                    Ratings.number(block, r, 1),
                     block.label(r));
                 length +=
-                    RatingsLoader.isHeldOut(seed, chunk[length], chunk[length + 1], share)
-                            == heldOut
+                    Ratings.isHeldOut(seed, chunk[length], chunk[length + 1], share) == heldOut
                         ? 3
                         : 0;
               }
@@ -94,7 +93,7 @@ public record RatingSource(
         () -> {
           try (PackedRows others = readTest()) {
             return LoadedInput.of(
-                RatingsLoader.load(
+                Ratings.load(
                     input,
                     others == null ? null : others.blocks(),
                     options,

@@ -1,17 +1,15 @@
 package dev.triptych.spark.model;
 
-import dev.triptych.core.Arguments;
 import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.family.linear.Softmax;
 import dev.triptych.core.family.mlp.MultilayerPerceptron;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
+import org.apache.spark.ml.PredictionModel;
 import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.ml.classification.LinearSVCModel;
 import org.apache.spark.ml.classification.LogisticRegressionModel;
@@ -21,144 +19,98 @@ import org.apache.spark.ml.linalg.Matrix;
 import org.apache.spark.ml.linalg.SparseMatrix;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.Vectors;
-import org.apache.spark.ml.param.ParamMap;
-import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.regression.FMRegressionModel;
 import org.apache.spark.ml.regression.GeneralizedLinearRegressionModel;
 import org.apache.spark.ml.regression.LinearRegressionModel;
 import org.apache.spark.ml.util.Identifiable;
-import org.apache.spark.sql.Dataset;
-import org.apache.spark.sql.Row;
-import org.apache.spark.sql.RowFactory;
-import org.apache.spark.sql.SparkSession;
-import org.apache.spark.sql.types.DataTypes;
-import org.apache.spark.sql.types.StructType;
+import org.jspecify.annotations.Nullable;
 
 /**
- * MLlib's own models that score as ours do, so that plain Spark saves, loads and serves them. Their
- * constructors are closed to Scala code outside of Spark, not to the JVM.
+ * Makes MLlib's own models that score as ours do, so that plain Spark saves, loads and serves them.
+ * Their constructors are closed to Scala code outside of Spark, not to the JVM.
+ *
+ * @param features null, or the ascending ones among {@code numFeatures} that the weights belong to
+ * @param isDense whether linear coefficients are dense even if they are mostly zeros
  */
-public final class MllibModels {
-  private MllibModels() {}
-
-  /** As {@link #of(String, Model, double[])}, under a name of its own. */
-  public static Optional<org.apache.spark.ml.Model<?>> of(Model model, double[] weights) {
-    return of(Identifiable.randomUID("triptych"), model, weights);
-  }
+@SuppressWarnings("ArrayRecordComponent")
+public record MllibModels(String uid, int @Nullable [] features, int numFeatures, boolean isDense) {
+  /** MLlib predicts faster with dense factors, which are small enough up to this many. */
+  private static final long MAX_ALWAYS_DENSE = 1 << 23;
 
   /**
-   * MLlib's model of the same scores; empty where it has none, as for a user's own model. Ratings
-   * need the numbers of users and items: see {@link #als}.
-   *
-   * @param uid MLlib's name for it
-   * @param weights length numParameters
+   * Returns MLlib's model of the same scores; empty where it has none, as for a user's own model.
    */
-  public static Optional<org.apache.spark.ml.Model<?>> of(
-      String uid, Model model, double[] weights) {
+  public static Optional<PredictionModel<?, ?>> of(Model model, double[] weights) {
+    return new MllibModels(Identifiable.randomUID("triptych"), null, 0, false)
+        .convert(model, weights);
+  }
+
+  /** The same for serving: with sparse coefficients, MLlib's time per row grows with the model. */
+  public static Optional<PredictionModel<?, ?>> dense(Model model, double[] weights) {
+    return new MllibModels(Identifiable.randomUID("triptych"), null, 0, true)
+        .convert(model, weights);
+  }
+
+  /** Returns a model over all features, or nothing where MLlib has none. */
+  public Optional<PredictionModel<?, ?>> convert(Model model, double[] weights) {
     if (model instanceof LinearModel linear) {
-      return Optional.of(linear(uid, linear, weights));
+      return Optional.of(linear(linear, weights));
+    } else if (model instanceof Softmax softmax) {
+      return Optional.of(logisticRegression(softmax, weights, softmax.numClasses()));
+    } else if (model instanceof FactorizationMachine machine) {
+      return Optional.of(machine(machine, weights));
     }
-    if (model instanceof Softmax softmax) {
-      return Optional.of(logisticRegression(uid, softmax, weights, softmax.numClasses()));
-    }
-    if (model instanceof FactorizationMachine machine) {
-      return Optional.of(MachineModels.of(uid, machine, weights));
-    }
-    if (model instanceof MultilayerPerceptron network) {
-      return Optional.of(multilayerPerceptron(uid, network, weights));
-    }
-    return Optional.empty();
-  }
-
-  /**
-   * Returns a linear model with dense coefficients, and other models unchanged. With sparse ones
-   * MLlib takes time proportional to the model's size for each sparse row.
-   */
-  public static org.apache.spark.ml.Model<?> dense(org.apache.spark.ml.Model<?> model) {
-    return withCoefficients(model, Matrix::toDenseRowMajor, Vector::toDense);
-  }
-
-  /**
-   * Returns a linear model or a factorization machine over all features, given one over only these
-   * ascending ones.
-   */
-  public static org.apache.spark.ml.Model<?> widened(
-      org.apache.spark.ml.Model<?> model, int[] features, int numFeatures) {
-    if (model instanceof FMClassificationModel || model instanceof FMRegressionModel) {
-      return MachineModels.widened(model, features, numFeatures);
-    }
-    return withCoefficients(
-        model,
-        matrix -> {
-          SparseMatrix rows = matrix.toSparseRowMajor();
-          int[] columns = Arrays.stream(rows.rowIndices()).map(k -> features[k]).toArray();
-          return new SparseMatrix(
-                  rows.numRows(), numFeatures, rows.colPtrs(), columns, rows.values(), true)
-              .compressed();
-        },
-        vector -> Vectors.sparse(numFeatures, features, vector.toArray()).compressed());
-  }
-
-  private static org.apache.spark.ml.Model<?> withCoefficients(
-      org.apache.spark.ml.Model<?> model,
-      UnaryOperator<Matrix> matrix,
-      UnaryOperator<Vector> vector) {
-    if (model instanceof LogisticRegressionModel m) {
-      return new LogisticRegressionModel(
-          m.uid(),
-          matrix.apply(m.coefficientMatrix()),
-          m.interceptVector(),
-          m.numClasses(),
-          m.coefficientMatrix().numRows() > 1);
-    }
-    if (model instanceof LinearSVCModel m) {
-      return new LinearSVCModel(m.uid(), vector.apply(m.coefficients()), m.intercept());
-    }
-    if (model instanceof GeneralizedLinearRegressionModel m) {
-      return m.copyValues(
-          new GeneralizedLinearRegressionModel(
-              m.uid(), vector.apply(m.coefficients()), m.intercept()),
-          ParamMap.empty());
-    }
-    return model instanceof LinearRegressionModel m
-        ? new LinearRegressionModel(m.uid(), vector.apply(m.coefficients()), m.intercept())
-        : model;
+    return model instanceof MultilayerPerceptron network
+        ? Optional.of(multilayerPerceptron(network, weights))
+        : Optional.empty();
   }
 
   /** By the loss; a linear classifier thresholds at 0, whichever hinge it was trained with. */
-  private static org.apache.spark.ml.Model<?> linear(
-      String uid, LinearModel model, double[] weights) {
+  private PredictionModel<?, ?> linear(LinearModel model, double[] weights) {
     if (model.loss().name().equals("logistic")) {
-      return logisticRegression(uid, model, weights, 2);
+      return logisticRegression(model, weights, 2);
     }
-    Vector coefficients = Vectors.dense(Arrays.copyOf(weights, model.numFeatures())).compressed();
-    double intercept = model.hasIntercepts() ? weights[model.numFeatures()] : 0;
-    return switch (model.loss().name()) {
-      case "poisson" -> {
-        GeneralizedLinearRegressionModel rates =
-            new GeneralizedLinearRegressionModel(uid, coefficients, intercept);
-        rates.set(rates.family(), "poisson");
-        rates.set(rates.link(), "log");
-        yield rates;
-      }
-      default ->
-          model.labelKind() == LabelKind.BINARY
-              ? new LinearSVCModel(uid, coefficients, intercept)
-              : new LinearRegressionModel(uid, coefficients, intercept);
-    };
+    GeneralizedLinearRegressionModel general = generalized(model, weights);
+    if (model.loss().name().equals("poisson")) {
+      general.set(general.family(), "poisson");
+      general.set(general.link(), "log");
+      return general;
+    }
+    return model.labelKind() == LabelKind.BINARY
+        ? new LinearSVCModel(uid, general.coefficients(), general.intercept())
+        : new LinearRegressionModel(uid, general.coefficients(), general.intercept());
+  }
+
+  /** Returns a linear model of any loss, without its family and link. */
+  public GeneralizedLinearRegressionModel generalized(Model linear, double[] weights) {
+    Vector coefficients = widened(Arrays.copyOf(weights, linear.numFeatures()));
+    return new GeneralizedLinearRegressionModel(
+        uid,
+        isDense ? coefficients.toDense() : coefficients.compressed(),
+        linear.hasIntercepts() ? weights[linear.numFeatures()] : 0);
+  }
+
+  private Vector widened(double[] values) {
+    return features == null ? Vectors.dense(values) : Vectors.sparse(numFeatures, features, values);
   }
 
   /** MLlib's matrix has a row for each class, or one; by column, it is laid out as our weights. */
-  private static LogisticRegressionModel logisticRegression(
-      String uid, Model model, double[] weights, int numClasses) {
+  private LogisticRegressionModel logisticRegression(
+      Model model, double[] weights, int numClasses) {
     int numRows = model.parametersPerFeature();
     int numCoefficients = model.numFeatureParameters();
     boolean multinomial = numRows > 1;
+    Matrix matrix =
+        new DenseMatrix(
+            numRows, model.numFeatures(), Arrays.copyOf(weights, numCoefficients), !multinomial);
+    if (features != null) {
+      SparseMatrix rows = matrix.toSparseRowMajor();
+      int[] columns = Arrays.stream(rows.rowIndices()).map(k -> features[k]).toArray();
+      matrix = new SparseMatrix(numRows, numFeatures, rows.colPtrs(), columns, rows.values(), true);
+    }
     return new LogisticRegressionModel(
         uid,
-        new DenseMatrix(
-                numRows, model.numFeatures(), Arrays.copyOf(weights, numCoefficients), !multinomial)
-            .compressed(),
+        isDense ? matrix.toDenseRowMajor() : matrix.compressed(),
         model.hasIntercepts()
             ? Vectors.dense(Arrays.copyOfRange(weights, numCoefficients, weights.length))
             : Vectors.zeros(numRows),
@@ -166,9 +118,59 @@ public final class MllibModels {
         multinomial);
   }
 
+  /** A classifier where labels are −1 and +1, else a regression. */
+  private PredictionModel<?, ?> machine(FactorizationMachine model, double[] weights) {
+    int numFactors = model.numFactors();
+    int width = model.parametersPerFeature();
+    double[] own = new double[model.numFeatures()];
+    Arrays.setAll(own, k -> model.hasLinear() ? weights[k * width] : 0);
+    Matrix factors = factors(model, weights);
+    Vector linear = factors instanceof DenseMatrix ? widened(own).toDense() : widened(own);
+    double intercept = model.offset() + (model.hasIntercept() ? weights[model.numPenalized()] : 0);
+    PredictionModel<?, ?> machine =
+        model.labelKind() == LabelKind.BINARY
+            ? new FMClassificationModel(uid, intercept, linear, factors)
+            : new FMRegressionModel(uid, intercept, linear, factors);
+    machine.set("factorSize", numFactors);
+    return machine;
+  }
+
+  private Matrix factors(FactorizationMachine model, double[] weights) {
+    int numFactors = model.numFactors();
+    boolean spreads =
+        features != null
+            && ((long) numFeatures * numFactors <= MAX_ALWAYS_DENSE
+                || features.length >= numFeatures / 2);
+    int numRows = spreads ? numFeatures : model.numFeatures();
+    double[] values = new double[Math.multiplyExact(numRows, numFactors)];
+    for (int k = 0; k < model.numFeatures(); k++) {
+      int row = spreads ? Objects.requireNonNull(features)[k] : k;
+      System.arraycopy(
+          weights,
+          (k + 1) * model.parametersPerFeature() - numFactors,
+          values,
+          row * numFactors,
+          numFactors);
+    }
+    Matrix dense = new DenseMatrix(numRows, numFactors, values, true);
+    if (features == null || spreads) {
+      return dense;
+    }
+    SparseMatrix used = dense.toSparseRowMajor();
+    int[] starts = new int[numFeatures + 1];
+    for (int k = 0; k < features.length; k++) {
+      starts[features[k] + 1] = used.colPtrs()[k + 1] - used.colPtrs()[k];
+    }
+    for (int j = 0; j < numFeatures; j++) {
+      starts[j + 1] += starts[j];
+    }
+    return new SparseMatrix(
+        numFeatures, numFactors, starts, used.rowIndices(), used.values(), true);
+  }
+
   /** MLlib keeps each layer's matrix, as ours, with its biases behind it. */
-  private static MultilayerPerceptronClassificationModel multilayerPerceptron(
-      String uid, MultilayerPerceptron model, double[] weights) {
+  private MultilayerPerceptronClassificationModel multilayerPerceptron(
+      MultilayerPerceptron model, double[] weights) {
     int[] layers = model.layers();
     double[] inOrder = new double[weights.length];
     int next = 0;
@@ -182,63 +184,5 @@ public final class MllibModels {
         new MultilayerPerceptronClassificationModel(uid, Vectors.dense(inOrder));
     network.set(network.layers(), layers);
     return network;
-  }
-
-  /**
-   * The same ratings as products, which is all that ALS knows: user (p_u, μ + b_u, 1) and item
-   * (q_i, 1, b_i), of rank k + 2 where there are biases. A model without them has no mean. ALS
-   * keeps single precision. Its columns are {@code user} and {@code item}.
-   *
-   * @param uid MLlib's name for it
-   * @param users numbers of the users, in the order of the model
-   * @param items the same of the items
-   */
-  public static ALSModel als(
-      String uid,
-      FactorizationMachine model,
-      double[] weights,
-      int[] users,
-      int[] items,
-      SparkSession spark) {
-    Arguments.check(model.hasLinear() || model.offset() == 0, "a mean only beside biases");
-    ALSModel als =
-        new ALSModel(
-            uid,
-            model.numFactors() + (model.hasLinear() ? 2 : 0),
-            factors(spark, model, weights, users, true),
-            factors(spark, model, weights, items, false));
-    als.set(als.userCol(), "user");
-    als.set(als.itemCol(), "item");
-    als.set(als.coldStartStrategy(), "nan");
-    return als;
-  }
-
-  /** One row for each user, or for each item: these come behind the users. */
-  private static Dataset<Row> factors(
-      SparkSession spark,
-      FactorizationMachine model,
-      double[] weights,
-      int[] numbers,
-      boolean users) {
-    int perFeature = model.parametersPerFeature();
-    int first = users ? 0 : model.numFeatures() - numbers.length;
-    List<Row> rows = new ArrayList<>();
-    for (int k = 0; k < numbers.length; k++) {
-      int at = (first + k) * perFeature;
-      List<Float> factors = new ArrayList<>();
-      for (int f = perFeature - model.numFactors(); f < perFeature; f++) {
-        factors.add((float) weights[at + f]);
-      }
-      if (model.hasLinear()) {
-        factors.add(users ? (float) (model.offset() + weights[at]) : 1);
-        factors.add(users ? 1 : (float) weights[at]);
-      }
-      rows.add(RowFactory.create(numbers[k], factors));
-    }
-    return spark.createDataFrame(
-        rows,
-        new StructType()
-            .add("id", DataTypes.IntegerType, false)
-            .add("features", DataTypes.createArrayType(DataTypes.FloatType, false), false));
   }
 }

@@ -22,11 +22,8 @@ import org.apache.spark.ml.classification.MultilayerPerceptronClassificationMode
 import org.apache.spark.ml.linalg.Matrix;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.Vectors;
-import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.regression.FMRegressionModel;
 import org.apache.spark.ml.util.MLWritable;
-import org.apache.spark.sql.Row;
-import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -76,32 +73,6 @@ class MllibModelsIT {
     assertSame(model, weights, MultilayerPerceptronClassificationModel.load(path));
   }
 
-  @Test
-  void ratingsArePredictedByAlsToSinglePrecision() throws Exception {
-    SparkSession spark = SparkSessions.local();
-    int[] users = {3, 17, 40};
-    int[] items = {1, 2, 900, 7000};
-    for (boolean biases : new boolean[] {true, false}) {
-      FactorizationMachine model =
-          FactorizationMachine.ofRatings(3, 4, 2, biases, biases ? 3.5 : 0, 0.1);
-      double[] weights = weights(model);
-      String path =
-          save(MllibModels.als("uid", model, weights, users, items, spark), "ratings" + biases);
-      for (Row row :
-          ALSModel.load(path)
-              .transform(
-                  spark.sql("select * from values (3, 1), (17, 900), (40, 7000) as r(user, item)"))
-              .collectAsList()) {
-        int u = Arrays.binarySearch(users, row.<Integer>getAs("user"));
-        int i = Arrays.binarySearch(items, row.<Integer>getAs("item"));
-        ExampleBlock pair =
-            ExampleBlock.sparse(7, new double[1], new int[] {0, 2}, new int[] {u, 3 + i}, null);
-        assertThat((double) row.<Float>getAs("prediction"))
-            .isCloseTo(model.score(pair, 0, weights), within(1e-5));
-      }
-    }
-  }
-
   private String save(org.apache.spark.ml.Model<?> model, String name) throws Exception {
     SparkSessions.local();
     String path = folder.resolve(name).toUri().toString();
@@ -142,7 +113,9 @@ class MllibModelsIT {
     int[] features = {0, 41, numFeatures - 1};
 
     var wide =
-        MllibModels.widened(MllibModels.of(machine, weights).orElseThrow(), features, numFeatures);
+        new MllibModels("uid", features, numFeatures, false)
+            .convert(machine, weights)
+            .orElseThrow();
 
     Vector row =
         Vectors.sparse(

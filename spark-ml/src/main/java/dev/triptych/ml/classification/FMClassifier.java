@@ -1,18 +1,11 @@
 package dev.triptych.ml.classification;
 
-import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.loss.LogisticLoss;
-import dev.triptych.core.model.Objective;
-import dev.triptych.core.plan.Fallback;
-import dev.triptych.ml.ClassifierSummary;
 import dev.triptych.ml.DatasetRows;
-import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
-import dev.triptych.ml.Fit;
 import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
-import dev.triptych.ml.InitialMachine;
-import dev.triptych.ml.Learnable;
+import dev.triptych.ml.MachineFit;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
@@ -67,64 +60,23 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
 
   @Override
   public Fitting<FMClassificationModel> open(Dataset<?> dataset) {
-    DatasetRows rows = DatasetRows.of(this, dataset, 2);
-    return new Fitting<>(dataset, rows, () -> solver(dataset, rows));
+    DatasetRows rows = machine().rows(dataset);
+    return new Fitting<>(
+        dataset, rows, () -> solver(ValidationColumn.training(this, dataset), rows));
   }
 
-  private Solver<FMClassificationModel> solver(Dataset<?> given, DatasetRows rows) {
-    Dataset<?> dataset = ValidationColumn.training(this, given);
-
-    DatasetStatistics statistics = rows.statistics();
-    FMClassificationModel first = initialModel;
-    String constant = Fallback.ofData(statistics.hasOnlyConstantFeatures(), false);
-    if (first == null && constant != null) {
-      return Solver.mllib(this, constant, () -> super.train(dataset));
-    }
-    FactorizationMachine machine =
-        InitialMachine.of(this, new LogisticLoss(), rows.modelWidth(false));
-    Objective objective = new Objective(machine, getRegParam());
-    if (first != null) {
-      InitialMachine initial =
-          new InitialMachine(first.intercept(), first.linear(), first.factors());
-      return initial
-          .solver(this, rows, objective)
-          .map(
-              fit ->
-                  withSummary(
-                      (FMClassificationModel) initial.updated(uid(), rows, fit),
-                      dataset,
-                      rows,
-                      fit));
-    }
-    return Fit.of(this, rows, objective, null)
-        .map(
-            fit ->
-                withSummary(
-                    rows.widened((FMClassificationModel) fit.mllibModel(uid())),
-                    dataset,
-                    rows,
-                    fit));
+  private Solver<FMClassificationModel> solver(Dataset<?> dataset, DatasetRows rows) {
+    return machine()
+        .solver(
+            rows,
+            () -> super.train(dataset),
+            (model, fit) ->
+                ClassifierSummary.added(
+                    model, this, dataset, rows, fit, FMClassificationTrainingSummaryImpl::new));
   }
 
-  private FMClassificationModel withSummary(
-      FMClassificationModel model, Dataset<?> dataset, DatasetRows rows, Fit fit) {
-    var summaryModel =
-        copyValues(model.copy(ParamMap.empty()), ParamMap.empty()).findSummaryModel();
-    return (FMClassificationModel)
-        model.setSummary(
-            ClassifierSummary.later(
-                summaryModel._1(),
-                dataset,
-                rows,
-                fit,
-                (predictions, labels, weights) ->
-                    new FMClassificationTrainingSummaryImpl(
-                        predictions,
-                        summaryModel._2(),
-                        summaryModel._3(),
-                        labels,
-                        weights,
-                        fit.objectiveHistory())));
+  private MachineFit<FMClassifier, FMClassificationModel> machine() {
+    return new MachineFit<>(this, new LogisticLoss(), getRegParam(), initialModel);
   }
 
   /**
@@ -145,13 +97,17 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
 
   @Override
   public Learnable learnable() {
-    Learnable.refuse(initialModel != null, "an initial model");
-    return Learnable.machine(this, new LogisticLoss(), getRegParam());
+    return machine().learnable();
+  }
+
+  @Override
+  public int width() {
+    return getFactorSize();
   }
 
   @Override
   public MLWriter write() {
-    return new EstimatorWriter(this, new org.apache.spark.ml.classification.FMClassifier(uid()));
+    return new EstimatorWriter(this);
   }
 
   /** Reads what {@code save} has written. */

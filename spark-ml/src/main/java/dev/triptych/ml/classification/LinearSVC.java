@@ -1,5 +1,6 @@
 package dev.triptych.ml.classification;
 
+import dev.triptych.core.incremental.BatchProblem.Penalty;
 import dev.triptych.core.loss.HingeLoss;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.RoundedHingeLoss;
@@ -7,14 +8,12 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Fallback;
-import dev.triptych.ml.ClassifierSummary;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
-import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
@@ -69,11 +68,11 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
   @Override
   public Fitting<LinearSVCModel> open(Dataset<?> dataset) {
     DatasetRows rows = DatasetRows.ofLinear(this, dataset, 2);
-    return new Fitting<>(dataset, rows, () -> solver(dataset, rows));
+    return new Fitting<>(
+        dataset, rows, () -> solver(ValidationColumn.training(this, dataset), rows));
   }
 
-  private Solver<LinearSVCModel> solver(Dataset<?> given, DatasetRows rows) {
-    Dataset<?> dataset = ValidationColumn.training(this, given);
+  private Solver<LinearSVCModel> solver(Dataset<?> dataset, DatasetRows rows) {
 
     DatasetStatistics statistics = rows.statistics();
     String constant = Fallback.ofData(statistics.hasOnlyConstantFeatures(), false);
@@ -88,15 +87,18 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
                 .formatted(numClasses, labelCol()));
     LinearSVCModel first = initialModel;
     LinearModel model = new LinearModel(loss(), rows.modelWidth(first != null), getFitIntercept());
-    return Fit.of(
-            this,
-            rows,
-            new Objective(model, getRegParam()),
-            first == null ? null : WarmStart.of(model, first.coefficients(), first.intercept()))
+    double[] start =
+        first == null ? null : WarmStart.of(model, first.coefficients(), first.intercept());
+    return Fit.linear(this, rows, new Objective(model, getRegParam()), start, getStandardization())
         .map(
             fit ->
-                withSummary(
-                    rows.widened((LinearSVCModel) fit.mllibModel(uid())), dataset, rows, fit));
+                ClassifierSummary.added(
+                    (LinearSVCModel) fit.mllibModel(),
+                    this,
+                    dataset,
+                    rows,
+                    fit,
+                    LinearSVCTrainingSummaryImpl::new));
   }
 
   /**
@@ -107,27 +109,6 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
     return allowsLbfgs()
         ? new RoundedHingeLoss(Math.max(1e-5, Math.min(1e-3, Math.sqrt(getTol()))))
         : new HingeLoss();
-  }
-
-  private LinearSVCModel withSummary(
-      LinearSVCModel model, Dataset<?> dataset, DatasetRows rows, Fit fit) {
-    var summaryModel =
-        copyValues(model.copy(ParamMap.empty()), ParamMap.empty()).findSummaryModel();
-    return (LinearSVCModel)
-        model.setSummary(
-            ClassifierSummary.later(
-                summaryModel._1(),
-                dataset,
-                rows,
-                fit,
-                (predictions, labels, weights) ->
-                    new LinearSVCTrainingSummaryImpl(
-                        predictions,
-                        summaryModel._2(),
-                        summaryModel._3(),
-                        labels,
-                        weights,
-                        fit.objectiveHistory())));
   }
 
   /** Starts from a model of as many features instead of from zero. */
@@ -146,16 +127,16 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
   @Override
   public Learnable learnable() {
     Learnable.refuse(initialModel != null, "an initial model");
-    return Learnable.linear(
+    return Learnable.ofVectors(
+        this,
         batch -> DatasetRows.of(this, batch, 2),
         numClasses -> new LinearModel(loss(), 1, getFitIntercept()),
-        getStandardization(),
-        labels -> new Regularizer(getRegParam(), 0));
+        new Penalty(labels -> new Regularizer(getRegParam(), 0), getStandardization(), null));
   }
 
   @Override
   public MLWriter write() {
-    return new EstimatorWriter(this, new org.apache.spark.ml.classification.LinearSVC(uid()));
+    return new EstimatorWriter(this);
   }
 
   /** Reads what {@code save} has written. */

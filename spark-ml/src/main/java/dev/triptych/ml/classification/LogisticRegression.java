@@ -1,20 +1,19 @@
 package dev.triptych.ml.classification;
 
 import dev.triptych.core.family.linear.Softmax;
+import dev.triptych.core.incremental.BatchProblem.Penalty;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Fallback;
-import dev.triptych.ml.ClassifierSummary;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
-import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
@@ -25,6 +24,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import org.apache.spark.ml.classification.BinaryLogisticRegressionTrainingSummaryImpl;
 import org.apache.spark.ml.classification.LogisticRegressionModel;
+import org.apache.spark.ml.classification.LogisticRegressionTrainingSummary;
 import org.apache.spark.ml.classification.LogisticRegressionTrainingSummaryImpl;
 import org.apache.spark.ml.linalg.Matrix;
 import org.apache.spark.ml.linalg.Vector;
@@ -80,11 +80,11 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
   @Override
   public Fitting<LogisticRegressionModel> open(Dataset<?> dataset) {
     DatasetRows rows = DatasetRows.ofLinear(this, dataset, null);
-    return new Fitting<>(dataset, rows, () -> solver(dataset, rows));
+    return new Fitting<>(
+        dataset, rows, () -> solver(ValidationColumn.training(this, dataset), rows));
   }
 
-  private Solver<LogisticRegressionModel> solver(Dataset<?> given, DatasetRows rows) {
-    Dataset<?> dataset = ValidationColumn.training(this, given);
+  private Solver<LogisticRegressionModel> solver(Dataset<?> dataset, DatasetRows rows) {
     if (usingBoundConstrainedOptimization()) {
       requireModeSync("bounds on coefficients and intercepts");
       return Solver.mllib(this, "the coefficients have bounds", () -> super.train(dataset));
@@ -109,21 +109,21 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
     }
     int width = rows.modelWidth(initialModel != null);
     Model model = model(multinomial, numClasses, width);
-    return Fit.of(
-            this,
-            rows,
-            new Objective(model, Regularizer.elasticNet(getRegParam(), getElasticNetParam())),
-            start(model, classWeights))
+    Objective objective =
+        new Objective(model, Regularizer.elasticNet(getRegParam(), getElasticNetParam()));
+    return Fit.linear(this, rows, objective, start(model, classWeights), getStandardization())
         .map(
             fit -> {
               if (multinomial) {
                 center(model, fit.weights());
               }
-              return withSummary(
-                  rows.widened((LogisticRegressionModel) fit.mllibModel(uid())),
+              return ClassifierSummary.added(
+                  (LogisticRegressionModel) fit.mllibModel(),
+                  this,
                   dataset,
                   rows,
-                  fit);
+                  fit,
+                  summary(numClasses));
             });
   }
 
@@ -194,36 +194,14 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
     }
   }
 
-  private LogisticRegressionModel withSummary(
-      LogisticRegressionModel model, Dataset<?> dataset, DatasetRows rows, Fit fit) {
-    var summaryModel =
-        copyValues(model.copy(ParamMap.empty()), ParamMap.empty()).findSummaryModel();
+  private ClassifierSummary<LogisticRegressionTrainingSummary> summary(int numClasses) {
     String features = getFeaturesCol();
-    return (LogisticRegressionModel)
-        model.setSummary(
-            ClassifierSummary.later(
-                summaryModel._1(),
-                dataset,
-                rows,
-                fit,
-                (predictions, labels, weights) ->
-                    model.numClasses() <= 2
-                        ? new BinaryLogisticRegressionTrainingSummaryImpl(
-                            predictions,
-                            summaryModel._2(),
-                            summaryModel._3(),
-                            labels,
-                            features,
-                            weights,
-                            fit.objectiveHistory())
-                        : new LogisticRegressionTrainingSummaryImpl(
-                            predictions,
-                            summaryModel._2(),
-                            summaryModel._3(),
-                            labels,
-                            features,
-                            weights,
-                            fit.objectiveHistory())));
+    return (rows, score, prediction, label, weight, history) ->
+        numClasses <= 2
+            ? new BinaryLogisticRegressionTrainingSummaryImpl(
+                rows, score, prediction, label, features, weight, history)
+            : new LogisticRegressionTrainingSummaryImpl(
+                rows, score, prediction, label, features, weight, history);
   }
 
   /** Starts from a model of the same shape instead of from zero. */
@@ -244,20 +222,22 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
   public Learnable learnable() {
     Learnable.refuse(initialModel != null, "an initial model");
     Learnable.refuse(usingBoundConstrainedOptimization(), "bounds on coefficients");
-    return Learnable.linear(
+    return Learnable.ofVectors(
+        this,
         batch -> DatasetRows.of(this, batch, null),
         numClasses -> {
           requireThresholds(numClasses);
           return model(isMultinomial(numClasses), numClasses, 1);
         },
-        getStandardization(),
-        labels -> Regularizer.elasticNet(getRegParam(), getElasticNetParam()));
+        new Penalty(
+            labels -> Regularizer.elasticNet(getRegParam(), getElasticNetParam()),
+            getStandardization(),
+            null));
   }
 
   @Override
   public MLWriter write() {
-    return new EstimatorWriter(
-        this, new org.apache.spark.ml.classification.LogisticRegression(uid()));
+    return new EstimatorWriter(this);
   }
 
   /** Reads what {@code save} has written. */

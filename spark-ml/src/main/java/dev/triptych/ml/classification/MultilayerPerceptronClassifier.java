@@ -1,9 +1,10 @@
 package dev.triptych.ml.classification;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.core.family.mlp.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Fallback;
-import dev.triptych.ml.ClassifierSummary;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
@@ -14,6 +15,7 @@ import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.ValidationColumn;
+import java.util.Arrays;
 import java.util.function.Supplier;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationModel;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationTrainingSummaryImpl;
@@ -66,17 +68,21 @@ public class MultilayerPerceptronClassifier
   @Override
   public Fitting<MultilayerPerceptronClassificationModel> open(Dataset<?> dataset) {
     DatasetRows rows = DatasetRows.of(this, dataset, getLayers()[getLayers().length - 1]);
-    return new Fitting<>(dataset, rows, () -> solver(dataset, rows));
+    return new Fitting<>(
+        dataset, rows, () -> solver(ValidationColumn.training(this, dataset), rows));
   }
 
   private Solver<MultilayerPerceptronClassificationModel> solver(
-      Dataset<?> given, DatasetRows rows) {
-    Dataset<?> dataset = ValidationColumn.training(this, given);
+      Dataset<?> dataset, DatasetRows rows) {
     int[] layers = getLayers();
-    Vector start = initialModel == null ? null : InitialNetwork.weights(this, initialModel);
+    Vector start = initialModel == null ? null : weightsOf(initialModel);
     Supplier<MultilayerPerceptronClassificationModel> mllib =
         () ->
-            start == null ? super.train(dataset) : InitialNetwork.mllib(this, start).train(dataset);
+            start == null
+                ? super.train(dataset)
+                : ((org.apache.spark.ml.classification.MultilayerPerceptronClassifier) mllib())
+                    .setInitialWeights(start)
+                    .train(dataset);
     if (isDefined(initialWeights()) || layers.length == 2) {
       requireModeSync("initialWeights and networks without hidden layers");
       return Solver.mllib(this, "initial weights, or no hidden layer", mllib);
@@ -93,30 +99,52 @@ public class MultilayerPerceptronClassifier
       return Solver.mllib(this, constant, mllib);
     }
     MultilayerPerceptron network = new MultilayerPerceptron(layers);
-    Objective objective = new Objective(network, 0);
-    Solver<Fit> solver =
-        start == null
-            ? Fit.of(this, rows, objective, null)
-            : Fit.continuing(this, rows, objective, InitialNetwork.reordered(start, network));
-    return solver.map(fit -> withSummary(dataset, rows, fit));
+    double[] weights = start == null ? null : reordered(start, network);
+    return Fit.nonlinear(this, rows, new Objective(network, 0), weights, null, start != null)
+        .map(fit -> withSummary(dataset, rows, fit));
   }
 
   private MultilayerPerceptronClassificationModel withSummary(
       Dataset<?> dataset, DatasetRows rows, Fit fit) {
-    MultilayerPerceptronClassificationModel model =
-        (MultilayerPerceptronClassificationModel) fit.mllibModel(uid());
-    var summaryModel =
-        copyValues(model.copy(ParamMap.empty()), ParamMap.empty()).findSummaryModel();
-    return (MultilayerPerceptronClassificationModel)
-        model.setSummary(
-            ClassifierSummary.later(
-                summaryModel._1(),
-                dataset,
-                rows,
-                fit,
-                (predictions, labels, weights) ->
-                    new MultilayerPerceptronClassificationTrainingSummaryImpl(
-                        predictions, summaryModel._3(), labels, weights, fit.objectiveHistory())));
+    return ClassifierSummary.added(
+        (MultilayerPerceptronClassificationModel) fit.mllibModel(),
+        this,
+        dataset,
+        rows,
+        fit,
+        (predictions, score, prediction, label, weight, history) ->
+            new MultilayerPerceptronClassificationTrainingSummaryImpl(
+                predictions, prediction, label, weight, history));
+  }
+
+  /** Returns the weights of an initial model that suits the params, in MLlib's order. */
+  private Vector weightsOf(MultilayerPerceptronClassificationModel model) {
+    require(
+        Arrays.equals(getLayers(), model.getLayers()),
+        "%s: expected an initial model with the layers %s, got %s; use its layers, or fit without it",
+        uid(),
+        Arrays.toString(getLayers()),
+        Arrays.toString(model.getLayers()));
+    require(
+        !isDefined(initialWeights()),
+        "%s: expected initialWeights or an initial model, got both; clear initialWeights",
+        uid());
+    return model.weights();
+  }
+
+  /** MLlib keeps each layer's biases behind its matrix, and the network all biases at the end. */
+  private static double[] reordered(Vector mllib, MultilayerPerceptron network) {
+    int[] layers = network.layers();
+    double[] given = mllib.toArray();
+    double[] weights = new double[given.length];
+    int next = 0;
+    for (int l = 1; l < layers.length; l++) {
+      int size = layers[l - 1] * layers[l];
+      System.arraycopy(given, next, weights, network.matrixAt(l), size);
+      System.arraycopy(given, next + size, weights, network.biasAt(l), layers[l]);
+      next += size + layers[l];
+    }
+    return weights;
   }
 
   /** Starts from a model with the same layers instead of from random weights. */
@@ -134,9 +162,13 @@ public class MultilayerPerceptronClassifier
   }
 
   @Override
+  public int width() {
+    return getLayers()[1];
+  }
+
+  @Override
   public MLWriter write() {
-    return new EstimatorWriter(
-        this, new org.apache.spark.ml.classification.MultilayerPerceptronClassifier(uid()));
+    return new EstimatorWriter(this);
   }
 
   /** Reads what {@code save} has written. */

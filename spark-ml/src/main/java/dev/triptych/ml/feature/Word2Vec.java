@@ -62,7 +62,7 @@ public class Word2Vec extends Estimator<Word2VecModel>
 
   @Override
   public StructType transformSchema(StructType schema) {
-    return copyValues(mllib.copy(ParamMap.empty()), ParamMap.empty()).transformSchema(schema);
+    return mllib().transformSchema(schema);
   }
 
   @Override
@@ -71,8 +71,23 @@ public class Word2Vec extends Estimator<Word2VecModel>
   }
 
   @Override
+  public int width() {
+    return getVectorSize();
+  }
+
+  @Override
+  public boolean alwaysUsesStepSize() {
+    return true;
+  }
+
+  @Override
+  public org.apache.spark.ml.feature.Word2Vec mllib() {
+    return copyValues(mllib.copy(ParamMap.empty()), ParamMap.empty());
+  }
+
+  @Override
   public MLWriter write() {
-    return new EstimatorWriter(this, mllib.copy(ParamMap.empty()));
+    return new EstimatorWriter(this);
   }
 
   /** Returns a reader of what {@code save} has written. */

@@ -1,20 +1,25 @@
 package dev.triptych.ml.recommendation;
 
+import dev.triptych.core.family.ratings.RatingLoss;
+import dev.triptych.core.family.ratings.RatingUnit;
+import dev.triptych.core.family.ratings.RatingsPlan;
+import dev.triptych.core.plan.Choice;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
-import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
-import dev.triptych.ml.RatingFits;
 import dev.triptych.ml.SharedRows;
-import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
+import dev.triptych.spark.checkpoint.Checkpoints;
+import java.util.Map;
+import java.util.Objects;
 import org.apache.spark.ml.param.BooleanParam;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.ml.util.MLWriter;
 import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
 import org.jspecify.annotations.Nullable;
 import scala.collection.immutable.Seq;
 
@@ -57,15 +62,52 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
 
   @Override
   public Fitting<ALSModel> open(Dataset<?> dataset) {
-    RatingFits rows = new RatingFits(this, dataset);
-    return new Fitting<>(dataset, rows, () -> solver(dataset, rows));
+    RatingFits fits = new RatingFits(this, dataset, initialModel, super::fit);
+    return new Fitting<>(
+        dataset,
+        fits,
+        () -> fits.solver().map(model -> copyValues(model.setParent(this), ParamMap.empty())));
   }
 
-  private Solver<ALSModel> solver(Dataset<?> dataset, RatingFits fits) {
-    transformSchema(dataset.schema());
-    return fits.startingFrom(initialModel)
-        .solver(super::fit)
-        .map(model -> copyValues(model.setParent(this), ParamMap.empty()));
+  /** Returns the columns {@code user}, {@code item} and {@code rating}. */
+  Dataset<Row> ratings(Dataset<?> rows) {
+    return rows.select(getUserCol(), getItemCol(), getRatingCol()).toDF("user", "item", "rating");
+  }
+
+  /** Returns MLlib's objective. */
+  RatingLoss loss() {
+    return getNonnegative()
+        ? RatingLoss.nonnegative(getImplicitPrefs(), getAlpha(), getRegParam(), 1)
+        : RatingLoss.ofMllib(getImplicitPrefs(), getAlpha(), getRegParam());
+  }
+
+  /** Returns the unit that an unset penalty refers to, given the manifest that is resumed. */
+  RatingUnit unit(double min, double max, double deviation, Map<String, String> manifest) {
+    return getImplicitPrefs() || isSet(regParam())
+        ? RatingUnit.ONE
+        : RatingUnit.of(min, max, deviation, manifest.get(Checkpoints.UNIT));
+  }
+
+  boolean allowsBiases() {
+    return !getImplicitPrefs() && !getNonnegative();
+  }
+
+  boolean asksForBiases() {
+    return isSet(biases()) && getBiases();
+  }
+
+  /**
+   * Decides whether the model has biases. The mode has no say.
+   *
+   * @param numIds the items, and any users whose factors are among the weights
+   */
+  Choice<Boolean> chooseBiases(Map<String, String> manifest, long numIds, Choice<Boolean> usual) {
+    if (!allowsBiases()) {
+      return new Choice<>(false, "");
+    }
+    return isSet(biases())
+        ? new Choice<>(getBiases(), Choice.SET)
+        : Objects.requireNonNullElse(RatingsPlan.savedBiases(manifest, numIds * getRank()), usual);
   }
 
   /** Whether users and items have biases; not set: planned, alike for all modes. */
@@ -106,12 +148,22 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
     Learnable.refuse(isSet(biases()) && !getBiases(), "a model without biases");
     Learnable.refuse(getImplicitPrefs(), "implicitPrefs");
     Learnable.refuse(getNonnegative(), "nonnegative factors");
-    return Learnable.ratings(this);
+    return RatingBatch.learnable(this);
+  }
+
+  @Override
+  public int width() {
+    return getRank();
+  }
+
+  @Override
+  public void limitIterations(int count) {
+    setMaxIter(count);
   }
 
   @Override
   public MLWriter write() {
-    return new EstimatorWriter(this, new org.apache.spark.ml.recommendation.ALS(uid()));
+    return new EstimatorWriter(this);
   }
 
   /** Reads what {@code save} has written. */

@@ -1,17 +1,11 @@
 package dev.triptych.ml.regression;
 
-import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.loss.SquaredLoss;
-import dev.triptych.core.model.Objective;
-import dev.triptych.core.plan.Fallback;
 import dev.triptych.ml.DatasetRows;
-import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
-import dev.triptych.ml.Fit;
 import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
-import dev.triptych.ml.InitialMachine;
-import dev.triptych.ml.Learnable;
+import dev.triptych.ml.MachineFit;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RunSummary;
 import dev.triptych.ml.SharedRows;
@@ -66,41 +60,21 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
 
   @Override
   public Fitting<FMRegressionModel> open(Dataset<?> dataset) {
-    DatasetRows rows = DatasetRows.of(this, dataset, null);
-    return new Fitting<>(dataset, rows, () -> solver(dataset, rows));
+    DatasetRows rows = machine().rows(dataset);
+    return new Fitting<>(
+        dataset, rows, () -> solver(ValidationColumn.training(this, dataset), rows));
   }
 
-  private Solver<FMRegressionModel> solver(Dataset<?> given, DatasetRows rows) {
-    Dataset<?> dataset = ValidationColumn.training(this, given);
+  private Solver<FMRegressionModel> solver(Dataset<?> dataset, DatasetRows rows) {
+    return machine()
+        .solver(
+            rows,
+            () -> super.train(dataset),
+            (model, fit) -> RunSummary.remembered(model, fit.run()));
+  }
 
-    DatasetStatistics statistics = rows.statistics();
-    FMRegressionModel first = initialModel;
-    String constant = Fallback.ofData(statistics.hasOnlyConstantFeatures(), false);
-    if (first == null && constant != null) {
-      return Solver.mllib(this, constant, () -> super.train(dataset));
-    }
-    FactorizationMachine machine =
-        InitialMachine.of(this, new SquaredLoss(), rows.modelWidth(false));
-    Objective objective = new Objective(machine, getRegParam() / 2);
-    if (first != null) {
-      InitialMachine initial =
-          new InitialMachine(first.intercept(), first.linear(), first.factors());
-      return initial
-          .solver(this, rows, objective)
-          .map(
-              fit ->
-                  RunSummary.remembered(
-                      (FMRegressionModel) initial.updated(uid(), rows, fit), fit.run()));
-    }
-    double[] start = machine.initialWeights(getSeed()).toArray(machine.numParameters());
-    if (getFitIntercept()) {
-      start[machine.numPenalized()] = statistics.labelMean();
-    }
-    return Fit.of(this, rows, objective, start)
-        .map(
-            fit ->
-                RunSummary.remembered(
-                    rows.widened((FMRegressionModel) fit.mllibModel(uid())), fit.run()));
+  private MachineFit<FMRegressor, FMRegressionModel> machine() {
+    return new MachineFit<>(this, new SquaredLoss(), getRegParam() / 2, initialModel);
   }
 
   /**
@@ -121,13 +95,17 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
 
   @Override
   public Learnable learnable() {
-    Learnable.refuse(initialModel != null, "an initial model");
-    return Learnable.machine(this, new SquaredLoss(), getRegParam() / 2);
+    return machine().learnable();
+  }
+
+  @Override
+  public int width() {
+    return getFactorSize();
   }
 
   @Override
   public MLWriter write() {
-    return new EstimatorWriter(this, new org.apache.spark.ml.regression.FMRegressor(uid()));
+    return new EstimatorWriter(this);
   }
 
   /** Reads what {@code save} has written. */

@@ -2,6 +2,7 @@ package dev.triptych.ml.regression;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.family.linear.HessianPlan;
+import dev.triptych.core.incremental.BatchProblem.Penalty;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.PoissonLoss;
@@ -18,20 +19,20 @@ import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
-import dev.triptych.ml.LaterSummary;
-import dev.triptych.ml.Learnable;
+import dev.triptych.ml.LearnerBatch;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.ValidationColumn;
 import dev.triptych.ml.WarmStart;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.function.Supplier;
 import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.ml.regression.GeneralizedLinearRegression.FamilyAndLink;
+import org.apache.spark.ml.regression.GeneralizedLinearRegression.FamilyAndLink$;
 import org.apache.spark.ml.regression.GeneralizedLinearRegressionModel;
 import org.apache.spark.ml.regression.GeneralizedLinearRegressionTrainingSummary;
 import org.apache.spark.ml.util.DatasetUtils$;
@@ -167,7 +168,7 @@ public class GeneralizedLinearRegression
             new Objective(model, scale * getRegParam()),
             WarmStart.at(distribution.predict(statistics.labelMean()), model, this),
             isGaussian)
-        .map(fit -> withSummary(dataset, rows, fit));
+        .map(fit -> withSummary(dataset, fit));
   }
 
   private Solver<GeneralizedLinearRegressionModel> direct(
@@ -267,29 +268,19 @@ public class GeneralizedLinearRegression
     return (GeneralizedLinearRegressionModel) model.setSummary(Option.apply(summary));
   }
 
-  private GeneralizedLinearRegressionModel withSummary(
-      Dataset<?> dataset, DatasetRows rows, Fit fit) {
-    int numFeatures = fit.model().numFeatures();
-    double[] weights = fit.weights();
+  private GeneralizedLinearRegressionModel withSummary(Dataset<?> dataset, Fit fit) {
     GeneralizedLinearRegressionModel model =
-        rows.widened(
-            new GeneralizedLinearRegressionModel(
-                uid(),
-                Vectors.dense(Arrays.copyOf(weights, numFeatures)).compressed(),
-                getFitIntercept() ? weights[numFeatures] : 0));
+        fit.converter().generalized(fit.model(), fit.weights());
     GeneralizedLinearRegressionModel copy =
         copyValues(model.setParent(this).copy(ParamMap.empty()), ParamMap.empty());
     double[] noStandardErrors = {0};
-    Supplier<GeneralizedLinearRegressionTrainingSummary> summary =
+    int numUpdates = (int) fit.run().totals().updates();
+    String algorithm = fit.run().description().algorithm();
+    return fit.withSummary(
+        model,
         () ->
             new GeneralizedLinearRegressionTrainingSummary(
-                dataset,
-                copy,
-                noStandardErrors,
-                (int) fit.run().totals().updates(),
-                fit.run().description().algorithm());
-    return (GeneralizedLinearRegressionModel)
-        model.setSummary(new LaterSummary<>(summary, fit.run()));
+                dataset, copy, noStandardErrors, numUpdates, algorithm));
   }
 
   @Override
@@ -304,18 +295,27 @@ public class GeneralizedLinearRegression
         loss == null,
         "what needs reweighted least squares, such as other families than gaussian, poisson and binomial");
     boolean isGaussian = loss instanceof SquaredLoss;
-    return Learnable.linear(
-        this::rows,
+    return new Learnable(
+        batch -> LearnerBatch.of(rows(batch)),
         numClasses -> new LinearModel(Objects.requireNonNull(loss), 1, getFitIntercept()),
-        isGaussian,
-        labels ->
-            new Regularizer(getRegParam() * (isGaussian ? 1 / labels.unit() : labels.mean()), 0));
+        new Penalty(
+            labels ->
+                new Regularizer(
+                    getRegParam() * (isGaussian ? 1 / labels.unit() : labels.mean()), 0),
+            isGaussian,
+            null),
+        (trained, weights, keys, numFeatures) ->
+            Learnable.converter(this, keys, numFeatures).generalized(trained, weights));
+  }
+
+  @Override
+  public Map<String, Object> trainerParams() {
+    return allowsLbfgs() ? Map.of("syncAlgorithm", "lbfgs") : Map.of();
   }
 
   @Override
   public MLWriter write() {
-    return new EstimatorWriter(
-        this, new org.apache.spark.ml.regression.GeneralizedLinearRegression(uid()));
+    return new EstimatorWriter(this);
   }
 
   /** Reads what {@code save} has written. */

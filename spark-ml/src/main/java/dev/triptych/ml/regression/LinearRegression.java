@@ -1,6 +1,7 @@
 package dev.triptych.ml.regression;
 
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.incremental.BatchProblem.Penalty;
 import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.LinearModel;
@@ -14,8 +15,6 @@ import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
-import dev.triptych.ml.LaterSummary;
-import dev.triptych.ml.Learnable;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
@@ -24,8 +23,8 @@ import dev.triptych.ml.ValidationColumn;
 import dev.triptych.ml.WarmStart;
 import dev.triptych.ml.training.Residuals;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.function.Supplier;
 import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.regression.LinearRegressionModel;
@@ -81,11 +80,11 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
   @Override
   public Fitting<LinearRegressionModel> open(Dataset<?> dataset) {
     DatasetRows rows = DatasetRows.ofLinear(this, dataset, null);
-    return new Fitting<>(dataset, rows, () -> solver(dataset, rows));
+    return new Fitting<>(
+        dataset, rows, () -> solver(ValidationColumn.training(this, dataset), rows));
   }
 
-  private Solver<LinearRegressionModel> solver(Dataset<?> given, DatasetRows rows) {
-    Dataset<?> dataset = ValidationColumn.training(this, given);
+  private Solver<LinearRegressionModel> solver(Dataset<?> dataset, DatasetRows rows) {
     boolean isHuber = getLoss().equals("huber");
     if (isHuber) {
       requireModeSync("loss huber");
@@ -111,18 +110,10 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     LinearModel model =
         new LinearModel(
             new SquaredLoss(), rows.modelWidth(initialModel != null), getFitIntercept());
-    return Fit.of(
-            this,
-            rows,
-            new Objective(model, regularizer(statistics.labelDeviation())),
-            start(model, statistics.labelMean()))
-        .map(
-            fit ->
-                withSummary(
-                    rows.widened((LinearRegressionModel) fit.mllibModel(uid())),
-                    dataset,
-                    statistics.labels(),
-                    fit));
+    Objective objective = new Objective(model, regularizer(statistics.labelDeviation()));
+    return Fit.linear(
+            this, rows, objective, start(model, statistics.labelMean()), getStandardization())
+        .map(fit -> withSummary(dataset, statistics.labels(), fit));
   }
 
   private LinearRegressionModel byMllib(Dataset<?> dataset, DatasetRows rows) {
@@ -176,15 +167,16 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
         : WarmStart.of(model, first.coefficients(), first.intercept());
   }
 
-  private LinearRegressionModel withSummary(
-      LinearRegressionModel model, Dataset<?> dataset, FeatureStatistics labels, Fit fit) {
+  private LinearRegressionModel withSummary(Dataset<?> dataset, FeatureStatistics labels, Fit fit) {
+    LinearRegressionModel model = (LinearRegressionModel) fit.mllibModel();
     LinearRegressionModel summaryModel = forSummary(model);
     Residuals residuals = Objects.requireNonNull(fit.residuals());
-    Supplier<LinearRegressionTrainingSummary> summary =
+    double[] history = fit.objectiveHistory();
+    return fit.withSummary(
+        model,
         () ->
             RegressionSummaries.of(
-                summaryModel, dataset, labels, residuals, fit.objectiveHistory(), new double[] {0});
-    return (LinearRegressionModel) model.setSummary(new LaterSummary<>(summary, fit.run()));
+                summaryModel, dataset, labels, residuals, history, new double[] {0}));
   }
 
   /** Starts from a model of as many features instead of from zero. */
@@ -204,16 +196,21 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
   public Learnable learnable() {
     Learnable.refuse(initialModel != null, "an initial model");
     Learnable.refuse(getLoss().equals("huber"), "loss huber");
-    return Learnable.linear(
+    return Learnable.ofVectors(
+        this,
         batch -> DatasetRows.of(this, batch, null),
         numClasses -> new LinearModel(new SquaredLoss(), 1, getFitIntercept()),
-        getStandardization(),
-        labels -> regularizer(labels.unit()));
+        new Penalty(labels -> regularizer(labels.unit()), getStandardization(), null));
+  }
+
+  @Override
+  public Map<String, Object> trainerParams() {
+    return getSolver().equals("auto") ? Map.of("solver", "l-bfgs") : Map.of();
   }
 
   @Override
   public MLWriter write() {
-    return new EstimatorWriter(this, new org.apache.spark.ml.regression.LinearRegression(uid()));
+    return new EstimatorWriter(this);
   }
 
   /** Reads what {@code save} has written. */

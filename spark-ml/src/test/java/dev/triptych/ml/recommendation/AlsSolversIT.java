@@ -222,7 +222,7 @@ class AlsSolversIT {
     ALS als = new ALS("uid").setRegParam(4e-5).setRank(4).setMaxIter(20).setNumBlocks(1).setSeed(1);
 
     try (LoggedWarnings warnings =
-        new LoggedWarnings(Class.forName("dev.triptych.ml.PredictionScale"))) {
+        new LoggedWarnings(Class.forName("dev.triptych.ml.recommendation.PredictionScale"))) {
       assertThat(als.setValidationFraction(0).fit(ratings(0, 800)).rank()).isEqualTo(4);
       assertThat(warnings.lines())
           .singleElement()

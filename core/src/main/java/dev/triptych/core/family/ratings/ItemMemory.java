@@ -3,6 +3,7 @@ package dev.triptych.core.family.ratings;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.Resources;
 import java.util.function.IntSupplier;
@@ -39,6 +40,12 @@ public record ItemMemory(
 
   /** What an idle Spark keeps. */
   private static final double IDLE_BYTES = 1e8;
+
+  /** Describes a run on rows in this layout. */
+  public static ItemMemory of(
+      Method.Family mode, ItemFactors model, Layout layout, Resources resources) {
+    return new ItemMemory(mode, model, layout.replicas() != null, layout.numTrainers(), resources);
+  }
 
   /**
    * Throws an {@code InvalidInputException} that names the setting to raise.

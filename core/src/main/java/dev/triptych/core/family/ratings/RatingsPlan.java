@@ -117,71 +117,56 @@ public final class RatingsPlan {
   }
 
   /**
-   * Chooses the solver of async and gossip modes.
-   *
-   * @param resumesByRating whether the fit resumes a checkpoint that has user factors
-   */
-  public static Choice<Solver> ofStochastic(
-      Request request, boolean isImplicit, boolean resumesByRating) {
-    Method.Family family = request.method().family();
-    if (isImplicit) {
-      return byUser(true);
-    } else if (resumesByRating) {
-      return new Choice<>(Solver.BY_RATING, Planner.RESUMED);
-    } else if (!request.steps().equals(Request.StepSettings.NONE)) {
-      return new Choice<>(Solver.BY_RATING, "explicit steps refer to single ratings");
-    }
-    return family.usesServers() || family.isAdaptiveGossip()
-        ? byUser(false)
-        : new Choice<>(Solver.BY_RATING, "this algorithm takes plain steps");
-  }
-
-  /** Returns true for the manifest of a run on single ratings, and false for an empty one. */
-  public static boolean hasUserFactors(Map<String, String> manifest) {
-    return !manifest.isEmpty() && !ItemFactors.NAME.equals(manifest.get("model"));
-  }
-
-  /** Returns the solver of async and gossip modes for nonnegative factors, whatever the steps. */
-  public static Choice<Solver> ofNonnegative() {
-    return new Choice<>(Solver.BY_USER, "single ratings cannot keep the factors nonnegative");
-  }
-
-  /** Returns the usual solver of async and gossip modes. */
-  public static Choice<Solver> byUser(boolean isImplicit) {
-    return new Choice<>(
-        Solver.BY_USER,
-        isImplicit
-            ? "implicit feedback needs all ratings of a user"
-            : "user factors then never travel");
-  }
-
-  /**
-   * Chooses for all runs of a command, which share their rows. Unless single ratings are needed,
-   * sync mode alternates.
+   * Chooses between the two kinds of gradients, for runs that share their rows. Unless the result
+   * is {@link Solver#BY_RATING}, a run of L-BFGS alternates instead.
    *
    * @param setting null, or an explicit one that refers to single ratings
+   * @param manifest of the checkpoint that is resumed, or empty
    */
-  public static Choice<Solver> ofCommand(
-      List<Request> runs, @Nullable String setting, boolean resumesByRating) {
+  public static Choice<Solver> ofGradients(
+      List<Request> runs, RatingLoss loss, @Nullable String setting, Map<String, String> manifest) {
     Request first = runs.get(0);
-    if (setting != null || first.limits().target() != null) {
+    if (loss.isImplicit() || loss.isNonnegative()) {
+      return byUser(loss);
+    } else if (setting != null || first.limits().target() != null) {
       return Choice.of(
           Solver.BY_RATING,
           "%s refers to single ratings",
           Objects.requireNonNullElse(setting, "the target"));
     } else if (first.has(Request.Option.SIMULATED)) {
       return new Choice<>(Solver.BY_RATING, "the simulator has no other");
+    } else if (!manifest.isEmpty() && !ItemFactors.NAME.equals(manifest.get("model"))) {
+      return new Choice<>(Solver.BY_RATING, Planner.RESUMED);
     }
     return runs.stream()
-        .filter(
-            run ->
-                resumesByRating
-                    || !run.method().isLbfgs()
-                    || !run.steps().equals(Request.StepSettings.NONE))
-        .map(run -> ofStochastic(run, false, resumesByRating))
-        .filter(choice -> choice.value() == Solver.BY_RATING)
+        .map(RatingsPlan::reasonForSingleRatings)
+        .filter(Objects::nonNull)
+        .map(reason -> new Choice<>(Solver.BY_RATING, reason))
         .findFirst()
-        .orElse(byUser(false));
+        .orElse(byUser(loss));
+  }
+
+  /** Returns why the steps of a run on explicit ratings do not suit whole users, or null. */
+  public static @Nullable String reasonForSingleRatings(Request run) {
+    Method.Family family = run.method().family();
+    if (!run.steps().equals(Request.StepSettings.NONE)) {
+      return "explicit steps refer to single ratings";
+    }
+    return run.method().isLbfgs() || family.usesServers() || family.isAdaptiveGossip()
+        ? null
+        : "this algorithm takes plain steps";
+  }
+
+  /** Returns the usual solver of async and gossip modes. */
+  public static Choice<Solver> byUser(RatingLoss loss) {
+    if (loss.isNonnegative()) {
+      return new Choice<>(Solver.BY_USER, "single ratings cannot keep the factors nonnegative");
+    }
+    return new Choice<>(
+        Solver.BY_USER,
+        loss.isImplicit()
+            ? "implicit feedback needs all ratings of a user"
+            : "user factors then never travel");
   }
 
   /**
@@ -223,9 +208,7 @@ public final class RatingsPlan {
   }
 
   /** Returns the number of workers that share the users. */
-  public static Choice<Integer> workers(
-      @Nullable Choice<Integer> asked, int numSlots, int numUsers) {
-    Choice<Integer> workers = asked != null ? asked : new Choice<>(numSlots, "one per task slot");
+  public static Choice<Integer> workers(Choice<Integer> workers, int numUsers) {
     return workers.value() > numUsers ? new Choice<>(numUsers, "one per user") : workers;
   }
 

@@ -1,4 +1,4 @@
-package dev.triptych.ml;
+package dev.triptych.ml.recommendation;
 
 import dev.triptych.core.SettingMessage;
 import dev.triptych.core.data.ExampleBlock;
@@ -10,6 +10,7 @@ import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.core.metrics.Validation;
+import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Planner;
 import dev.triptych.core.plan.Request;
@@ -40,7 +41,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
-import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
@@ -62,14 +62,14 @@ final class AlternatingRun implements Training {
       @Nullable Checkpoints saving,
       @Nullable String resumeFrom) {
     this.ratings = ratings;
-    this.settings = settings.withWorkers(ratings.workers.value());
+    this.settings = settings.withWorkers(ratings.layout.workers().value());
     this.saving =
         saving == null
             ? null
             : saving.withPlan(Map.of(Checkpoints.UNIT, String.valueOf(ratings.unit.value())));
     this.resumeFrom = resumeFrom;
     this.stop = request.generalization().target();
-    RatingLoss loss = ratings.biases.value() ? ratings.biasedLoss() : ratings.mllibLoss();
+    RatingLoss loss = ratings.loss();
     this.plan =
         AlternatingPlan.of(
                 request,
@@ -89,11 +89,22 @@ final class AlternatingRun implements Training {
   @Override
   public List<Decision> decisions() {
     RatingTable table = ratings.table;
+    MemoryPlan memory =
+        RatingsPlan.memory(
+            table.numRatings(),
+            table.numUsers(),
+            table.numItems(),
+            ratings.als.getRank(),
+            ratings.keepsUsers.value(),
+            ratings.resources);
     return Stream.of(
             ratings.earlier,
-            ratings.memory.addTo(
+            memory.addTo(
                 plan.decisions(
-                    table.numRatings(), table.numUsers(), table.numItems(), ratings.workers)),
+                    table.numRatings(),
+                    table.numUsers(),
+                    table.numItems(),
+                    ratings.layout.workers())),
             RatingsPlan.biasLines(ratings.biases),
             ratings.unit.lines(),
             ratings.initial == null
@@ -211,8 +222,8 @@ final class AlternatingRun implements Training {
     InitialFactors ofItems =
         InitialFactors.ofItems(matrix.items(), als.getNumItemBlocks(), settings.seed());
     AlternatingPlan.Candidate first = plan.candidates().get(0);
-    KnownFactors known = ratings.known(first.loss(), first.rank());
-    if (known != null) {
+    if (ratings.initial != null) {
+      Factors known = ratings.initial.as(first.loss(), first.rank());
       ofUsers = ofUsers.with(drawn -> known.users().overwrite(matrix.users(), drawn));
       ofItems = ofItems.with(drawn -> known.items().overwrite(matrix.items(), drawn));
     }
@@ -225,7 +236,7 @@ final class AlternatingRun implements Training {
                 : saving.withPlan(Checkpoints.origin(spark.applicationId(), settings.numWorkers())),
             resumeFrom,
             plan,
-            () -> ratings.rows().data(),
+            () -> matrix.forWorkers(ratings.layout).data(),
             settings.seed(),
             spark);
     result =

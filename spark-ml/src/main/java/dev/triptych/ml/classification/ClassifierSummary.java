@@ -1,37 +1,49 @@
-package dev.triptych.ml;
+package dev.triptych.ml.classification;
 
+import dev.triptych.ml.DatasetRows;
+import dev.triptych.ml.Fit;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.apache.commons.lang3.reflect.FieldUtils;
-import org.apache.spark.ml.PredictionModel;
+import org.apache.spark.ml.classification.ClassificationModel;
 import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.ml.param.Params;
 import org.apache.spark.ml.param.shared.HasWeightCol;
+import org.apache.spark.ml.util.HasTrainingSummary;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 
 /**
  * Creates a classifier's training summary. MLlib plans the queries of its metrics during the fit,
  * which fixes the files that they read. These metrics reuse the plan that training executed, so
- * they also ignore rows that a table gains later. Internal; public for the subpackages.
+ * they also ignore rows that a table gains later.
  */
 @FunctionalInterface
-public interface ClassifierSummary<S> {
+interface ClassifierSummary<S> {
   /** Calls the constructor of MLlib's summary. */
-  S of(Dataset<Row> predictions, String labelCol, String weightCol);
+  S of(
+      Dataset<Row> predictions,
+      String scoreCol,
+      String predictionCol,
+      String labelCol,
+      String weightCol,
+      double[] objectiveHistory);
 
-  /**
-   * Returns the summary to give a model.
-   *
-   * @param scorer a copy of the model, with the estimator's params and all output columns
-   */
-  static <S> LaterSummary<S> later(
-      PredictionModel<?, ?> scorer,
+  /** Gives the model of an estimator's fit its summary, and returns it. */
+  static <S, M extends ClassificationModel<?, ?> & HasTrainingSummary<S>> M added(
+      M model,
+      Params estimator,
       Dataset<?> dataset,
       DatasetRows rows,
       Fit fit,
       ClassifierSummary<S> constructor) {
+    var copy = (ClassificationModel<?, ?>) model.copy(ParamMap.empty());
+    var outputs = estimator.copyValues(copy, ParamMap.empty()).findSummaryModel();
+    ClassificationModel<?, ?> scorer = outputs._1();
     Supplier<Dataset<Row>> asRead = rows.asRead();
-    return new LaterSummary<>(
+    double[] history = fit.objectiveHistory();
+    return fit.withSummary(
+        model,
         () -> {
           String label = "triptych label";
           String weight = "triptych weight";
@@ -40,7 +52,8 @@ public interface ClassifierSummary<S> {
               scorer.transform(
                   asRead.get().toDF(label, weight, features),
                   new ParamMap().put(scorer.featuresCol().w(features)));
-          S summary = constructor.of(predictions, label, weight);
+          S summary =
+              constructor.of(predictions, outputs._2(), outputs._3(), label, weight, history);
           // The metrics have their queries now; the accessors show the user's dataset.
           String weightCol =
               scorer instanceof HasWeightCol weighted && weighted.isDefined(weighted.weightCol())
@@ -49,12 +62,14 @@ public interface ClassifierSummary<S> {
           overwrite(
               summary,
               Map.of(
-                  "predictions", scorer.transform(dataset),
-                  "labelCol", scorer.getLabelCol(),
-                  "weightCol", weightCol));
+                  "predictions",
+                  scorer.transform(dataset),
+                  "labelCol",
+                  scorer.getLabelCol(),
+                  "weightCol",
+                  weightCol));
           return summary;
-        },
-        fit.run());
+        });
   }
 
   private static void overwrite(Object summary, Map<String, Object> fields) {

@@ -1,9 +1,10 @@
-package dev.triptych.ml;
+package dev.triptych.ml.recommendation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
-import dev.triptych.ml.recommendation.ALS;
+import dev.triptych.ml.Manifests;
+import dev.triptych.ml.RunSummary;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package dev.triptych.ml;
+package dev.triptych.ml.recommendation;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -6,7 +6,6 @@ import dev.triptych.core.kernel.Kernels;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.read.InternalRows;
 import java.util.Locale;
-import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.mllib.linalg.Vectors;
 import org.apache.spark.mllib.linalg.distributed.RowMatrix;

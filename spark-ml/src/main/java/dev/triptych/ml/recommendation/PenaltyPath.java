@@ -1,4 +1,4 @@
-package dev.triptych.ml;
+package dev.triptych.ml.recommendation;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.family.ratings.HeldOutRanking;

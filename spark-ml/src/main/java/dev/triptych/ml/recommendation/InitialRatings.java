@@ -1,16 +1,19 @@
-package dev.triptych.ml;
+package dev.triptych.ml.recommendation;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.family.fm.FactorizationMachine;
+import dev.triptych.core.family.ratings.ItemFactors;
 import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.spark.cluster.UnboundedCollect;
+import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.read.InternalRows;
+import dev.triptych.sync.AlternatingLeastSquares;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
-import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -20,8 +23,7 @@ import scala.Tuple2;
  * The model that an {@link ALS} fit starts from.
  *
  * @param users the factors of MLlib's model, by ascending ID
- * @param hasBiases whether the last two are biases, as in {@link
- *     dev.triptych.spark.model.AlsModels}
+ * @param hasBiases whether the last two are biases, as in {@link Factors#model}
  * @param rank the factors beside any biases
  */
 record InitialRatings(
@@ -58,6 +60,10 @@ record InitialRatings(
         size,
         hasBiases ? "with biases" : "without",
         rank);
+    require(
+        !hasBiases || !als.isSet(als.biases()) || als.getBiases(),
+        "%s: expected an initial model without biases, got one with them; clear biases, or fit without it",
+        als.uid());
     return new InitialRatings(users, items, hasBiases, rank);
   }
 
@@ -90,11 +96,41 @@ record InitialRatings(
    *
    * @param numFactors at least {@link #rank}; further ones are 0
    */
-  KnownFactors as(RatingLoss loss, int numFactors) {
-    return new KnownFactors(loss, side(loss, numFactors, true), side(loss, numFactors, false));
+  Factors as(RatingLoss loss, int numFactors) {
+    return new Factors(loss, side(loss, numFactors, true), side(loss, numFactors, false));
   }
 
-  private KnownFactors.Side side(RatingLoss loss, int numFactors, boolean areUsers) {
+  /** Returns the start of a model of these items. */
+  double[] start(ItemFactors model, long seed, int[] itemIds) {
+    double[] drawn = model.initialWeights(seed).toArray(model.numParameters());
+    return AlternatingLeastSquares.doubles(
+        side(model.loss(), model.rank(), false)
+            .overwrite(itemIds, AlternatingLeastSquares.floats(drawn)));
+  }
+
+  /** Returns the start of {@link FactorizationMachine#ofRatings}. */
+  double[] start(FactorizationMachine model, long seed, Ratings ratings) {
+    double[] start = model.initialWeights(seed).toArray(model.numParameters());
+    Factors drawn = Factors.of(model, start, ratings.users(), ratings.items());
+    Factors known = as(drawn.loss(), model.numFactors());
+    float[] p = known.users().overwrite(ratings.users(), drawn.users().weights());
+    float[] q = known.items().overwrite(ratings.items(), drawn.items().weights());
+    for (int j = 0; j < start.length; j++) {
+      start[Factors.positionIn(model, j)] = j < p.length ? p[j] : q[j - p.length];
+    }
+    return start;
+  }
+
+  /** Returns trained factors, followed by those of this model's IDs that had no rating. */
+  Factors completed(Factors trained, int numFactors) {
+    Factors known = as(trained.loss(), numFactors);
+    return new Factors(
+        trained.loss(),
+        trained.users().plusUnrated(known.users()),
+        trained.items().plusUnrated(known.items()));
+  }
+
+  private Factors.Side side(RatingLoss loss, int numFactors, boolean areUsers) {
     var rows = areUsers ? users : items;
     boolean centers = loss.hasBiases() && !hasBiases;
     double[] center = centers ? mean(rows) : new double[rank];
@@ -113,7 +149,7 @@ record InitialRatings(
             (float) ((areUsers ? bias - loss.mean() : bias) / loss.unit());
       }
     }
-    return new KnownFactors.Side(rows.stream().mapToInt(Tuple2::_1).toArray(), weights, width);
+    return new Factors.Side(rows.stream().mapToInt(Tuple2::_1).toArray(), weights, width);
   }
 
   private double[] mean(List<Tuple2<Integer, float[]>> rows) {

@@ -1,6 +1,7 @@
-package dev.triptych.ml;
+package dev.triptych.ml.recommendation;
 
-import dev.triptych.core.plan.Replicas;
+import dev.triptych.core.plan.Layout;
+import dev.triptych.ml.SharedRows;
 import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.data.RatingTable;
 import java.util.HashMap;
@@ -8,23 +9,29 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The ratings of one fit or of all fits in {@link SharedRows}, read and shuffled once. They stay
- * cached until the creator and every caller of {@link #retain} have released them. Thread-safe.
+ * cached until the creator and every caller of {@link #of} have closed this. Thread-safe.
  */
-final class RatingCache {
-  private record Layout(RatingTable table, int numWorkers, int numReplicas, long seed) {}
+final class RatingCache implements AutoCloseable {
+  private record Key(RatingTable table, int numWorkers, int numTrainers, long seed) {}
 
   private final Map<Dataset<Row>, RatingTable> tables = new HashMap<>();
-  private final Map<Layout, RatingMatrix> matrices = new HashMap<>();
+  private final Map<Key, RatingMatrix> matrices = new HashMap<>();
   private final AtomicInteger numHolders = new AtomicInteger(1);
 
-  /** Adds a holder. Only a current holder may call it. */
-  RatingCache retain() {
-    numHolders.incrementAndGet();
-    return this;
+  /** Returns the cache of a dataset's ratings, shared or not. The caller must close it. */
+  static RatingCache of(Dataset<?> dataset) {
+    RatingCache shared = SharedRows.cache(dataset, RatingCache.class, RatingCache::new);
+    return shared == null ? new RatingCache() : shared.retain();
+  }
+
+  /** Adds a holder, or returns a new cache if the last one has left. */
+  private RatingCache retain() {
+    return numHolders.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0
+        ? this
+        : new RatingCache();
   }
 
   /** Returns the table of the columns user, item and rating; a Spark job unless it is cached. */
@@ -39,18 +46,15 @@ final class RatingCache {
     return table;
   }
 
-  /** Returns a matrix that the caller closes, which leaves the shuffled ratings cached. */
-  synchronized RatingMatrix matrix(
-      RatingTable table, int numWorkers, @Nullable Replicas replicas, long seed) {
-    return matrices
-        .computeIfAbsent(
-            new Layout(table, numWorkers, replicas == null ? 0 : replicas.count().value(), seed),
-            unused -> new RatingMatrix(table, numWorkers, replicas, seed))
-        .borrowed(replicas);
+  synchronized RatingMatrix matrix(RatingTable table, Layout layout, long seed) {
+    return matrices.computeIfAbsent(
+        new Key(table, layout.workers().value(), layout.numTrainers(), seed),
+        unused -> new RatingMatrix(table, layout, seed));
   }
 
   /** Removes a holder, and frees the ratings after the last. */
-  void release() {
+  @Override
+  public void close() {
     if (numHolders.decrementAndGet() == 0) {
       free();
     }

@@ -1,29 +1,34 @@
-package dev.triptych.ml;
+package dev.triptych.ml.recommendation;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.conditioning.DataProfile;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.family.fm.FactorizationMachine;
+import dev.triptych.core.incremental.BatchProblem;
+import dev.triptych.core.incremental.IncrementalPlan;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Regularizer;
+import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.plan.DataSummary;
 import dev.triptych.core.plan.Request;
+import dev.triptych.ml.DatasetStatistics;
+import dev.triptych.ml.Incremental;
+import dev.triptych.ml.LearnerBatch;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.Ratings;
-import dev.triptych.spark.data.RatingsLoader;
 import dev.triptych.spark.data.Scale;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.rdd.Shared;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.stream.LongStream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
-import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -36,7 +41,7 @@ final class RatingBatch implements LearnerBatch {
   private static final long FIRST_ITEM = 1L << Integer.SIZE;
 
   private final ALS als;
-  private final ModeParams<?> params;
+
   private final Dataset<?> dataset;
   // Of the columns of the data as it was read, and of those of the statistics.
   private long[] readKeys = {};
@@ -44,20 +49,35 @@ final class RatingBatch implements LearnerBatch {
   private @Nullable SummarizedData data;
   private @Nullable DatasetStatistics statistics;
 
-  RatingBatch(ModeParams<?> params, Dataset<?> dataset) {
-    this.als = (ALS) params;
-    this.params = params;
+  private RatingBatch(ALS als, Dataset<?> dataset) {
+    this.als = als;
     this.dataset = dataset;
+  }
+
+  /** Describes a factorization of explicit ratings with biases. */
+  static Incremental.Learnable learnable(ALS als) {
+    Model model =
+        new FactorizationMachine(
+            new SquaredLoss(), 1, als.getRank(), IncrementalPlan.RATING_FACTOR_SCALE);
+    WeightDecay decay = new WeightDecay(als.getRegParam(), als.getRegParam());
+    return new Incremental.Learnable(
+        batch -> new RatingBatch(als, batch),
+        numClasses -> model,
+        new BatchProblem.Penalty(
+            labels -> new Regularizer(0, 0),
+            false,
+            als.isSet(als.regParam()) ? labels -> decay : null),
+        (trained, weights, keys, numFeatures) -> model(als, keys, weights));
   }
 
   @Override
   public DatasetStatistics statistics() {
     if (statistics == null) {
-      Dataset<Row> table = RatingFits.ratings(als, dataset).persist();
+      Dataset<Row> table = als.ratings(dataset).persist();
       try {
         statistics = read(table);
       } catch (InvalidInputException e) {
-        InvalidRatings.report(als, dataset);
+        RatingFits.reportInvalid(als, dataset);
         throw e;
       } finally {
         table.unpersist();
@@ -70,7 +90,7 @@ final class RatingBatch implements LearnerBatch {
     long numRows = table.count();
     DataProfile profile = new DataProfile(1);
     if (numRows > 0) {
-      Ratings ratings = RatingsLoader.load(table, options(numRows));
+      Ratings ratings = Ratings.load(table, null, options(numRows));
       data = SummarizedData.of(ratings.data(), "ratings");
       data = data.profiled(DataSummary.Statistics.ALL);
       profile = Objects.requireNonNull(data.summary().profile());
@@ -88,7 +108,7 @@ final class RatingBatch implements LearnerBatch {
 
   private LoadOptions options(long numRows) {
     int slots = dataset.sparkSession().sparkContext().defaultParallelism();
-    int workers = params.isDefined(params.numWorkers()) ? params.getNumWorkers() : slots;
+    int workers = als.isDefined(als.numWorkers()) ? als.getNumWorkers() : slots;
     return LoadOptions.of((int) Math.min(numRows, workers), als.getSeed(), LabelKind.REAL);
   }
 
@@ -144,15 +164,15 @@ final class RatingBatch implements LearnerBatch {
   }
 
   /** Returns MLlib's model of the weights of these ascending keys. */
-  static ALSModel model(String uid, int rank, long[] keys, double[] weights, SparkSession spark) {
+  private static ALSModel model(ALS als, long[] keys, double[] weights) {
     int[] users =
         Arrays.stream(keys).filter(key -> key < FIRST_ITEM).mapToInt(key -> (int) key).toArray();
     int[] items =
         Arrays.stream(keys).filter(key -> key >= FIRST_ITEM).mapToInt(key -> (int) key).toArray();
     double mean = weights[weights.length - 1];
     FactorizationMachine model =
-        FactorizationMachine.ofRatings(users.length, items.length, rank, true, mean, 1);
-    return MllibModels.als(uid, model, weights, users, items, spark);
+        FactorizationMachine.ofRatings(users.length, items.length, als.getRank(), true, mean, 1);
+    return Factors.of(model, weights, users, items).model(als.uid(), SparkSession.active());
   }
 
   @Override

@@ -1,5 +1,7 @@
-package dev.triptych.spark.model;
+package dev.triptych.ml.recommendation;
 
+import dev.triptych.core.Arguments;
+import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.read.InternalRows;
@@ -19,54 +21,106 @@ import org.apache.spark.sql.catalyst.expressions.UnsafeArrayData;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
 
-/** Makes MLlib's model of a matrix factorization. Internal; public for the estimator. */
-public final class AlsModels {
+/** The users and items of a matrix factorization, in the units and the layout of a loss. */
+record Factors(RatingLoss loss, Side users, Side items) {
   private static final int WEIGHTS_PER_PARTITION = 1 << 22;
 
-  /** The users or the items, with the same number of weights for each ID. */
+  /** The {@code width} weights of each ID: its factors, followed by any bias. */
   @SuppressWarnings("ArrayRecordComponent")
-  public record Side(int[] ids, float[] weights) {}
+  record Side(int[] ids, float[] weights, int width) {
+    /**
+     * Overwrites the usual start of those trained IDs that are among these ascending ones, and
+     * returns it. A factor that is 0 for all of them keeps that start, because it could never grow.
+     */
+    float[] overwrite(int[] trained, float[] start) {
+      int[] used =
+          IntStream.range(0, width)
+              .filter(
+                  f -> IntStream.range(0, ids.length).anyMatch(k -> weights[k * width + f] != 0))
+              .toArray();
+      for (int number = 0; number < trained.length; number++) {
+        int k = Arrays.binarySearch(ids, trained[number]);
+        for (int u = 0; k >= 0 && u < used.length; u++) {
+          start[number * width + used[u]] = weights[k * width + used[u]];
+        }
+      }
+      return start;
+    }
 
-  private AlsModels() {}
+    /** Appends those of some ascending IDs that are missing here, because they had no rating. */
+    Side plusUnrated(Side known) {
+      int[] rated = Arrays.stream(ids).sorted().toArray();
+      IntStream unrated = Arrays.stream(known.ids).filter(id -> Arrays.binarySearch(rated, id) < 0);
+      int[] all = IntStream.concat(Arrays.stream(ids), unrated).toArray();
+      float[] merged = known.overwrite(all, new float[Math.multiplyExact(all.length, width)]);
+      System.arraycopy(weights, 0, merged, 0, weights.length);
+      return new Side(all, merged, width);
+    }
+  }
 
-  /** MLlib's model has no biases, so these become two more factors: (p, μ + b_u, 1)·(q, 1, b_i). */
-  public static ALSModel of(
-      String uid, RatingLoss loss, Side users, Side items, SparkSession spark) {
-    return of(uid, loss, factors(spark, loss, users, true), items, spark);
+  /** Converts the weights of {@link FactorizationMachine#ofRatings}, whose users come first. */
+  static Factors of(FactorizationMachine machine, double[] weights, int[] users, int[] items) {
+    Arguments.check(machine.hasLinear() || machine.offset() == 0, "a mean only beside biases");
+    return new Factors(
+        machine.hasLinear()
+            ? RatingLoss.withBiases(machine.offset(), 1, 0)
+            : RatingLoss.ofMllib(false, 0, 0),
+        side(machine, weights, users, 0),
+        side(machine, weights, items, users.length));
+  }
+
+  private static Side side(FactorizationMachine machine, double[] weights, int[] ids, int first) {
+    int width = machine.parametersPerFeature();
+    float[] own = new float[ids.length * width];
+    for (int j = 0; j < own.length; j++) {
+      own[j] = (float) weights[positionIn(machine, first * width + j)];
+    }
+    return new Side(ids, own, width);
+  }
+
+  /** Translates the position of a weight: in a machine, a bias precedes its factors. */
+  static int positionIn(FactorizationMachine machine, int position) {
+    int width = machine.parametersPerFeature();
+    return machine.hasLinear() ? position - position % width + (position + 1) % width : position;
+  }
+
+  /**
+   * Returns MLlib's model. It has no biases, so these become factors: (p, μ + b_u, 1)·(q, 1, b_i).
+   */
+  ALSModel model(String uid, SparkSession spark) {
+    return model(uid, loss, rows(spark, loss, users, true), items, spark);
   }
 
   /** The same for cached blocks of users, each with its IDs and weights. */
-  public static ALSModel of(
+  static ALSModel model(
       String uid,
       RatingLoss loss,
       JavaPairRDD<int[], float[]> users,
       Side items,
       SparkSession spark) {
-
     JavaRDD<InternalRow> rows =
         users.flatMap(
             block ->
                 IteratorUtils.transformedIterator(
                     IntStream.range(0, block._1().length).iterator(),
                     k -> row(block._1(), block._2(), k, loss, true)));
-    return of(uid, loss, rows, items, spark);
+    return model(uid, loss, rows, items, spark);
   }
 
-  private static ALSModel of(
+  private static ALSModel model(
       String uid, RatingLoss loss, JavaRDD<InternalRow> users, Side items, SparkSession spark) {
-    int width = items.weights.length / items.ids.length;
     StructType schema =
         new StructType()
             .add("id", DataTypes.IntegerType, false)
             .add("features", DataTypes.createArrayType(DataTypes.FloatType, false), true);
     return new ALSModel(
         uid,
-        loss.hasBiases() ? width + 1 : width,
+        loss.hasBiases() ? items.width + 1 : items.width,
         InternalRows.toTable(spark, users, schema),
-        InternalRows.toTable(spark, factors(spark, loss, items, false), schema));
+        InternalRows.toTable(spark, rows(spark, loss, items, false), schema));
   }
 
-  private static JavaRDD<InternalRow> factors(
+  private static JavaRDD<InternalRow> rows(
       SparkSession spark, RatingLoss loss, Side side, boolean areUsers) {
     JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
     // The context cleaner frees them with the model.
