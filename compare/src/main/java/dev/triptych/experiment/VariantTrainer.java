@@ -34,9 +34,9 @@ import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.spark.worker.NetworkMeasurement;
+import dev.triptych.sync.Parallelism;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
-import dev.triptych.sync.VirtualModelParallelTrainer;
 import dev.triptych.sync.VirtualSyncTrainer;
 import java.util.HashMap;
 import java.util.Map;
@@ -265,9 +265,7 @@ final class VariantTrainer {
       boolean isModelParallel, @Nullable Consumer<SparseWeights> sparse) {
     Costs costs = experiment.simulated();
     if (costs != null) {
-      return isModelParallel
-          ? new VirtualModelParallelTrainer(costs)
-          : new VirtualSyncTrainer(costs);
+      return new VirtualSyncTrainer(costs, isModelParallel ? Parallelism.MODEL : Parallelism.DATA);
     }
     return isModelParallel ? session.modelParallelTrainer(sparse) : new SyncTrainer();
   }

@@ -30,6 +30,7 @@ import dev.triptych.gossip.train.VirtualGossipTrainer;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.Parallelism;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
 import dev.triptych.sync.VirtualSyncTrainer;
@@ -163,7 +164,7 @@ class SimulationIT {
   private static TrainingRun sync(Costs costs, RunSettings run, Aggregation how) {
     SyncSettings settings = new SyncSettings(run, SyncSettings.Algorithm.SGD).with(how);
     return completed(
-        new VirtualSyncTrainer(costs)
+        new VirtualSyncTrainer(costs, Parallelism.DATA)
             .train(objective(), data(run.numWorkers(), 1), settings, ProgressListener.SILENT));
   }
 

@@ -5,7 +5,6 @@ import dev.triptych.core.family.ratings.AlternatingPlan;
 import dev.triptych.core.family.ratings.RatingSolver;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.metrics.Validation;
-import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.EarlyStopping;
 import dev.triptych.core.training.ExecutedPlan;
@@ -22,6 +21,7 @@ import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.EvenRanges;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.NetworkMeasurement;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +29,6 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +75,7 @@ public final class AlternatingTrainer {
   private final AlternatingState state;
   private final boolean isResumed;
   private final StepTimeline timeline;
-  private final double[] busySeconds;
+
   private int numExecutors;
   private long groupValues;
   private long numSteps;
@@ -100,10 +99,9 @@ public final class AlternatingTrainer {
     this.state = checkpoints.read(all.size(), ofItems.ids().length * (all.get(0).rank() + 1));
     this.isResumed = !state.trace.isEmpty();
     this.bytes = isResumed ? state.last().bytes() : 0;
-    this.timeline = new StepTimeline(isResumed ? Math.round(1e9 * state.last().seconds()) : 0);
-    this.busySeconds = new double[run.numWorkers()];
-    IntStream.range(0, run.numWorkers())
-        .forEach(worker -> timeline.with(worker, SpanRecorder.MAX_SPANS));
+    this.timeline =
+        new StepTimeline(
+            isResumed ? Math.round(1e9 * state.last().seconds()) : 0, run.numWorkers());
   }
 
   /**
@@ -281,19 +279,19 @@ public final class AlternatingTrainer {
   private void count(
       List<AlternatingLeastSquares.Part> parts, long began, float[] others, float[] solved) {
     long ended = HostClock.nanos();
-    WorkerTimes times = new WorkerTimes(run.numWorkers());
+    List<StepTimeline.Turn> turns = new ArrayList<>();
     sums = new double[parts.get(0).sums.length];
-    for (int worker = 0; worker < run.numWorkers(); worker++) {
-      times.set(worker, began, began); // There can be fewer items than workers.
-    }
+
     for (int k = 0; k < parts.size(); k++) {
       AlternatingLeastSquares.Part part = parts.get(k);
-      times.set(k, part.ready, part.done);
-      times.arrived[k] = part.arrived;
-      busySeconds[k] += (double) (part.done - part.ready) / 1e9;
+      turns.add(new StepTimeline.Turn(k, part.ready, part.done));
+      turns.get(k).arrived = part.arrived;
       Arrays.setAll(sums, j -> sums[j] + part.sums[j]);
     }
-    timeline.addJob(times, began, ended);
+    while (turns.size() < run.numWorkers()) { // There can be fewer items than workers.
+      turns.add(new StepTimeline.Turn(turns.size(), began, began));
+    }
+    timeline.addJob(turns, 1, began, ended);
     timeline.pause(ended);
     NetworkMeasurement.countJob(
         (long) Float.BYTES * others.length, 0, (long) Float.BYTES * solved.length);
@@ -308,8 +306,7 @@ public final class AlternatingTrainer {
     if (isResumed) {
       words.put("resumed", "yes");
     }
-    long[] batches = new long[run.numWorkers()];
-    Arrays.fill(batches, numSteps);
+
     return new TrainingRun(
         new TrainingRun.Description("sync", NAME, words, run.seed(), Versions.here(spark)),
         reason,
@@ -318,11 +315,7 @@ public final class AlternatingTrainer {
         List.copyOf(state.trace),
         new TrainingRun.Totals(
             timeline.seconds(), state.last().updates(), bytes, bytes, null, Map.of()),
-        new TrainingRun.Participants(
-            SyncReport.activities(batches, busySeconds, timeline.seconds()),
-            isResumed || numSteps == 0
-                ? null
-                : Timeline.of(List.copyOf(timeline.recorders().values())),
-            List.of()));
+        SyncReport.participants(
+            timeline.end(), timeline.seconds(), isResumed || numSteps == 0 ? null : Timeline::of));
   }
 }

@@ -1,10 +1,13 @@
 package dev.triptych.sync;
 
+import static dev.triptych.core.Arguments.check;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.Desk.Question;
-import dev.triptych.spark.transport.DeskAddress;
-import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.worker.TaskWait;
 import dev.triptych.spark.worker.Worker;
+import dev.triptych.sync.StepTimeline.Tally;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -23,28 +26,46 @@ import org.jspecify.annotations.Nullable;
  * thread.
  */
 final class BackupWorkers implements AutoCloseable {
+  private final TaskLink link;
   private final HostedWorkers hosted;
-  private final double[] shares;
-  private final Endpoint endpoint;
-  private final DeskAddress desk;
   private final Duration maxWait;
   private final List<Slot> slots;
-  private final TaskResult result;
   private final ExecutorService threads;
   private volatile @Nullable Current current;
   // Completed by the first failure only.
-  private final CompletableFuture<Arrivals.Used> failure = new CompletableFuture<>();
+  private final CompletableFuture<Used> failure = new CompletableFuture<>();
 
-  BackupWorkers(TaskRun here) {
-    TrainingPlan plan = here.task().plan();
-    this.hosted = here.hosted();
-    this.shares = plan.batches().shares();
-    this.endpoint = here.ring().endpoint();
-    this.desk = here.task().driver();
-    this.maxWait = plan.maxWait();
-    this.result = here.result();
-    this.slots = hosted.workers().stream().map(Slot::new).toList();
+  /** A worker's mini-batch of a step is ready. */
+  private record Ready(long step, int worker) implements Question<Question.Noted> {}
+
+  /** Asks whose mini-batches make up a step; answered once that is decided. */
+  private record WhoIsUsed(long step) implements Question<Used> {}
+
+  private record Used(List<Integer> workers) {}
+
+  /** The step that is under way, and the weights that its gradients are taken at. */
+  private record Current(Workers.Round round, double[] weights) {}
+
+  BackupWorkers(TaskLink link, HostedWorkers hosted, StepTimeline timeline) {
+    this.link = link;
+    this.hosted = hosted;
+    this.maxWait = link.task.plan().maxWait();
+    this.slots =
+        hosted.workers().stream()
+            .map(each -> new Slot(each, timeline.tally(each.index())))
+            .toList();
     this.threads = ThreadUtils.newDaemonFixedThreadPool(slots.size(), "triptych-worker");
+  }
+
+  /** Lets the driver decide the steps of a job, from {@code firstStep} on. */
+  static void serve(Desk desk, TrainingPlan plan, long firstStep) {
+    int numWorkers = plan.settings().run().numWorkers();
+    int numUsed = numWorkers - plan.settings().backupWorkers();
+    Decisions decisions = new Decisions(new FirstArrivals(numWorkers, numUsed, firstStep));
+    desk.listen(Ready.class, decisions::arrive);
+    desk.answer(
+        WhoIsUsed.class,
+        question -> decisions.await(question.step, desk.address().runId(), plan.maxWait()));
   }
 
   /**
@@ -57,50 +78,43 @@ final class BackupWorkers implements AutoCloseable {
   void addParts(double[] sum, double[] weights, Workers.Round round) throws InterruptedException {
     current = new Current(round, weights);
     slots.forEach(Slot::begin);
-    Set<Integer> used = new HashSet<>(whoIsUsed(round.firstBatch()));
+    long step = round.firstBatch();
+    CompletableFuture<Used> decided =
+        link.send("the decision of step " + step, new WhoIsUsed(step), maxWait.plusSeconds(5));
+    TaskWait.forValue(CompletableFuture.anyOf(decided, failure));
+
+    Set<Integer> used = new HashSet<>(decided.join().workers);
+    double[] shares = link.task.plan().batches().shares();
     double usedShares = used.stream().mapToDouble(worker -> shares[worker]).sum();
     for (Slot slot : slots) {
-      int worker = slot.worker.index();
-      if (used.contains(worker)) {
+      if (used.contains(slot.worker.index())) {
         for (int j = 0; j < sum.length; j++) {
           sum[j] += slot.part[j] / usedShares;
         }
-        result.usedBatches[worker]++;
+        slot.tally.usedBatches++;
       }
     }
   }
 
-  private List<Integer> whoIsUsed(long step) throws InterruptedException {
-    CompletableFuture<Arrivals.Used> decided =
-        desk.ask(
-            endpoint,
-            "the decision of step " + step,
-            new Arrivals.WhoIsUsed(step),
-            maxWait.plusSeconds(5));
-    TaskWait.forValue(CompletableFuture.anyOf(decided, failure));
-    return decided.join().workers();
-  }
-
-  /** Interrupts who is still at work; what they have begun is dropped. */
+  /** Interrupts the workers that still compute; what they have begun is dropped. */
   @Override
   public void close() throws InterruptedException {
     threads.shutdownNow();
     threads.awaitTermination(10, TimeUnit.SECONDS);
   }
 
-  /** The step that is under way, and the weights that its gradients are taken at. */
-  private record Current(Workers.Round round, double[] weights) {}
-
   /** A worker and the mini-batch that it has begun. */
   private final class Slot {
     private final Worker worker;
+    private final Tally tally;
     // Of the step that it was told to be ready for; the driver's decision comes after it.
-    private volatile double[] part = new double[0];
+    private volatile double[] part = {};
     // Guarded by this.
     private boolean busy;
 
-    Slot(Worker worker) {
+    Slot(Worker worker, Tally tally) {
       this.worker = worker;
+      this.tally = tally;
     }
 
     /** Begins with the current step, unless an earlier one is still at work. */
@@ -116,30 +130,20 @@ final class BackupWorkers implements AutoCloseable {
         Current done;
         do {
           done = Objects.requireNonNull(current);
-          compute(done);
+          tally.begunBatches++;
+          HostedWorkers.Part computed = hosted.part(done.weights, done.round, worker);
+          tally.busySeconds += computed.turn().seconds();
+          part = computed.values();
         } while (isLate(done));
-        long step = done.round.firstBatch();
-        CompletableFuture<Question.Noted> unused =
-            desk.ask(
-                    endpoint,
-                    "worker " + worker.index() + " at step " + step,
-                    new Arrivals.Ready(step, worker.index()),
-                    maxWait)
+        Ready ready = new Ready(done.round.firstBatch(), worker.index());
+        var unused =
+            link.send("worker " + ready.worker + " at step " + ready.step, ready, maxWait)
                 .whenComplete((noted, lost) -> fail(lost));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       } catch (RuntimeException | Error e) {
         fail(e);
       }
-    }
-
-    private void compute(Current step) throws InterruptedException {
-      double[] sum = new double[step.round.length()];
-      WorkerTimes times = new WorkerTimes(shares.length);
-      result.begunBatches[worker.index()]++;
-      hosted.addPart(sum, step.weights, step.round, worker, times);
-      result.busySeconds[worker.index()] += times.busySeconds[worker.index()];
-      part = sum;
     }
 
     private synchronized boolean isLate(Current done) {
@@ -151,6 +155,49 @@ final class BackupWorkers implements AutoCloseable {
       if (e != null) {
         failure.completeExceptionally(e);
       }
+    }
+  }
+
+  /** The driver's side, which lets tasks wait for {@link FirstArrivals}. Thread-safe. */
+  private static final class Decisions {
+    private final FirstArrivals arrivals;
+    private CompletableFuture<Used> decision = new CompletableFuture<>();
+
+    Decisions(FirstArrivals arrivals) {
+      this.arrivals = arrivals;
+    }
+
+    synchronized void arrive(Ready ready) {
+      if (arrivals.arrive(ready.worker, ready.step)) {
+        decision.complete(new Used(arrivals.latest()));
+        decision = new CompletableFuture<>();
+      }
+    }
+
+    synchronized CompletableFuture<Used> await(long step, String runId, Duration maxWait) {
+      long ahead = arrivals.current() - step;
+      // Nobody goes on before all tasks have added up.
+      check(
+          ahead == 0 || ahead == 1,
+          "a task is at step %s, the others at %s",
+          step,
+          arrivals.current());
+      if (ahead == 1) {
+        return completedFuture(new Used(arrivals.latest()));
+      }
+      return decision
+          .copy()
+          .orTimeout(maxWait.toMillis(), TimeUnit.MILLISECONDS)
+          .exceptionally(
+              timeout -> {
+                throw new IllegalStateException(
+                    "run %s: mini-batches of step %d were not ready within %d ms: those of workers %s"
+                        .formatted(runId, step, maxWait.toMillis(), missing()));
+              });
+    }
+
+    private synchronized List<Integer> missing() {
+      return arrivals.missing();
     }
   }
 }

@@ -1,7 +1,7 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Stragglers;
+import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.cluster.WatchedJob;
@@ -12,47 +12,49 @@ import dev.triptych.spark.worker.NetworkMeasurement;
 import dev.triptych.spark.worker.TaskBody;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
-import java.util.Arrays;
+import dev.triptych.sync.StepTimeline.Turn;
+import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
+import org.apache.spark.ml.linalg.BLAS;
+import org.apache.spark.ml.linalg.SparseVector;
+import org.apache.spark.ml.linalg.Vector;
+import org.apache.spark.ml.linalg.Vectors;
 
 /**
- * Workers in Spark jobs, one for each sum: the driver broadcasts a vector, tasks send their sums
- * back. Counts bytes and what the workers did. Not thread-safe.
+ * Workers in Spark jobs, one for each sum: the driver broadcasts a vector, and tasks send their
+ * sums back.
  */
-final class JobWorkers extends CountedWorkers {
-
-  private final TrainingPlan plan;
+final class JobWorkers extends DriverWorkers {
   private final JavaSparkContext spark;
   private final WorkerGroup workers;
-  private final StepTimeline timeline;
   private final int aggregationDepth;
   private long sums;
-  private long resultBytes;
 
-  /**
-   * @param timeline of a clock that runs during sums
-   */
-  JobWorkers(TrainingPlan plan, TrainingData data, StepTimeline timeline) {
-    super(plan.settings().run().numWorkers(), timeline);
-    RunSettings run = plan.settings().run();
-    this.plan = plan;
+  JobWorkers(
+      TrainingPlan plan, TrainingData data, long preparationNanos, ProgressListener progress) {
+    super(plan, data, preparationNanos, progress);
     this.spark = JavaSparkContext.fromSparkContext(data.blocks().context());
     int slots = TaskSlots.await(spark.sc(), run.numWorkers(), run.maxWait());
     // On a cluster, one task per worker follows its cached rows. Simulated delays have to overlap.
     boolean sharesTasks = spark.isLocal() || !run.stragglers().isNone();
     this.workers = WorkerGroup.of(data, sharesTasks ? slots : run.numWorkers());
     this.aggregationDepth = data.aggregationDepth();
-    this.timeline = timeline;
+  }
+
+  @Override
+  int numTasks() {
+    return workers.numTasks();
   }
 
   @Override
   public double[] sum(double[] shared, Round round, Update update) {
-    long began = HostClock.nanos();
+    long began = now();
     Broadcast<double[]> broadcast = spark.broadcast(shared);
-    long submitted = HostClock.nanos();
-    SumTask task = new SumTask(round, plan.settings().run().stragglers(), broadcast);
+    long submitted = now();
+    SumTask task = new SumTask(round, run.stragglers(), broadcast);
     PartialSum total =
         Broadcasts.destroyAfter(
             broadcast,
@@ -62,52 +64,35 @@ final class JobWorkers extends CountedWorkers {
                     "synchronous step " + sums,
                     plan.maxWait(round.numBatches()),
                     () -> reduce(task, round.length())));
-    bytes += (long) workers.numTasks() * shared.length * Double.BYTES + resultBytes;
+    timeline.bytes += (long) numTasks() * shared.length * Double.BYTES;
     NetworkMeasurement.countJob((long) shared.length * Double.BYTES, 0, 0);
-    WorkerTimes times = total.times();
-    PartialSum.addTo(busySeconds, times.busySeconds);
-    long ended = HostClock.nanos();
-    timeline.addJob(times, began, ended);
-    long firstTask = Arrays.stream(times.arrived).min().orElse(submitted);
-    schedulingNanos += Math.max(0, Math.min(firstTask, ended) - submitted);
-    sumNanos += ended - began;
+    long firstTask = total.turns.stream().mapToLong(turn -> turn.arrived).reduce(now(), Math::min);
+    count(round, total.turns, began, Math.max(0, firstTask - submitted));
     sums++;
-    batches += round.numBatches();
+
     double[] sum = total.toArray();
     update.apply(sum, 0, sum.length);
     return sum;
   }
 
   /**
-   * The sum over all tasks. Few small results are fetched and added in task order, a tree of depth
-   * one and half the price of {@code treeReduce}; many or large ones are added on executors.
+   * Returns the sum over all tasks. Few small results are fetched and added in task order, a tree
+   * of depth one and half the price of {@code treeReduce}; many or large ones are added on
+   * executors.
    */
   private PartialSum reduce(SumTask task, int length) throws InterruptedException {
     long bytesEach = (long) length * Double.BYTES;
-    if (!TreeReduction.fitsDriver(spark.sc(), workers.numTasks(), bytesEach)) {
-      resultBytes = workers.numTasks() * bytesEach;
-      NetworkMeasurement.countJob(0, resultBytes, bytesEach);
+    if (!TreeReduction.fitsDriver(spark.sc(), numTasks(), bytesEach)) {
+      timeline.bytes += numTasks() * bytesEach;
+      NetworkMeasurement.countJob(0, numTasks() * bytesEach, bytesEach);
       return TreeReduction.reduce(
           workers.results(task), PartialSum::plus, bytesEach, aggregationDepth);
     }
     List<PartialSum> perTask = workers.run(task);
-    resultBytes = perTask.stream().mapToLong(PartialSum::numBytes).sum();
+    long resultBytes = perTask.stream().mapToLong(PartialSum::numBytes).sum();
+    timeline.bytes += resultBytes;
     NetworkMeasurement.countJob(0, 0, resultBytes);
-    PartialSum sum = perTask.get(0);
-    for (PartialSum next : perTask.subList(1, perTask.size())) {
-      sum.plus(next);
-    }
-    return sum;
-  }
-
-  @Override
-  long now() {
-    return HostClock.nanos();
-  }
-
-  @Override
-  int numTasks() {
-    return workers.numTasks();
+    return perTask.stream().reduce(PartialSum::plus).orElseThrow();
   }
 
   /** The map side: the sum over the workers that a Spark task hosts. */
@@ -115,12 +100,55 @@ final class JobWorkers extends CountedWorkers {
       implements TaskBody<PartialSum> {
     @Override
     public PartialSum run(List<Worker> workers) throws Exception {
-      WorkerTimes times = WorkerTimes.begin(workers);
+      long arrived = HostClock.nanos();
       double[] vector = shared.value();
-      times.ready(workers);
+      long ready = HostClock.nanos();
       double[] sum = new double[round.length()];
-      new HostedWorkers(workers, stragglers).addParts(sum, vector, round, times);
-      return new PartialSum(sum, times);
+      List<Turn> turns = new HostedWorkers(workers, stragglers).addParts(sum, vector, round);
+      for (Turn turn : turns) {
+        turn.arrived = arrived;
+        turn.ready = ready;
+      }
+      return new PartialSum(sum, turns);
+    }
+  }
+
+  /**
+   * The sum over some of the workers, without its zeros where that is shorter. A plain class,
+   * because Kryo cannot read records.
+   */
+  static final class PartialSum implements Serializable {
+    private static final long serialVersionUID = 1L;
+
+    private Vector values;
+    private final ArrayList<Turn> turns;
+
+    PartialSum(double[] values, List<Turn> turns) {
+      this.values = Vectors.dense(values).compressed();
+      this.turns = new ArrayList<>(turns);
+    }
+
+    double[] toArray() {
+      return values.toArray();
+    }
+
+    /** Returns the bytes of the values as they travel. */
+    long numBytes() {
+      return values instanceof SparseVector sparse
+          ? (long) sparse.indices().length * (Integer.BYTES + Double.BYTES)
+          : (long) values.size() * Double.BYTES;
+    }
+
+    /** Adds another sum to this one. */
+    PartialSum plus(PartialSum other) {
+      values = values.toDense();
+      if (other.values instanceof SparseVector) {
+        BLAS.axpy(1, other.values, values);
+      } else { // Spark's BLAS would use FMA, even where that is slow.
+        Workers.addTo(values.toArray(), other.values.toArray());
+      }
+      turns.addAll(other.turns);
+      return this;
     }
   }
 }

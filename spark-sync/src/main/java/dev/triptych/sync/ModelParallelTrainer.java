@@ -16,11 +16,14 @@ import dev.triptych.spark.Trainer;
 import dev.triptych.spark.data.ColumnPartitions;
 import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.rdd.Shared;
+import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
+import dev.triptych.sync.SliceWorker.Slice;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.spark.SparkContext;
@@ -88,58 +91,64 @@ public record ModelParallelTrainer(
     boolean inColumnOrder = settings.isFullBatch() && objective.model() instanceof LinearModel;
     ColumnPartitions columns =
         partitioning.apply(new ColumnPartitions.Request(data, inColumnOrder));
-    ColumnPlan plan = ColumnPlan.of(objective, data, settings, columns.rowsPerBlock());
-    checkMemory(plan, data, columns);
+    ColumnWorker.Layout layout =
+        ColumnWorker.Layout.of(objective, data, settings, columns.rowsPerBlock());
+    TrainingPlan plan = layout.whole();
+    long maxWeights = (long) columns.maxFeatures() * objective.model().parametersPerFeature();
+    checkMemory(plan, data, maxWeights);
+
     boolean isWanted = settings.weightsWanted() || sink != null;
-    double resultBytes = RESULT_BYTES_PER_WEIGHT * maxWeights(plan, columns) * data.numWorkers();
-    boolean fitsDriver = resultBytes <= maxResultBytes(data);
+    double resultBytes = RESULT_BYTES_PER_WEIGHT * maxWeights * data.numWorkers();
+    // The driver holds the slices, their merged copy and a serialized one.
+    boolean fitsDriver = resultBytes <= (double) Runtime.getRuntime().maxMemory() / 3;
     require(
         fitsDriver || !isWanted,
-        "%s model: the trained weights take up to %.0f MB, more than the driver can collect; raise spark.driver.maxResultSize above that, and spark.driver.memory to four times as much",
+        "%s model: the trained weights take up to %.0f MB, more than the driver can collect; raise spark.driver.memory to four times as much",
         Setting.PARALLELISM,
         resultBytes / 1e6);
-    boolean returnsWeights = isWanted || (fitsDriver && data.test() != null);
-    StayingTasks tasks =
-        new StayingTasks(
-            plan.whole(),
-            data,
-            new StayingTasks.Work(
-                slots -> WorkerGroup.of(columns, slots),
-                new ColumnTask(plan, slices(objective, settings, columns), returnsWeights),
-                false),
-            0,
-            progress);
-    List<TaskResult> results = tasks.run();
-    List<SparseWeights> parts = results.stream().flatMap(each -> each.slices.stream()).toList();
-    SparseWeights weights =
-        parts.isEmpty() ? null : tasks.select(results.get(0), SparseWeights.merge(parts));
+    Columns program =
+        new Columns(
+            layout,
+            slices(objective, settings, columns),
+            isWanted || (fitsDriver && data.test() != null));
+
+    SyncReport report = report(settings, data);
+    report.counters.put(PARTITIONING_MICROS, Math.round(columns.seconds() * 1e6));
+    StayingTasks.Finished finished =
+        new StayingTasks(plan, data, slots -> WorkerGroup.of(columns, slots), program, progress)
+            .train(report, 0);
+    SparseWeights weights = finished.weights().takeSparse();
     if (weights != null && sink != null) {
       sink.accept(weights);
     }
-    return SyncReport.ofModelParallelism(
-        tasks.result(results),
-        plan.whole(),
-        data,
-        weights,
-        Map.of(PARTITIONING_MICROS, Math.round(columns.seconds() * 1e6)));
+    return withWeights(finished.run(), weights, plan, data);
   }
 
-  private static long maxWeights(ColumnPlan plan, ColumnPartitions columns) {
-    return (long) columns.maxFeatures() * plan.objective().model().parametersPerFeature();
+  static SyncReport report(SyncSettings settings, TrainingData data) {
+    SyncReport report = new SyncReport(settings, data);
+    report.settings.remove("aggregation");
+    report.settings.put("parallelism", Parallelism.MODEL.optionName());
+    report.settings.put("bytes", "payload between tasks: 2 x (tasks - 1) x scores a step");
+    return report;
   }
 
-  /** The driver holds the slices, their merged copy and a serialized one. */
-  private static double maxResultBytes(TrainingData data) {
-    long limit = data.blocks().context().conf().getSizeAsBytes("spark.driver.maxResultSize", "1g");
-    return Math.min(
-        limit == 0 ? Double.MAX_VALUE : limit, (double) Runtime.getRuntime().maxMemory() / 3);
+  /** Completes a run with its weights, if it has any. */
+  static TrainingRun withWeights(
+      TrainingRun run, @Nullable SparseWeights weights, TrainingPlan plan, TrainingData data) {
+    if (weights == null) {
+      return run;
+    }
+    return SyncReport.withResult(
+        run,
+        plan.settings().weightsWanted() ? weights.toArray(plan.numParameters()) : null,
+        SnapshotEvaluator.testMetric(plan.objective().model(), data, weights));
   }
 
-  private static void checkMemory(ColumnPlan plan, TrainingData data, ColumnPartitions columns) {
+  private static void checkMemory(TrainingPlan plan, TrainingData data, long maxWeights) {
     SparkContext spark = data.blocks().context();
     int numExecutors = spark.isLocal() ? 1 : Math.max(1, spark.getExecutorIds().size());
     // About half of the estimate is temporary vectors.
-    double bytes = (double) plan.whole().heapBytes(maxWeights(plan, columns)) / 2;
+    double bytes = (double) plan.heapBytes(maxWeights) / 2;
     HeapLimit.check(
         spark,
         "model parallelism",
@@ -149,19 +158,50 @@ public record ModelParallelTrainer(
   }
 
   /** Cuts up what the driver knows of each feature, so that no task receives all of it. */
-  private static List<Shared<ColumnPlan.Slice>> slices(
+  private static List<Shared<Slice>> slices(
       Objective objective, SyncSettings settings, ColumnPartitions columns) {
     InitialWeights start = objective.initialWeights(settings.run().seed());
-    List<Shared<ColumnPlan.Slice>> slices = new ArrayList<>();
+    List<Shared<Slice>> slices = new ArrayList<>();
     if (!start.areZero() || objective.isOfScaledFeatures()) {
       for (int[] features : columns.features().collect()) {
         slices.add(
             new Shared<>(
                 columns.features().context(),
-                ColumnPlan.Slice.of(objective, start, features, slices.size()),
+                Slice.of(objective, start::at, features, slices.size()),
                 objective.model().numFeatures()));
       }
     }
     return slices;
+  }
+
+  /**
+   * What the tasks do.
+   *
+   * @param slices by worker, each in its own broadcast; empty if they follow from the plan
+   * @param uploads whether the driver wants the final weights
+   */
+  private record Columns(ColumnWorker.Layout layout, List<Shared<Slice>> slices, boolean uploads)
+      implements StayingTask.Program {
+    @Override
+    public List<StepTimeline.Tally> train(TaskLink link, List<Worker> workers) throws Exception {
+      TrainingPlan plan = layout.whole();
+      long numFeatures = workers.stream().mapToLong(worker -> features(worker).length).sum();
+      long heapBytes =
+          plan.heapBytes(numFeatures * plan.objective().model().parametersPerFeature());
+      return TaskPeers.train(link, workers, heapBytes, uploads, this::open);
+    }
+
+    private SliceWorker open(Worker worker, SliceWorker.Peers peers) {
+      int[] features = features(worker);
+      Slice slice =
+          slices.isEmpty()
+              ? Slice.of(layout.whole().objective(), parameter -> 0, features, worker.index())
+              : slices.get(worker.index()).get();
+      return new ColumnWorker(layout, slice, features, worker.rows(), peers, worker.index());
+    }
+
+    private static int[] features(Worker worker) {
+      return Objects.requireNonNull(worker.compact()).features();
+    }
   }
 }

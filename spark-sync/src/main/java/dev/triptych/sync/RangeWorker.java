@@ -1,59 +1,59 @@
 package dev.triptych.sync;
 
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureMoments;
+import dev.triptych.core.metrics.Validation;
+import dev.triptych.core.metrics.ValidationSums;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.plan.ModelFamily;
+import dev.triptych.spark.worker.Worker;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** One worker of sharded L-BFGS, which has whole rows and the slice of a range of the features. */
+/**
+ * One worker of sharded L-BFGS, which has whole rows and the slice of a range of the features. It
+ * evaluates its share of the validation rows itself.
+ */
 final class RangeWorker extends SliceWorker {
   private final ShardedGradient gradient;
   private final FeatureMoments moments;
-  private final double scale;
+  private final Iterable<ExampleBlock> heldOut;
 
   private RangeWorker(
       TrainingPlan plan,
-      ColumnPlan.Slice slice,
+      Slice slice,
       ShardedGradient gradient,
       FeatureMoments moments,
-      ColumnPeers peers,
-      int worker) {
-    super(plan, slice, peers, worker);
+      Peers peers,
+      Worker worker) {
+    super(plan, slice, peers, worker.index());
     this.gradient = gradient;
     this.moments = moments;
-    this.scale = 1.0 / (double) plan.numRows();
+    this.heldOut = worker.heldOut();
   }
 
   /** Computes the moments together with all other workers. See {@link ShardedTrainer}. */
   static RangeWorker of(
-      TrainingPlan plan,
-      ShardedGradient gradient,
-      boolean standardizes,
-      SparseWeights start,
-      ColumnPeers peers,
-      int worker) {
+      TrainingPlan plan, boolean standardizes, SparseWeights start, Worker worker, Peers peers) {
+    Model whole = plan.objective().model();
+    ShardedGradient gradient =
+        new ShardedGradient(whole, worker.rows(), peers, worker.index(), worker.numWorkers());
     FeatureMoments moments = gradient.moments();
-    Objective whole = plan.batches().objective();
-    Objective own = whole.restrictedTo(gradient.features());
+    Slice slice = Slice.of(plan.objective(), start::get, gradient.features(), worker.index());
+    clearConstants(slice.start(), moments, whole);
     if (standardizes) {
-      own =
-          own.ofScaledFeatures(
-                  IntStream.range(0, moments.numFeatures())
-                      .mapToDouble(moments::standardDeviation)
-                      .map(deviation -> deviation == 0 ? 1 : deviation)
-                      .toArray())
-              .withoutUnusedScale();
+      double[] deviations =
+          IntStream.range(0, moments.numFeatures())
+              .mapToDouble(moments::standardDeviation)
+              .map(deviation -> deviation == 0 ? 1 : deviation)
+              .toArray();
+      slice =
+          new Slice(
+              slice.objective().ofScaledFeatures(deviations).withoutUnusedScale(), slice.start());
     }
-    double[] weights = SparseWeights.restrict(start::get, gradient.features(), whole.model());
-    clearConstants(weights, moments, whole.model());
-    if (worker > 0) {
-      Arrays.fill(weights, own.model().numFeatureParameters(), weights.length, 0);
-    }
-    return new RangeWorker(
-        plan, new ColumnPlan.Slice(own, weights), gradient, moments, peers, worker);
+    return new RangeWorker(plan, slice, gradient, moments, peers, worker);
   }
 
   private static void clearConstants(double[] slice, FeatureMoments moments, Model model) {
@@ -73,8 +73,26 @@ final class RangeWorker extends SliceWorker {
   @Override
   double pass(double[] weights, double @Nullable [] into) {
     double[] own = into == null ? new double[weights.length] : into;
-    double loss = gradient.pass(weights, scale, own);
+    double loss = gradient.pass(weights, 1.0 / (double) plan.numRows(), own);
     clearConstants(own, moments, model);
     return loss;
+  }
+
+  @Override
+  void upload(TaskLink link, double[] weights) {
+    int numOwn = model.numFeatureParameters();
+    link.upload(weights, 0, numOwn, gradient.firstParameter());
+    if (isFirst) {
+      link.upload(weights, numOwn, weights.length, plan.objective().model().numFeatureParameters());
+    }
+  }
+
+  @Override
+  Validation score(TaskLink link, double[] weights) {
+    Model whole = plan.objective().model();
+    double[] all = gradient.gather(weights);
+    ValidationSums sums = new ValidationSums(whole.labelKind());
+    heldOut.forEach(block -> ModelFamily.of(whole).validate(whole, block, all, sums));
+    return sums.allReduce(peers::sum).result();
   }
 }

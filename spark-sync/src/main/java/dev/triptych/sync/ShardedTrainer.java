@@ -11,13 +11,15 @@ import dev.triptych.spark.Trainer;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.rdd.Shared;
+import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
+import java.util.List;
 import org.apache.spark.api.java.JavaRDD;
 
 /**
  * L-BFGS for a linear or softmax model whose statistics and optimizer stay on the workers; see
- * {@link dev.triptych.sync.ShardedGradient}. As in MLlib, constant features keep the weight 0.
- * After a lost executor it starts again.
+ * {@link ShardedGradient}. As in MLlib, constant features keep the weight 0. After a lost executor
+ * it starts again.
  *
  * @param standardizes whether the penalty refers to the weights times their features' deviations
  * @param start replaces the objective's, which would be one more dense vector on the driver
@@ -37,24 +39,41 @@ public record ShardedTrainer(boolean standardizes, SparseWeights start)
 
     Shared<SparseWeights> shared =
         new Shared<>(data.blocks().context(), start, start.indices().length);
+    TrainingPlan plan =
+        TrainingPlan.unprepared(objective, data, settings, start.indices().length > 0);
+    SyncReport report = new SyncReport(settings, data);
+    report.settings.put("bytes", "payload between tasks: 4 x (tasks - 1) x weights a step");
     try {
-      StayingTasks tasks =
-          new StayingTasks(
-              TrainingPlan.unprepared(objective, data, settings, start.indices().length > 0),
+      return new StayingTasks(
+              plan,
               data,
-              new StayingTasks.Work(
-                  slots -> WorkerGroup.byExecutor(data, heldOut, slots),
-                  new ShardedTask(standardizes, shared, validator),
-                  false),
-              0,
-              progress);
-      return tasks
-          .result(tasks.run())
-          .withSetting("bytes", "payload between tasks: 4 x (tasks - 1) x weights a step");
+              slots -> WorkerGroup.byExecutor(data, heldOut, slots),
+              new Ranges(standardizes, shared),
+              progress)
+          .train(report, 0)
+          .withRanges(objective.model(), data);
     } finally {
       if (!data.blocks().context().isStopped()) {
         shared.destroy();
       }
+    }
+  }
+
+  /** What the tasks do. */
+  private record Ranges(boolean standardizes, Shared<SparseWeights> start)
+      implements StayingTask.Program {
+    @Override
+    public List<StepTimeline.Tally> train(TaskLink link, List<Worker> workers) throws Exception {
+      TrainingPlan plan = link.task.plan();
+      long numWeights = plan.numParameters();
+      long bytesEach =
+          plan.heapBytes(numWeights / workers.get(0).numWorkers()) + 2 * Double.BYTES * numWeights;
+      return TaskPeers.train(
+          link,
+          workers,
+          workers.size() * bytesEach,
+          true,
+          (worker, peers) -> RangeWorker.of(plan, standardizes, start.get(), worker, peers));
     }
   }
 }

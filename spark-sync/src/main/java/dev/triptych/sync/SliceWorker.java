@@ -1,32 +1,64 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.data.FeatureMoments;
+import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.minimizer.Coordinates;
 import dev.triptych.core.minimizer.Evaluation;
 import dev.triptych.core.minimizer.Reduction;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.training.Progress;
+import java.io.Serializable;
 import java.util.Arrays;
-import java.util.function.BiPredicate;
+import java.util.function.IntToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A worker that runs the whole algorithm on its own slice of the weights, and answers each round
- * with that slice's gradient over the examples of all workers. Worker 0 has the intercepts.
+ * with that slice's gradient over the examples of all workers. Worker 0 has the intercepts. All
+ * workers must call each method together.
  */
-abstract class SliceWorker implements Workers {
+abstract class SliceWorker extends ObservedWorkers {
   final Model model;
-  final ColumnPeers peers;
-  private final TrainingPlan whole;
-  private final ColumnPlan.Slice slice;
-  private final boolean isFirst;
+  final Peers peers;
+  final boolean isFirst;
+  private final Slice slice;
   private final double[][] buffers = new double[2][];
+  private int turn;
 
-  SliceWorker(TrainingPlan whole, ColumnPlan.Slice slice, ColumnPeers peers, int worker) {
-    this.whole = whole;
+  /** A worker's connection to the others, in tasks or in a simulation. */
+  interface Peers extends Reduction {
+    StepTimeline timeline();
+
+    /** Returns nanoseconds on the clock behind the timeline. */
+    long now();
+
+    /** Computes a gradient over this share of the rows, in the time that a straggler would need. */
+    void compute(long batch, double share, Runnable gradient);
+
+    /** Validates the slices of all workers, and returns true to stop. */
+    boolean validate(SliceWorker worker, Progress at, double[] slice);
+  }
+
+  /** One worker's part of the objective and of the start. */
+  @SuppressWarnings("ArrayRecordComponent")
+  record Slice(Objective objective, double[] start) implements Serializable {
+    static Slice of(Objective objective, IntToDoubleFunction start, int[] features, int worker) {
+      Objective own = objective.restrictedTo(features);
+      double[] weights = SparseWeights.restrict(start, features, objective.model());
+      if (worker > 0) {
+        Arrays.fill(weights, own.model().numFeatureParameters(), weights.length, 0);
+      }
+      return new Slice(own, weights);
+    }
+  }
+
+  SliceWorker(TrainingPlan whole, Slice slice, Peers peers, int worker) {
+    super(whole, peers.timeline(), peers);
     this.slice = slice;
-    this.model = slice.objective().model();
+    this.model = slice.objective.model();
     this.peers = peers;
     this.isFirst = worker == 0;
   }
@@ -42,81 +74,60 @@ abstract class SliceWorker implements Workers {
     return pass(weights, gradient);
   }
 
-  /**
-   * Trains, and fills in the result's trace and totals. Returns the slice's final weights.
-   *
-   * @param validation takes the slice at a check, and returns true to stop
-   */
-  double[] train(TaskResult result, BiPredicate<Progress, double[]> validation) {
-    peers.timeline.resume(peers.now());
-    peers.timeline.record(Activity.COMPUTING, peers.now());
+  /** Sends a slice to the driver. */
+  abstract void upload(TaskLink link, double[] weights);
+
+  /** Returns the scores on the validation rows, or null after uploading the slice instead. */
+  abstract @Nullable Validation score(TaskLink link, double[] weights);
+
+  /** Trains, and returns the outcome with the slice's final weights. */
+  final Algorithm.Outcome train() {
+    timeline.resume(now());
+    timeline.record(Activity.COMPUTING, now());
     Algorithm.Outcome outcome =
-        whole
-            .ofSlice(slice.objective(), coordinates())
-            .on(this)
-            .run(
-                slice.start(),
-                new ColumnObserver(
-                    whole,
-                    this,
-                    peers,
-                    result.trace,
-                    (at, own) -> validation.test(at, withOneIntercept(own.clone()))));
-    double[] weights = peers.offClock(() -> withOneIntercept(outcome.weights()));
-    result.reason = outcome.reason();
-    result.updates = outcome.updates();
-    result.seconds = peers.timeline.seconds();
-    result.bytes = peers.bytes;
-    result.recorders.putAll(peers.timeline.recorders());
-    return weights;
+        plan.ofSlice(slice.objective, coordinates()).on(this).run(slice.start, this);
+    timeline.pause(now());
+    moveInterceptsToFirst(outcome.weights());
+    return outcome;
   }
 
   private Coordinates coordinates() {
     FeatureMoments moments = moments();
     Coordinates own =
-        moments == null
-            ? new Coordinates.Weights()
-            : whole.preconditioner(slice.objective(), moments);
+        moments == null ? new Coordinates.Weights() : plan.preconditioner(slice.objective, moments);
     return isFirst ? own : new FixedIntercepts(own, model.numFeatureParameters());
   }
 
   /** Centering leaves a part of the intercepts with each worker. */
-  private double[] withOneIntercept(double[] weights) {
+  private void moveInterceptsToFirst(double[] weights) {
     int first = model.numFeatureParameters();
     double[] intercepts = Arrays.copyOfRange(weights, first, weights.length);
     peers.sum(intercepts);
     for (int p = 0; p < intercepts.length; p++) {
       weights[first + p] = isFirst ? intercepts[p] : 0;
     }
-    return weights;
   }
 
   /** A round longer than the weights also asks for the loss, which worker 0 contributes. */
   @Override
   public double[] sum(double[] weights, Round round, Update update) {
-    int turn = (int) (peers.batches++ % 2); // The previous result may be the weights.
+    turn = 1 - turn; // The previous result may be the weights.
     double[] sum = buffers[turn] == null ? new double[round.length()] : buffers[turn];
     buffers[turn] = sum;
     Arrays.fill(sum, 0);
     peers.compute(
         round.firstBatch(),
-        whole.batches().epochsPerStep(),
+        plan.batches().epochsPerStep(),
         () -> {
           double loss = addGradient(round, weights, sum);
           if (sum.length > weights.length) {
-            sum[weights.length] = isFirst ? loss * (double) whole.numRows() : 0;
+            sum[weights.length] = isFirst ? loss * (double) plan.numRows() : 0;
           } else if (!isFirst) {
             Arrays.fill(sum, model.numFeatureParameters(), sum.length, 0);
           }
         });
     update.apply(sum, 0, sum.length);
     return sum;
-  }
-
-  /** Returns the objective of the whole model; all workers must call it together. */
-  double objective(double[] weights) {
-    double loss = pass(weights, null);
-    return peers.total((isFirst ? loss : 0) + slice.objective().penalty(weights));
   }
 
   @Override
@@ -126,13 +137,41 @@ abstract class SliceWorker implements Workers {
 
   @Override
   public int numParameters(double[] weights) {
-    return whole.numParameters();
+    return plan.numParameters();
   }
 
-  /** One worker cannot stop alone; {@link ColumnObserver} sees the objective overflow instead. */
+  /** One worker cannot stop alone; all of them see the objective overflow instead. */
   @Override
   public boolean hasDiverged(double[] weights) {
     return false;
+  }
+
+  @Override
+  boolean hasOverflowed(double objective) {
+    return !Double.isFinite(objective);
+  }
+
+  @Override
+  long now() {
+    return peers.now();
+  }
+
+  @Override
+  boolean isTracePoint(Progress at) {
+    return at.updates() % plan.snapshotInterval(0) == 0;
+  }
+
+  @Override
+  Double objective(Progress at, double[] weights) {
+    double loss = pass(weights, null);
+    return peers.total((isFirst ? loss : 0) + slice.objective.penalty(weights));
+  }
+
+  @Override
+  boolean validate(Progress at, double[] weights) {
+    double[] copy = weights.clone();
+    moveInterceptsToFirst(copy);
+    return peers.validate(this, at, copy);
   }
 
   /** Coordinates in which the parameters from {@code first} on have no gradient. */

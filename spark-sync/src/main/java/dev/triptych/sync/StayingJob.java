@@ -1,33 +1,59 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.RunStoppedException;
+import dev.triptych.spark.allreduce.RingAllReduce;
 import dev.triptych.spark.cluster.WatchedJob;
+import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.transport.Desk;
-import dev.triptych.spark.transport.DeskAddress;
+import dev.triptych.spark.transport.Desk.Question;
 import dev.triptych.spark.worker.GangLaunch;
-import dev.triptych.spark.worker.Rendezvous;
 import dev.triptych.spark.worker.WorkerGroup;
+import dev.triptych.sync.ObservedWorkers.Ending;
+import dev.triptych.sync.StayingTask.FailureKind;
+import dev.triptych.sync.StepTimeline.Tally;
+import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 import org.apache.spark.SparkException;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.jspecify.annotations.Nullable;
 
-/** One Spark job of long-running tasks, seen from the driver. It ends at the first failure. */
+/**
+ * One Spark job of long-running tasks, seen from the driver, which hears their messages. It ends at
+ * the first failure.
+ */
 final class StayingJob implements AutoCloseable {
   /** Most peers of a silent task time out together, which leaves few suspects running. */
   private static final long PEERS_TIME_OUT_NANOS = 3_000_000_000L;
 
-  private final JavaSparkContext spark;
-  private final TrainingPlan plan;
-  private final WorkerGroup workers;
+  final Desk desk;
+  final UploadedWeights weights;
   private final GangLaunch launch;
-  private final Desk desk;
-  private final Rendezvous tasks;
-  private final TaskReports reports;
+  private final AtomicLong sums = new AtomicLong();
+  private final AtomicReference<@Nullable Saved> unwritten = new AtomicReference<>();
+  private volatile @Nullable Failed failed;
+  private volatile long failedNanos;
+
+  volatile @Nullable Saved latest;
+  volatile @Nullable Ending ending;
+
+  /** When the latest point arrived, or else when the job began. */
+  volatile long savedNanos = System.nanoTime();
+
+  /** How many sums a task has finished. */
+  record Summed(long count) implements Question<Question.Noted> {}
+
+  /** An encoded {@link RecoveryPoint}, and whether it goes to the checkpoint directory too. */
+  @SuppressWarnings("ArrayRecordComponent")
+  record Saved(byte[] point, double epochs, boolean isCheckpoint)
+      implements Question<Question.Noted> {}
+
+  /** A task has failed. It reports that before its peers can notice. */
+  record Failed(String message, FailureKind kind) implements Question<Question.Noted> {}
 
   /** A task or a connection was lost. */
   static final class LostTaskException extends RuntimeException {
@@ -38,107 +64,110 @@ final class StayingJob implements AutoCloseable {
     }
   }
 
-  StayingJob(
-      String jobId,
-      JavaSparkContext spark,
-      TrainingPlan plan,
-      WorkerGroup workers,
-      GangLaunch launch,
-      long firstStep,
-      WeightUpload upload,
-      @Nullable TaskValidation validation) {
-    RunSettings run = plan.settings().run();
+  StayingJob(String jobId, GangLaunch launch, int numWeights, @Nullable Validator validator) {
     this.desk = Desk.open(jobId);
-    this.spark = spark;
-    this.plan = plan;
-    this.workers = workers;
     this.launch = launch;
-    this.tasks = new Rendezvous(desk, workers.numTasks(), run.maxWait());
-    this.reports = new TaskReports(desk);
-    upload.serve(desk);
-    if (validation != null) {
-      validation.serve(desk, upload);
-    }
-    if (plan.settings().backupWorkers() > 0) {
-      int numUsed = run.numWorkers() - plan.settings().backupWorkers();
-      new Arrivals(desk, new FirstArrivals(run.numWorkers(), numUsed, firstStep), plan.maxWait());
+    this.weights = new UploadedWeights(desk, numWeights, validator);
+    desk.listen(Summed.class, summed -> sums.accumulateAndGet(summed.count, Math::max));
+    desk.listen(Saved.class, this::save);
+    desk.listen(Failed.class, this::fail);
+    desk.listen(Ending.class, end -> ending = end);
+  }
+
+  private void save(Saved saved) {
+    savedNanos = System.nanoTime();
+    latest = saved;
+    if (saved.isCheckpoint) {
+      unwritten.set(saved);
     }
   }
 
-  DeskAddress address() {
-    return tasks.address();
+  /** Keeps the first failure; later ones are its consequences. */
+  private synchronized void fail(Failed failure) {
+    if (failed == null) {
+      failedNanos = System.nanoTime();
+      failed = failure;
+    }
   }
 
-  TaskReports reports() {
-    return reports;
+  /** Writes the latest checkpoint, unless it is written. */
+  void writeTo(SyncCheckpoints checkpoints) {
+    Saved due = unwritten.getAndSet(null);
+    if (due != null) {
+      checkpoints.write(due.epochs, due.point);
+    }
   }
 
   /**
-   * Runs the tasks and returns their results.
+   * Runs the tasks, and returns what their workers did, in the order of the workers.
    *
    * @param poll called twice a second with the sums of the furthest task
    * @throws LostTaskException if a restart can help
    */
-  List<TaskResult> run(StayingTask task, LongConsumer poll) {
-    String runId = address().runId();
-    task.program().serve(desk);
-    List<TaskResult> results;
+  List<Tally> run(
+      JavaSparkContext spark, WorkerGroup workers, StayingTask task, LongConsumer poll) {
+    SyncSettings settings = task.plan().settings();
+    Duration maxWait = settings.run().maxWait();
+    RingAllReduce.serve(desk, task.numTasks(), maxWait);
+    List<StayingTask.Result> results;
     try {
       results =
           WatchedJob.run(
               spark,
-              "run " + runId + " with " + plan.settings().aggregation().optionName(),
+              name() + " with " + settings.aggregation().optionName(),
               // The tasks themselves say sooner whom they waited for.
-              plan.maxWait().plus(plan.settings().run().maxWait()),
+              task.plan().maxWait().plus(maxWait),
               () -> {
-                poll.accept(tasks.updates());
+                poll.accept(sums.get());
                 throwIfFailed(PEERS_TIME_OUT_NANOS);
-                return tasks.updates();
+                return sums.get();
               },
               () -> workers.run(task));
     } catch (IllegalStateException e) {
       if (e.getCause() instanceof SparkException cause) { // Cancelled, or aborted by Spark.
         String reason = String.valueOf(cause.getMessage()).lines().findFirst().orElse("");
-        throw stopped("run " + runId + " stops: " + reason, e);
+        throw stopped(name() + " stops: " + reason, e);
       }
       throw e;
     }
-    for (TaskResult result : results) {
+    for (StayingTask.Result result : results) {
       if (result.failure != null) {
-        reports.add(new TaskReports.Failed(result.failure, result.failureKind));
+        fail(new Failed(result.failure, result.failureKind));
         throwIfFailed(0);
       }
     }
-    return results;
+    return results.stream()
+        .flatMap(result -> result.tallies.stream())
+        .sorted(Comparator.comparingInt(tally -> tally.worker))
+        .toList();
   }
 
   private void throwIfFailed(long graceNanos) {
     if (launch.isAborted()) {
       return; // The job is about to throw Spark's reason, and must not restart.
     }
-    TaskReports.Failed failed = reports.failure();
-    String run = "run " + address().runId();
+    Failed first = failed;
     String lost = launch.lostTask();
     InvalidInputException invalid = launch.invalidInput();
     if (invalid != null) {
       throw invalid;
+    } else if (lost != null) {
+      throw new LostTaskException(lost);
+    } else if (first == null) {
+      return;
+    } else if (first.kind == FailureKind.LOSS) {
+      throw new LostTaskException(first.message);
+    } else if (first.kind == FailureKind.ERROR) {
+      throw new IllegalStateException(name() + " failed: " + first.message);
+    } else if (System.nanoTime() - failedNanos >= graceNanos) {
+      String silent = graceNanos == 0 ? "" : String.join(", ", launch.runningTasks());
+      String suspects = silent.isEmpty() ? "" : "; tasks that have not ended: " + silent;
+      throw new RunStoppedException(name() + " stops: " + first.message + suspects);
     }
-    if (lost != null || (failed != null && failed.kind() == FailureKind.LOSS)) {
-      throw new LostTaskException(lost != null ? lost : Objects.requireNonNull(failed).message());
-    }
-    if (failed != null && failed.kind() == FailureKind.ERROR) {
-      throw new IllegalStateException(run + " failed: " + failed.message());
-    }
-    if (failed != null && reports.nanosSinceFailure() >= graceNanos) {
-      List<String> silent = graceNanos == 0 ? List.of() : launch.runningTasks();
-      throw new RunStoppedException(
-          run
-              + " stops: "
-              + failed.message()
-              + (silent.isEmpty()
-                  ? ""
-                  : "; tasks that have not ended: " + String.join(", ", silent)));
-    }
+  }
+
+  private String name() {
+    return "run " + desk.address().runId();
   }
 
   static RunStoppedException stopped(String message, Exception cause) {
@@ -149,6 +178,6 @@ final class StayingJob implements AutoCloseable {
 
   @Override
   public void close() {
-    tasks.close();
+    desk.close();
   }
 }

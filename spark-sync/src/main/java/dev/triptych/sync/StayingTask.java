@@ -1,26 +1,25 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.model.InitialWeights;
-import dev.triptych.core.timeline.SpanRecorder;
-import dev.triptych.core.timeline.Timeline;
-import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.allreduce.RingAllReduce;
-import dev.triptych.spark.rdd.HeapReservation;
-import dev.triptych.spark.transport.Desk;
-import dev.triptych.spark.transport.Desk.Question;
+import dev.triptych.spark.allreduce.RingAllReduce.AllReduceException;
+import dev.triptych.spark.rdd.Decommissioning;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.TransportException;
-import dev.triptych.spark.worker.HostClock;
-import dev.triptych.spark.worker.Rendezvous;
+import dev.triptych.spark.transport.TransportException.CallTimeoutException;
+import dev.triptych.spark.transport.TransportException.RemoteFailureException;
 import dev.triptych.spark.worker.TaskBody;
 import dev.triptych.spark.worker.TaskWait;
 import dev.triptych.spark.worker.Worker;
+import dev.triptych.sync.StepTimeline.Tally;
 import java.io.Serializable;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.apache.spark.TaskContext;
 import org.apache.spark.TaskKilledException;
 import org.apache.spark.broadcast.Broadcast;
@@ -35,9 +34,7 @@ import org.slf4j.LoggerFactory;
  * all tasks instead.
  *
  * @param driver where the tasks find each other
- * @param start where training starts
- * @param from an encoded {@link RecoveryPoint} to continue from instead, or null
- * @param numTasks S
+ * @param from an encoded {@link RecoveryPoint} to continue from instead of {@code start}, or null
  * @param clockNanos on the training clock, before the tasks began
  * @param savesPoints whether the driver has room for recovery points
  */
@@ -50,122 +47,100 @@ record StayingTask(
     int numTasks,
     long clockNanos,
     boolean savesPoints)
-    implements TaskBody<TaskResult> {
+    implements TaskBody<StayingTask.Result> {
   private static final Logger LOG = LoggerFactory.getLogger(StayingTask.class);
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(5);
 
-  /** What a task does once it is connected to the others. */
+  /** What a task does once it is connected. The driver must hear the run's ending from one. */
   interface Program extends Serializable {
-    void train(StayingTask task, List<Worker> workers, RingAllReduce ring, TaskResult result)
-        throws Exception;
+    List<Tally> train(TaskLink link, List<Worker> workers) throws Exception;
+  }
 
-    /** Answers the program's own questions; called on the driver before each job. */
-    default void serve(Desk desk) {}
+  /** What a task's workers did, or why it failed. A plain class, for Kryo. */
+  static final class Result implements Serializable {
+    private static final long serialVersionUID = 1L;
 
-    /** Tells waiting from communication, in what the workers have recorded. */
-    default Timeline timeline(List<SpanRecorder> recorders) {
-      return Timeline.splitting(recorders);
+    final ArrayList<Tally> tallies = new ArrayList<>();
+    @Nullable String failure;
+    FailureKind failureKind = FailureKind.ERROR;
+  }
+
+  /** Why a task has failed, which decides whether the run restarts. */
+  enum FailureKind {
+    /** The task's own code threw, and would do so again. */
+    ERROR,
+    /** A peer was silent for all of {@code maxWait} although Spark has not lost it. */
+    TIMEOUT,
+    /** A task or a connection is gone; a restart can help. */
+    LOSS;
+
+    static FailureKind of(Throwable failure) {
+      if (Decommissioning.isRefusal(failure)) {
+        return LOSS; // Another executor can cache the rows.
+      }
+      if (failure instanceof RemoteFailureException) {
+        return TIMEOUT; // The driver fails a request when the other tasks do not join or answer.
+      }
+      if (!(failure instanceof AllReduceException || failure instanceof TransportException)) {
+        return ERROR;
+      }
+      Throwable root = ExceptionUtils.getRootCause(failure);
+      return root instanceof AllReduceException || root instanceof CallTimeoutException
+          ? TIMEOUT
+          : LOSS;
     }
   }
 
   @Override
-  public TaskResult run(List<Worker> workers) throws Exception {
+  public Result run(List<Worker> workers) throws Exception {
     String runId = driver.runId();
-    int task = TaskContext.getPartitionId();
-    RunSettings run = plan.settings().run();
+    Duration maxWait = plan.settings().run().maxWait();
     if (workers.get(0).attempt() > 0) {
       // A retry or a speculative copy idles until it is killed, which Spark counts as no failure.
       TaskWait.forValue(
           new CompletableFuture<Boolean>()
-              .completeOnTimeout(true, run.maxWait().toMillis(), TimeUnit.MILLISECONDS));
+              .completeOnTimeout(true, maxWait.toMillis(), TimeUnit.MILLISECONDS));
       throw new TaskKilledException("run " + runId + " uses only the first attempt of a task");
     }
-    TaskResult result = new TaskResult(run.numWorkers());
+    Result result = new Result();
     try (RingAllReduce ring =
         RingAllReduce.open(
             runId,
             numTasks,
-            task,
+            TaskContext.getPartitionId(),
             plan.maxWait(),
             // The driver gets only reports, and weights to validate or to save.
             handler ->
                 Endpoint.open("all-reduce of run " + runId, 1, handler)
                     .metered(peer -> !peer.equals(driver.driver())))) {
+      TaskLink link = new TaskLink(this, ring);
       try {
-        ring.connect(Rendezvous.join(driver, ring.endpoint(), new int[] {task}, 0, run.maxWait()));
-        program.train(this, workers, ring, result);
+        ring.join(driver, maxWait);
+        result.tallies.addAll(program.train(link, workers));
       } catch (Exception | Error e) {
-        Throwable cause = e instanceof WorkerException && e.getCause() != null ? e.getCause() : e;
-        if (cause instanceof InterruptedException || TaskContext.get().isInterrupted()) {
-          ring.fail(cause);
+        if (e instanceof InterruptedException || TaskContext.get().isInterrupted()) {
+          ring.fail(e);
           throw new TaskKilledException("killed by Spark");
         }
         if (TaskContext.get().fetchFailed().isDefined()) {
           throw e; // Spark has to learn which shuffle output is gone; the driver then restarts.
         }
         List<Integer> indices = workers.stream().map(Worker::index).toList();
-        result.failure = "workers %s: %s".formatted(indices, cause);
-        result.failureKind = FailureKind.of(cause);
-        report(new TaskReports.Failed(result.failure, result.failureKind), ring);
-        ring.fail(cause);
+        result.failure = "workers %s: %s".formatted(indices, e);
+        result.failureKind = FailureKind.of(e);
+        report(new StayingJob.Failed(result.failure, result.failureKind), link);
+        ring.fail(e);
       }
     }
     return result;
   }
 
-  private void report(TaskReports.Failed failure, RingAllReduce ring) throws InterruptedException {
+  private void report(StayingJob.Failed failure, TaskLink link) throws InterruptedException {
     try {
-      TaskWait.forValue(driver.ask(ring.endpoint(), "a failure", failure, REPORT_TIMEOUT));
+      TaskWait.forValue(link.send("a failure", failure, REPORT_TIMEOUT));
     } catch (TransportException e) {
       LOG.info(
           "run {}: the task's result will report its failure: {}", driver.runId(), e.toString());
-    }
-  }
-
-  /** The data-parallel {@link Program}. */
-  void trainOnRows(List<Worker> workers, RingAllReduce ring, TaskResult result)
-      throws InterruptedException {
-    HostedWorkers hosted = new HostedWorkers(workers, plan.settings().run().stragglers());
-    StepTimeline timeline = new StepTimeline(clockNanos);
-    TaskRun here = new TaskRun(this, hosted, ring, timeline, result);
-    try (HeapReservation unused = new HeapReservation(plan.heapBytes());
-        BackupWorkers backups = hasBackups() ? new BackupWorkers(here) : null) {
-      RecoveryPoint point =
-          from == null ? null : RecoveryPoint.decode(from.value(), plan.numParameters());
-      timeline.resume(HostClock.nanos());
-      Algorithm.Outcome outcome =
-          plan.run(new TaskWorkers(here, backups), start, point, new TaskObserver(here, point));
-      timeline.pause(HostClock.nanos());
-      result.reason = outcome.reason();
-      result.updates = outcome.updates();
-      result.seconds = timeline.seconds();
-      if (here.isFirst() && plan.settings().weightsWanted()) {
-        WeightUpload.send(this, ring, outcome.weights(), 0, outcome.weights().length, 0);
-        result.hasSentWeights = true;
-      }
-      if (point == null) {
-        result.recorders.putAll(timeline.recorders());
-      }
-    }
-  }
-
-  /** Asks the driver, and waits for its answer. */
-  <A extends Record> A ask(RingAllReduce ring, String what, Question<A> question) {
-    try {
-      return TaskWait.forValue(driver.ask(ring.endpoint(), what, question, plan.maxWait()));
-    } catch (InterruptedException e) {
-      throw new WorkerException(e);
-    }
-  }
-
-  private boolean hasBackups() {
-    return plan.settings().backupWorkers() > 0;
-  }
-
-  /** Carries a checked exception of a worker, such as an interrupt, through the algorithm. */
-  static final class WorkerException extends RuntimeException {
-    WorkerException(Exception cause) {
-      super(cause);
     }
   }
 }

@@ -3,12 +3,10 @@ package dev.triptych.sync;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Setting;
-import dev.triptych.core.model.Objective;
-import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.StopReason;
-import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.cluster.Timeouts;
@@ -20,10 +18,10 @@ import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.GangLaunch;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
-import java.util.ArrayList;
-import java.util.Arrays;
+import dev.triptych.sync.ObservedWorkers.Ending;
+import dev.triptych.sync.StepTimeline.Tally;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.IntFunction;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -35,7 +33,8 @@ import org.slf4j.LoggerFactory;
 /**
  * A run in long-running tasks. When one is lost, the driver starts all of them again from the
  * latest {@link RecoveryPoint}. It keeps such points only while they are small beside its heap, so
- * a model that the driver could not hold still trains, and restarts from the beginning.
+ * a model that the driver could not hold still trains, and restarts from the beginning. So does a
+ * run whose weights are sliced among the workers.
  */
 final class StayingTasks {
   private static final Logger LOG = LoggerFactory.getLogger(StayingTasks.class);
@@ -47,16 +46,14 @@ final class StayingTasks {
 
   private final String runId = "sync-" + UUID.randomUUID().toString().substring(0, 8);
   private final TrainingPlan plan;
-  private final TrainingData data;
-  private final Work work;
+  private final IntFunction<WorkerGroup> grouping;
+  private final StayingTask.Program program;
+  private final boolean isSliced;
   private final ProgressListener progress;
   private final RunSettings run;
   private final JavaSparkContext spark;
   private final boolean savesPoints;
   private final SyncCheckpoints checkpoints;
-  private final Gang gang;
-  private final WeightUpload upload;
-  private final @Nullable TaskValidation validation;
   private byte @Nullable [] point;
   private Progress start = new Progress(0, 0, 0, 0);
   private long clockNanos;
@@ -64,40 +61,31 @@ final class StayingTasks {
   private int numRestarts;
   private int lossesWithoutProgress;
 
-  /** The workers of a run, what their tasks do, and whether they send recovery points. */
-  record Work(
-      IntFunction<WorkerGroup> grouping, StayingTask.Program program, boolean isRecoverable) {}
-
+  /**
+   * Prepares a run.
+   *
+   * @param grouping packs the workers into at most the given number of tasks
+   * @param slices the program of workers that each have a slice of the weights, or null
+   */
   StayingTasks(
       TrainingPlan plan,
       TrainingData data,
-      Work work,
-      long preparationNanos,
+      IntFunction<WorkerGroup> grouping,
+      StayingTask.@Nullable Program slices,
       ProgressListener progress) {
     this.plan = plan;
-    this.data = data;
-    this.work = work;
+    this.grouping = grouping;
+    this.isSliced = slices != null;
+    this.program = slices != null ? slices : TaskWorkers::trainInTask;
     this.progress = progress;
     this.run = plan.settings().run();
     this.spark = JavaSparkContext.fromSparkContext(data.blocks().context());
-    this.savesPoints = work.isRecoverable() && hasRoomForPoints();
-    this.upload = new WeightUpload(plan.numParameters());
-    Validator validator = progress.validator();
-    this.validation = validator == null ? null : new TaskValidation(validator, run.numWorkers());
-    this.checkpoints = new SyncCheckpoints(plan, data, validator);
+    this.savesPoints = !isSliced && hasRoomForPoints();
+    this.checkpoints = new SyncCheckpoints(plan, data, progress.validator());
     RecoveryPoint saved = checkpoints.read();
     if (saved != null) {
       continueFrom(saved.encode());
     }
-    this.clockNanos += preparationNanos;
-    this.gang = new Gang(spark.sc(), run, work.grouping());
-  }
-
-  static TrainingRun train(
-      TrainingPlan plan, TrainingData data, long preparationNanos, ProgressListener progress) {
-    Work work = new Work(slots -> WorkerGroup.of(data, slots), StayingTask::trainOnRows, true);
-    StayingTasks tasks = new StayingTasks(plan, data, work, preparationNanos, progress);
-    return tasks.result(tasks.run());
   }
 
   private boolean hasRoomForPoints() {
@@ -126,17 +114,29 @@ final class StayingTasks {
     clockNanos = Math.round(start.seconds() * 1e9);
   }
 
-  /** Trains, with restarts, and returns the results of the last job. */
-  List<TaskResult> run() {
-    int maxLosses = Timeouts.maxFailures(spark.sc().conf());
+  /** What the last job leaves: the run without weights, and the weights that its tasks sent. */
+  record Finished(TrainingRun run, UploadedWeights weights) {
+    /** Returns the run with its weights, if they were sent as ranges, and their test metric. */
+    TrainingRun withRanges(Model model, TrainingData data) {
+      double[] all = weights.takeDense();
+      double[] metrics =
+          SnapshotEvaluator.testMetrics(model, data, all == null ? List.of() : List.of(all));
+      return SyncReport.withResult(run, all, metrics.length == 0 ? null : metrics[0]);
+    }
+  }
+
+  /** Trains, with restarts, on a clock that begins with the time of the preparation. */
+  Finished train(SyncReport report, long preparationNanos) {
+    clockNanos += preparationNanos;
+    Gang gang = new Gang(spark.sc(), run, grouping);
     while (true) {
       try {
-        return gang.run(this::runJob);
+        return gang.run((workers, launch) -> runJob(workers, launch, report));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new IllegalStateException("interrupted while waiting for task slots", e);
       } catch (StayingJob.LostTaskException e) {
-        if (++lossesWithoutProgress >= maxLosses) {
+        if (++lossesWithoutProgress >= Timeouts.maxFailures(spark.sc().conf())) {
           throw StayingJob.stopped(
               "run %s stops after %d losses without progress (spark.task.maxFailures): %s"
                   .formatted(runId, lossesWithoutProgress, e.getMessage()),
@@ -149,42 +149,36 @@ final class StayingTasks {
     }
   }
 
-  private List<TaskResult> runJob(WorkerGroup workers, GangLaunch launch) {
+  private Finished runJob(WorkerGroup workers, GangLaunch launch, SyncReport report) {
     String jobId = numJobs == 0 ? runId : runId + "-" + numJobs;
     numJobs++;
+    Validator validator = progress.validator();
+    if (isSliced && validator != null) {
+      validator.restart(); // The workers keep the best weights, and earlier ones are gone.
+    }
     Broadcast<byte[]> from = point == null ? null : spark.broadcast(point);
-    try (StayingJob job =
-        new StayingJob(jobId, spark, plan, workers, launch, start.updates(), upload, validation)) {
-      TaskReports reports = job.reports();
-      try {
-        return job.run(
-            new StayingTask(
-                work.program(),
-                plan,
-                job.address(),
-                plan.initialWeights(),
-                from,
-                workers.numTasks(),
-                clockNanos,
-                savesPoints),
-            sums -> {
-              writeCheckpoint(reports);
-              double epochs = start.epochs() + sums * plan.batches().epochsPerStep();
-              progress.progressed(Math.min(run.epochs(), epochs), run.epochs());
-            });
-      } catch (StayingJob.LostTaskException e) {
-        TaskReports.Saved latest = reports.latest();
-        if (latest != null) {
-          continueFrom(latest.point());
-          lossesWithoutProgress = 0;
-        }
-        clockNanos += System.nanoTime() - reports.savedNanos(); // Lost work counts as time.
-        throw e;
-      } finally {
-        if (!Thread.currentThread().isInterrupted()) {
-          writeCheckpoint(reports);
-        }
+    try (StayingJob job = new StayingJob(jobId, launch, plan.numParameters(), validator)) {
+      if (plan.settings().backupWorkers() > 0) {
+        BackupWorkers.serve(job.desk, plan, start.updates());
       }
+      StayingTask task =
+          new StayingTask(
+              program,
+              plan,
+              job.desk.address(),
+              plan.initialWeights(),
+              from,
+              workers.numTasks(),
+              clockNanos,
+              savesPoints);
+      TrainingRun.Participants participants = participants(follow(job, workers, task), job, report);
+      Ending ending = Objects.requireNonNull(job.ending);
+      progressed(ending.trace().get(ending.trace().size() - 1).epochs());
+      checkpoints.describe(report);
+      if (numRestarts > 0) {
+        report.settings.put("restarts", String.valueOf(numRestarts));
+      }
+      return new Finished(report.run(task.numTasks(), ending, null, participants), job.weights);
     } finally {
       if (from != null && !spark.sc().isStopped()) {
         from.unpersist(false);
@@ -192,11 +186,52 @@ final class StayingTasks {
     }
   }
 
-  private void writeCheckpoint(TaskReports reports) {
-    TaskReports.Saved due = reports.takeCheckpoint();
-    if (due != null) {
-      checkpoints.write(due.epochs(), due.point());
+  /** Runs a job, writes its checkpoints, and keeps its latest point if a task is lost. */
+  private List<Tally> follow(StayingJob job, WorkerGroup workers, StayingTask task) {
+    try {
+      return job.run(
+          spark,
+          workers,
+          task,
+          sums -> {
+            job.writeTo(checkpoints);
+            progressed(start.epochs() + sums * plan.batches().epochsPerStep());
+          });
+    } catch (StayingJob.LostTaskException e) {
+      StayingJob.Saved latest = job.latest;
+      if (latest != null) {
+        continueFrom(latest.point());
+        lossesWithoutProgress = 0;
+      }
+      clockNanos += System.nanoTime() - job.savedNanos; // Lost work counts as time.
+      throw e;
+    } finally {
+      if (!Thread.currentThread().isInterrupted()) {
+        job.writeTo(checkpoints);
+      }
     }
+  }
+
+  private void progressed(double epochs) {
+    progress.progressed(Math.min(run.epochs(), epochs), run.epochs());
+  }
+
+  /** The tallies cover the last job only, and backup workers record no spans. */
+  private TrainingRun.Participants participants(
+      List<Tally> tallies, StayingJob job, SyncReport report) {
+    double seconds = Objects.requireNonNull(job.ending).seconds();
+    boolean hasBackups = plan.settings().backupWorkers() > 0;
+    if (hasBackups) {
+      report.counters.put(
+          "droppedGradients",
+          tallies.stream().mapToLong(tally -> tally.begunBatches - tally.usedBatches).sum());
+    }
+    if (point != null || numRestarts > 0) {
+      return SyncReport.participants(tallies, seconds - clockNanos / 1e9, null);
+    }
+    // The exchanges of slices differ in length, so their workers have split each already.
+    return SyncReport.participants(
+        tallies, seconds, hasBackups ? null : isSliced ? Timeline::of : Timeline::splitting);
   }
 
   /** Recomputes lost partitions in an ordinary job, whose tasks Spark can retry one by one. */
@@ -205,80 +240,11 @@ final class StayingTasks {
         spark,
         "restoring the rows of run " + runId,
         run.maxWait(),
-        work.grouping().apply(run.numWorkers()).results(StayingTasks::readRows)::count);
+        grouping.apply(run.numWorkers()).results(StayingTasks::readRows)::count);
   }
 
   private static boolean readRows(List<Worker> workers) {
     workers.forEach(worker -> worker.rows().forEach(block -> {}));
     return true;
-  }
-
-  /** Returns the final weights of a model-parallel run: the last, or the best validated ones. */
-  SparseWeights select(TaskResult first, SparseWeights last) {
-    return validation == null
-        ? last
-        : validation.best(first.trace.get(first.trace.size() - 1).progress(), last);
-  }
-
-  TrainingRun result(List<TaskResult> results) {
-    TaskResult first = results.get(0);
-    TaskResult all = new TaskResult(run.numWorkers());
-    all.takeOver(results);
-    long begun = results.stream().flatMapToLong(each -> Arrays.stream(each.begunBatches)).sum();
-    // Workers' activities cover the last job only.
-    boolean isWhole = point == null && numRestarts == 0;
-
-    double[] weights = first.hasSentWeights ? upload.weights() : null;
-    List<TracePoint> trace = trace(first, weights);
-    TracePoint last = trace.get(trace.size() - 1);
-    progress.progressed(Math.min(run.epochs(), last.epochs()), run.epochs());
-    return new TrainingRun(
-        SyncReport.description(plan.settings(), data, results.size(), recoveryInWords()),
-        first.reason,
-        first.reason == StopReason.DIVERGED ? (Long) first.updates : null,
-        weights,
-        trace,
-        new TrainingRun.Totals(
-            first.seconds,
-            first.updates,
-            first.bytes,
-            first.bytes,
-            null,
-            plan.settings().backupWorkers() == 0
-                ? Map.of()
-                : Map.of("droppedGradients", begun - Arrays.stream(all.usedBatches).sum())),
-        new TrainingRun.Participants(
-            SyncReport.activities(
-                all.usedBatches,
-                all.busySeconds,
-                isWhole ? first.seconds : first.seconds - clockNanos / 1e9),
-            all.recorders.isEmpty() || !isWhole
-                ? null
-                : work.program().timeline(List.copyOf(all.recorders.values())),
-            List.of()));
-  }
-
-  private Map<String, String> recoveryInWords() {
-    Map<String, String> words = checkpoints.inWords();
-    if (numRestarts > 0) {
-      words.put("restarts", String.valueOf(numRestarts));
-    }
-    return words;
-  }
-
-  /**
-   * With the test metric of the final weights only: the test examples are not where weights are.
-   */
-  private List<TracePoint> trace(TaskResult result, double @Nullable [] weights) {
-    Objective objective = plan.batches().objective();
-    double[] metrics =
-        weights == null
-            ? new double[0]
-            : SnapshotEvaluator.testMetrics(objective.model(), data, List.of(weights));
-    List<TracePoint> trace = new ArrayList<>(result.tracePoints());
-    if (metrics.length > 0) {
-      SyncReport.setFinalMetric(trace, metrics[0]);
-    }
-    return trace;
   }
 }

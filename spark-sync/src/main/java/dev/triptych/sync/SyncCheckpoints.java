@@ -26,6 +26,9 @@ final class SyncCheckpoints {
   private static final Logger LOG = LoggerFactory.getLogger(SyncCheckpoints.class);
   private static final String STEP_SIZE = "step-size";
 
+  /** For an algorithm on the driver; tasks keep their own. */
+  final CheckpointSchedule schedule;
+
   private final TrainingPlan plan;
   private final Configuration conf;
   private final Map<String, String> fingerprint;
@@ -37,6 +40,7 @@ final class SyncCheckpoints {
   SyncCheckpoints(TrainingPlan plan, TrainingData data, @Nullable Validator validator) {
     this.validator = validator;
     Checkpoints saving = plan.settings().checkpoints();
+    this.schedule = new CheckpointSchedule(saving, 0, 0);
     this.plan = plan;
     this.conf = HadoopConf.of(data.blocks().context());
     this.fingerprint =
@@ -49,7 +53,7 @@ final class SyncCheckpoints {
     SyncSettings settings = plan.settings();
     Map<String, String> words = new LinkedHashMap<>();
     words.put("sync-algorithm", settings.algorithm().optionName());
-    words.putAll(Fingerprint.ignoringRowOrder(plan.batches().objective(), data, settings.run()));
+    words.putAll(Fingerprint.ignoringRowOrder(plan.objective(), data, settings.run()));
     if (!settings.algorithm().drawsMiniBatches()) {
       words.keySet().removeAll(List.of("workers", "batch", "seed"));
     }
@@ -112,15 +116,12 @@ final class SyncCheckpoints {
     }
   }
 
-  /** Returns what a run's settings say about its checkpoints. */
-  Map<String, String> inWords() {
-    Map<String, String> words = new LinkedHashMap<>();
+  void describe(SyncReport report) {
     if (directory != null) {
-      words.put("checkpoints", String.valueOf(numWritten));
+      report.settings.put("checkpoints", String.valueOf(numWritten));
     }
     if (plan.settings().resumeFrom() != null) {
-      words.put("resumed", "yes");
+      report.settings.put("resumed", "yes");
     }
-    return words;
   }
 }

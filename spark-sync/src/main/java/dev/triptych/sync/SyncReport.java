@@ -1,108 +1,102 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.model.SparseWeights;
-import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.timeline.SpanRecorder;
+import dev.triptych.core.timeline.Timeline;
+import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.core.training.TrainingRun.WorkerActivity;
 import dev.triptych.spark.Versions;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.spark.evaluate.SnapshotEvaluator;
+import dev.triptych.sync.ObservedWorkers.Ending;
+import dev.triptych.sync.StepTimeline.Tally;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What a synchronous run tells about itself. */
+/** Collects what a synchronous run tells about itself. */
 final class SyncReport {
-  private SyncReport() {}
+  final Map<String, String> settings;
+  final Map<String, Long> counters = new TreeMap<>();
+  private final SyncSettings sync;
+  private final TrainingData data;
 
-  /** Adds the test metric of the final weights to the last point. */
-  static void setFinalMetric(List<TracePoint> trace, @Nullable Double metric) {
-    TracePoint last = trace.remove(trace.size() - 1);
-    trace.add(new TracePoint(last.progress(), last.objective(), metric));
-  }
-
-  static TrainingRun.Description description(
-      SyncSettings settings, TrainingData data, int numTasks, Map<String, String> recovery) {
-    RunSettings run = settings.run();
-    SyncSettings.Algorithm algorithm = settings.algorithm();
-    Map<String, String> words = new LinkedHashMap<>(run.inWords());
-    words.put("sync-algorithm", algorithm.optionName());
-    if (algorithm == SyncSettings.Algorithm.LOCAL_SGD) {
-      words.put("local-steps", String.valueOf(settings.localSteps()));
+  SyncReport(SyncSettings sync, TrainingData data) {
+    this.sync = sync;
+    this.data = data;
+    this.settings = new LinkedHashMap<>(sync.run().inWords());
+    settings.put("sync-algorithm", sync.algorithm().optionName());
+    if (sync.algorithm() == SyncSettings.Algorithm.LOCAL_SGD) {
+      settings.put("local-steps", String.valueOf(sync.localSteps()));
     }
-    if (algorithm.searchesLines()) {
-      words.keySet().removeAll(List.of("step-size", "schedule", "optimizer", "batch"));
-      words.put("tolerance", String.valueOf(settings.stop().tolerance()));
+    if (sync.algorithm().searchesLines()) {
+      settings.keySet().removeAll(List.of("step-size", "schedule", "optimizer", "batch"));
+      settings.put("tolerance", String.valueOf(sync.stop().tolerance()));
     }
-    words.put("aggregation", settings.aggregation().optionName());
-    words.put(
+    settings.put("aggregation", sync.aggregation().optionName());
+    settings.put(
         "bytes",
-        settings.aggregation() == Aggregation.TREE
+        sync.aggregation() == Aggregation.TREE
             ? "payload of broadcasts and results: at most 2 x tasks x weights a step"
-            : run.steps().local().sendsChanges()
+            : sync.run().steps().local().sendsChanges()
                 ? "payload between tasks: the changed rows in float32"
                 : "payload between tasks: 2 x (tasks - 1) x weights a step");
-    if (settings.backupWorkers() > 0) {
-      words.put("backup-workers", String.valueOf(settings.backupWorkers()));
+    if (sync.backupWorkers() > 0) {
+      settings.put("backup-workers", String.valueOf(sync.backupWorkers()));
     }
-    words.put("tasks", String.valueOf(numTasks));
-    words.putAll(recovery);
-    return new TrainingRun.Description(
-        "sync", algorithm.optionName(), words, run.seed(), Versions.here(data.blocks().context()));
   }
 
-  /** Completes the report of a model-parallel run with its weights, if it has any. */
-  static TrainingRun ofModelParallelism(
-      TrainingRun run,
-      TrainingPlan plan,
-      TrainingData data,
-      @Nullable SparseWeights weights,
-      Map<String, Long> counters) {
-    TrainingRun.Description old = run.description();
-    Map<String, String> words = new LinkedHashMap<>(old.settings());
-    words.remove("aggregation");
-    words.put("parallelism", Parallelism.MODEL.optionName());
-    words.put("bytes", "payload between tasks: 2 x (tasks - 1) x scores a step");
-    List<TracePoint> trace = new ArrayList<>(run.trace());
-    if (weights != null) {
-      setFinalMetric(
-          trace, SnapshotEvaluator.testMetric(plan.batches().objective().model(), data, weights));
-    }
+  TrainingRun run(
+      int numTasks,
+      Ending end,
+      double @Nullable [] weights,
+      TrainingRun.Participants participants) {
+    settings.put("tasks", String.valueOf(numTasks));
     return new TrainingRun(
-        new TrainingRun.Description(old.mode(), old.algorithm(), words, old.seed(), old.versions()),
-        run.stopReason(),
-        run.divergedAtUpdate(),
-        weights != null && plan.settings().weightsWanted()
-            ? weights.toArray(plan.numParameters())
-            : null,
-        trace,
+        new TrainingRun.Description(
+            "sync",
+            sync.algorithm().optionName(),
+            settings,
+            sync.run().seed(),
+            Versions.here(data.blocks().context())),
+        end.reason(),
+        end.reason() == StopReason.DIVERGED ? (Long) end.updates() : null,
+        weights,
+        end.trace(),
         new TrainingRun.Totals(
-            run.trainSeconds(), run.updates(), run.bytesSent(), run.bytesSent(), null, counters),
-        run.participants());
+            end.seconds(), end.updates(), end.bytes(), end.bytes(), null, counters),
+        participants);
   }
 
-  /** Returns the two parts of the time that a timeline of Spark jobs shows as communication. */
-  static Map<String, Long> driverTimes(CountedWorkers workers, double seconds) {
-    return new TreeMap<>(
-        Map.of(
-            "schedulingMicros",
-            workers.schedulingNanos / 1000,
-            "driverMicros",
-            Math.max(0, Math.round(seconds * 1e6) - workers.sumNanos / 1000)));
+  /** Adds final weights from tasks. Only they have a test metric: the tasks lack the test set. */
+  static TrainingRun withResult(
+      TrainingRun run, double @Nullable [] weights, @Nullable Double testMetric) {
+    List<TracePoint> trace = new ArrayList<>(run.trace());
+    TracePoint last = trace.remove(trace.size() - 1);
+    trace.add(new TracePoint(last.progress(), last.objective(), testMetric));
+    return run.withTrace(trace).withWeights(weights);
   }
 
-  /** Who does not compute waits. */
-  static List<WorkerActivity> activities(long[] batches, double[] busySeconds, double seconds) {
-    List<WorkerActivity> activities = new ArrayList<>();
-    for (int worker = 0; worker < batches.length; worker++) {
-      double busy = busySeconds[worker];
-      activities.add(
-          new WorkerActivity(worker, batches[worker], busy, Math.max(0, seconds - busy)));
+  /**
+   * Describes workers that waited whenever they did not compute.
+   *
+   * @param timeline null if their spans do not cover the run
+   */
+  static TrainingRun.Participants participants(
+      List<Tally> tallies,
+      double seconds,
+      @Nullable Function<List<SpanRecorder>, Timeline> timeline) {
+    List<TrainingRun.WorkerActivity> workers = new ArrayList<>();
+    for (Tally each : tallies) {
+      double waiting = Math.max(0, seconds - each.busySeconds);
+      workers.add(
+          new TrainingRun.WorkerActivity(each.worker, each.usedBatches, each.busySeconds, waiting));
     }
-    return activities;
+    List<SpanRecorder> spans = tallies.stream().map(each -> each.spans).toList();
+    return new TrainingRun.Participants(
+        workers, timeline == null ? null : timeline.apply(spans), List.of());
   }
 }

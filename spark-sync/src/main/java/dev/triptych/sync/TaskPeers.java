@@ -2,63 +2,116 @@ package dev.triptych.sync;
 
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.timeline.SpanRecorder;
-import dev.triptych.spark.allreduce.RingAllReduce;
+import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.Progress;
+import dev.triptych.core.training.StopReason;
+import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.Pacer;
-import dev.triptych.spark.worker.Rendezvous;
 import dev.triptych.spark.worker.Worker;
+import dev.triptych.spark.worker.WorkerThreads;
+import dev.triptych.sync.StepTimeline.Tally;
+import dev.triptych.sync.UploadedWeights.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.stream.IntStream;
+import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects a model-parallel worker in a Spark task to the others. The task's first worker adds up
- * the arrays of its fellow threads, and represents them in the ring.
+ * Runs a {@link SliceWorker} in a thread of a Spark task, and connects it to the others. The task's
+ * first worker adds up the arrays of its fellow threads, and represents them in the ring. Each
+ * worker keeps its slice of the best validated weights.
  */
-final class TaskPeers extends ColumnPeers {
-  private static final long REPORT_NANOS = 200_000_000;
-
-  private final StayingTask task;
-  private final RingAllReduce ring;
+final class TaskPeers implements SliceWorker.Peers {
+  private final TaskLink link;
   private final List<TaskPeers> hosted;
-  private final int worker;
+  private final StepTimeline timeline;
+  private final Tally tally;
   private final BlockingQueue<double[]> terms = new LinkedBlockingQueue<>();
   private final BlockingQueue<double[]> sums = new LinkedBlockingQueue<>();
   // An exchange that takes longer than the shortest of its length has waited for another worker.
   private final Map<Integer, Long> shortestByLength = new HashMap<>();
   private @Nullable Pacer pacer;
   private long exchangeNanos;
-  private long lastReport;
+  private double @Nullable [] best;
 
-  private TaskPeers(StayingTask task, RingAllReduce ring, List<TaskPeers> hosted, int worker) {
-    super(
-        new StepTimeline(task.clockNanos()).with(worker, SpanRecorder.MAX_SPANS), task.numTasks());
-    this.task = task;
-    this.ring = ring;
+  private TaskPeers(TaskLink link, List<TaskPeers> hosted, int worker) {
+    this.link = link;
     this.hosted = hosted;
-    this.worker = worker;
+    this.timeline =
+        new StepTimeline(link.task.clockNanos(), IntStream.of(worker), SpanRecorder.MAX_SPANS);
+    this.tally = timeline.tally(worker);
   }
 
-  /** Returns the connections of a task's workers, in their order. */
-  static List<TaskPeers> of(StayingTask task, List<Worker> workers, RingAllReduce ring) {
+  /**
+   * Trains the slices of a task's workers.
+   *
+   * @param uploads whether the driver wants the final weights
+   */
+  static List<Tally> train(
+      TaskLink link,
+      List<Worker> workers,
+      long heapBytes,
+      boolean uploads,
+      BiFunction<Worker, SliceWorker.Peers, SliceWorker> slices)
+      throws Exception {
     List<TaskPeers> hosted = new ArrayList<>();
-    workers.forEach(worker -> hosted.add(new TaskPeers(task, ring, hosted, worker.index())));
-    return hosted;
+    workers.forEach(worker -> hosted.add(new TaskPeers(link, hosted, worker.index())));
+    try (HeapReservation unused = new HeapReservation(heapBytes)) {
+      return WorkerThreads.runAll(
+          workers,
+          worker -> {
+            TaskPeers peers = hosted.get(workers.indexOf(worker));
+            return peers.train(slices.apply(worker, peers), uploads);
+          });
+    }
+  }
+
+  private Tally train(SliceWorker worker, boolean uploads) {
+    Algorithm.Outcome outcome = worker.train();
+    if (outcome.reason() != StopReason.DIVERGED) {
+      if (worker.run.budget().checks() != Budget.Checks.NONE) {
+        Progress last = worker.trace.lastEntry().getValue().progress();
+        boolean unused = validate(worker, last, outcome.weights());
+      }
+      if (uploads) {
+        worker.upload(link, Objects.requireNonNullElse(best, outcome.weights()));
+      }
+    }
+    if (worker.isFirst) {
+      link.tell("the end of the run", worker.ending(outcome));
+    }
+    return timeline.end().get(0);
   }
 
   @Override
-  long now() {
+  public boolean validate(SliceWorker worker, Progress at, double[] slice) {
+    Verdict verdict = link.validate(at, worker.score(link, slice), worker.isFirst, this);
+    best = verdict.isBest() ? slice : best;
+    return verdict.stops();
+  }
+
+  @Override
+  public StepTimeline timeline() {
+    return timeline;
+  }
+
+  @Override
+  public long now() {
     return HostClock.nanos();
   }
 
   @Override
-  void allReduce(double[] values, boolean isTimed) {
+  public void sum(double[] values) {
     long begin = now();
     try {
       if (Thread.interrupted()) { // A lone worker never blocks, and would not notice otherwise.
@@ -71,9 +124,10 @@ final class TaskPeers extends ColumnPeers {
         take(sums);
       }
     } catch (InterruptedException e) {
-      throw new StayingTask.WorkerException(e);
+      ExceptionUtils.<RuntimeException>rethrow(e);
     }
-    if (isTimed) {
+    timeline.countAllReduce(link.task.numTasks(), values.length);
+    if (timeline.isRunning()) {
       long end = now();
       exchangeNanos += end - begin;
       long transfer = shortestByLength.merge(values.length, end - begin, Math::min);
@@ -87,22 +141,19 @@ final class TaskPeers extends ColumnPeers {
     double[][] others = new double[hosted.size()][];
     for (int k = 1; k < others.length; k++) {
       others[k] = take(hosted.get(k).terms);
-      PartialSum.addTo(values, others[k]);
+      Workers.addTo(values, others[k]);
     }
-    ring.sum(values);
+    link.sum(values);
     for (int k = 1; k < others.length; k++) {
       System.arraycopy(values, 0, others[k], 0, values.length);
       hosted.get(k).sums.add(others[k]);
     }
-    if (now() - lastReport > REPORT_NANOS) {
-      lastReport = now();
-      Rendezvous.report(task.driver(), ring.endpoint(), batches);
-    }
+    link.report(tally.usedBatches);
   }
 
   /** Waits longer than the ring does, which names the missing task. */
   private double[] take(BlockingQueue<double[]> queue) throws InterruptedException {
-    Duration limit = task.plan().maxWait().multipliedBy(3);
+    Duration limit = link.task.plan().maxWait().multipliedBy(3);
     double[] values = queue.poll(limit.toNanos(), TimeUnit.NANOSECONDS);
     if (values == null) {
       throw new IllegalStateException("a worker in this task was silent for " + limit);
@@ -111,20 +162,18 @@ final class TaskPeers extends ColumnPeers {
   }
 
   @Override
-  void compute(long batch, double share, Runnable gradient) {
+  public void compute(long batch, double share, Runnable gradient) {
     if (pacer == null) {
-      pacer = new Pacer(task.plan().settings().run().stragglers(), worker, share);
+      pacer = new Pacer(link.task.plan().settings().run().stragglers(), tally.worker, share);
     }
+    tally.usedBatches++;
     long start = System.nanoTime() - exchangeNanos;
     gradient.run();
     try {
       pacer.finish(batch, start + exchangeNanos); // Waiting for others is not slowed down.
     } catch (InterruptedException e) {
-      throw new StayingTask.WorkerException(e);
+      ExceptionUtils.<RuntimeException>rethrow(e);
     }
-  }
-
-  double busySeconds() {
-    return pacer == null ? 0 : pacer.busySeconds();
+    tally.busySeconds = pacer.busySeconds();
   }
 }

@@ -1,14 +1,11 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.training.Progress;
-import dev.triptych.spark.worker.HostClock;
-import dev.triptych.spark.worker.TaskWait;
-import java.util.List;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 
 /**
- * Sends {@link RecoveryPoint}s from the long-running tasks to the driver: once a second, less often
- * if that would take over 5 % of the time, and whenever a checkpoint is due.
+ * Decides when long-running tasks send a {@link RecoveryPoint} to the driver: once a second, less
+ * often if that would take over 5 % of the time, and whenever a checkpoint is due.
  *
  * <p>The tasks must act together although their clocks differ. So they meet at agreed updates,
  * where task 0 decides whether to save and when to meet again. One thread.
@@ -22,17 +19,16 @@ final class TaskRecovery {
   /** Estimates the time of the first save; the later ones are measured. */
   private static final int NANOS_PER_BYTE = 5;
 
-  private final TaskRun here;
-  private final TrainingPlan plan;
+  private final TaskLink link;
   private final CheckpointSchedule checkpoints;
   private long met;
   private long nextMeeting;
   private long metNanos = System.nanoTime();
   private long nextSaveNanos;
 
-  TaskRecovery(TaskRun here, Progress start) {
-    this.here = here;
-    this.plan = here.task().plan();
+  TaskRecovery(TaskLink link, Progress start) {
+    TrainingPlan plan = link.task.plan();
+    this.link = link;
     this.checkpoints =
         new CheckpointSchedule(plan.settings().checkpoints(), start.epochs(), metNanos);
     this.met = start.updates();
@@ -44,16 +40,18 @@ final class TaskRecovery {
     return Math.max(MIN_INTERVAL_NANOS, TRAINING_PER_SAVING * savingNanos);
   }
 
-  /** Called by all tasks after every update. */
-  void offer(long updates, double epochs, Supplier<List<double[]>> vectors)
-      throws InterruptedException {
-    if (!here.task().savesPoints()
-        || (updates < nextMeeting && !checkpoints.isDueByEpochs(epochs))) {
+  /**
+   * Is called by all tasks after every update.
+   *
+   * @param save sends the point, and is told whether it is a checkpoint too
+   */
+  void offer(long updates, double epochs, Consumer<Boolean> save) {
+    if (!link.task.savesPoints() || (updates < nextMeeting && !checkpoints.isDueByEpochs(epochs))) {
       return;
     }
     long now = System.nanoTime();
     double[] decision = new double[3];
-    if (here.isFirst()) {
+    if (link.isFirst()) {
       long steps = Math.max(1, updates - met);
       double stepsPerMeeting =
           (double) steps * MEETING_INTERVAL_NANOS / Math.max(1, now - metNanos);
@@ -62,47 +60,20 @@ final class TaskRecovery {
       decision[1] = now - nextSaveNanos >= 0 ? 1 : 0;
       decision[2] = checkpoints.isDue(epochs, now) ? 1 : 0;
     }
-    here.ring().sum(decision);
+    link.sum(decision);
+
     boolean isCheckpoint = decision[2] > 0;
     if (isCheckpoint) {
       checkpoints.saved(epochs, now);
     }
     if (isCheckpoint || decision[1] > 0) {
       long start = System.nanoTime();
-      save(updates, epochs, vectors, isCheckpoint);
+      save.accept(isCheckpoint);
       long end = System.nanoTime();
       nextSaveNanos = end + interval(end - start);
     }
     met = updates;
     metNanos = System.nanoTime();
     nextMeeting = updates + (long) decision[0];
-  }
-
-  private void save(
-      long updates, double epochs, Supplier<List<double[]>> state, boolean isCheckpoint)
-      throws InterruptedException {
-    boolean isScattered = plan.settings().aggregation() == Aggregation.REDUCE_SCATTER;
-    if (!isScattered && !here.isFirst()) {
-      return;
-    }
-    List<double[]> vectors = state.get();
-    // Each task has the optimizer's state of its own slices, and zeros elsewhere.
-    for (int k = 1; isScattered && k <= 2; k++) {
-      here.ring().sum(vectors.get(k));
-    }
-    if (here.isFirst()) {
-      Progress progress =
-          new Progress(
-              updates, here.timeline().secondsAt(HostClock.nanos()), epochs, here.result().bytes);
-      byte[] point = new RecoveryPoint(progress, here.result().tracePoints(), vectors).encode();
-      TaskWait.forValue(
-          here.task()
-              .driver()
-              .ask(
-                  here.ring().endpoint(),
-                  "the recovery point of update " + updates,
-                  new TaskReports.Saved(point, epochs, isCheckpoint),
-                  plan.maxWait()));
-    }
   }
 }

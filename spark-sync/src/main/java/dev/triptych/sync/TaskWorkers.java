@@ -2,47 +2,70 @@ package dev.triptych.sync;
 
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.training.Cores;
-import dev.triptych.spark.allreduce.RingAllReduce;
+import dev.triptych.core.training.Progress;
 import dev.triptych.spark.allreduce.RowSum;
-import dev.triptych.spark.worker.HostClock;
+import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.worker.LentCores;
-import dev.triptych.spark.worker.Rendezvous;
 import dev.triptych.spark.worker.Worker;
+import dev.triptych.sync.StepTimeline.Tally;
+import dev.triptych.sync.StepTimeline.Turn;
 import java.util.Arrays;
+import java.util.List;
+import java.util.function.Supplier;
+import org.apache.commons.lang3.exception.ExceptionUtils;
+import org.apache.spark.broadcast.Broadcast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Workers in tasks that stay, seen from one of them: it adds up what its own workers compute, then
- * all tasks add up among each other. With {@code reduce-scatter} each updates a slice of the sum
- * before all gather the slices, else each updates all of it. One thread.
+ * Workers with whole rows in tasks that stay, seen from one of them: it adds up what its own
+ * workers compute, then all tasks add up among each other. With {@code reduce-scatter} each updates
+ * a slice of the sum before all gather the slices, else each updates all of it.
  */
-final class TaskWorkers implements Workers {
-  private static final long REPORT_NANOS = 200_000_000;
-
+final class TaskWorkers extends ObservedWorkers {
+  private final TaskLink link;
   private final HostedWorkers hosted;
-  private final RingAllReduce ring;
-  private final StayingTask task;
   private final boolean isScattered;
   private final @Nullable BackupWorkers backups;
-  private final StepTimeline timeline;
-  private final TaskResult result;
-  private double[] latest = new double[0];
-  private double[] free = new double[0];
+  private final TaskRecovery recovery;
+  private double[] latest = {};
+  private double[] free = {};
   private long sums;
-  private long lastReport;
 
-  TaskWorkers(TaskRun here, @Nullable BackupWorkers backups) {
-    this.hosted = here.hosted();
-    this.ring = here.ring();
-    this.task = here.task();
-    this.isScattered = task.plan().settings().aggregation() == Aggregation.REDUCE_SCATTER;
-    this.backups = backups;
-    this.timeline = here.timeline();
-    this.result = here.result();
-    if (backups == null) {
-      hosted
-          .workers()
-          .forEach(worker -> timeline.with(worker.index(), SpanRecorder.MAX_SPLIT_SPANS));
+  private TaskWorkers(TaskLink link, List<Worker> workers, @Nullable RecoveryPoint from) {
+    super(
+        link.task.plan(),
+        new StepTimeline(
+            link.task.clockNanos(),
+            workers.stream().mapToInt(Worker::index),
+            SpanRecorder.MAX_SPLIT_SPANS),
+        link);
+    this.link = link;
+    this.hosted = new HostedWorkers(workers, run.stragglers());
+    this.isScattered = plan.settings().aggregation() == Aggregation.REDUCE_SCATTER;
+    this.backups =
+        plan.settings().backupWorkers() == 0 ? null : new BackupWorkers(link, hosted, timeline);
+    this.recovery =
+        new TaskRecovery(link, from == null ? new Progress(0, 0, 0, 0) : from.progress());
+  }
+
+  /** Is the {@link StayingTask.Program} of data parallelism. */
+  static List<Tally> trainInTask(TaskLink link, List<Worker> workers) throws InterruptedException {
+    TrainingPlan plan = link.task.plan();
+    try (HeapReservation unused = new HeapReservation(plan.heapBytes())) {
+      Broadcast<byte[]> saved = link.task.from();
+      RecoveryPoint from =
+          saved == null ? null : RecoveryPoint.decode(saved.value(), plan.numParameters());
+      TaskWorkers own = new TaskWorkers(link, workers, from);
+      try (BackupWorkers unusedThreads = own.backups) {
+        Algorithm.Outcome outcome = own.train(link.task.start(), from);
+        if (link.isFirst()) {
+          if (plan.settings().weightsWanted()) {
+            link.upload(outcome.weights(), 0, outcome.weights().length, 0);
+          }
+          link.tell("the end of the run", own.ending(outcome));
+        }
+      }
+      return own.timeline.end();
     }
   }
 
@@ -55,56 +78,31 @@ final class TaskWorkers implements Workers {
         backups.addParts(sum, shared, round);
         exchange(sum, round, update);
       } else {
-        WorkerTimes times = new WorkerTimes(result.busySeconds.length);
-        hosted.addParts(sum, shared, round, times);
-        long summed = HostClock.nanos();
+        List<Turn> turns = hosted.addParts(sum, shared, round);
+        long summed = now();
         exchange(sum, round, update);
-        count(round, times);
-        timeline.addExchange(times, summed, HostClock.nanos());
+        timeline.addExchange(turns, round.numBatches(), summed, now());
       }
-    } catch (RuntimeException e) {
-      throw e;
     } catch (Exception e) {
-      throw new StayingTask.WorkerException(e);
+      return ExceptionUtils.rethrow(e);
     }
     if (!isScattered) {
       update.apply(sum, 0, sum.length);
     }
-    sums++;
-
-    report();
+    link.report(++sums);
     return sum;
-  }
-
-  @Override
-  public Cores cores() {
-    return new LentCores(task.plan().maxWait());
-  }
-
-  @Override
-  public boolean sharesMemory() {
-    return true;
   }
 
   private void exchange(double[] sum, Round round, Update update) throws InterruptedException {
     if (round.rowWidth() > 0) {
-      result.bytes += RowSum.sum(ring, sum, round.rowWidth());
+      timeline.bytes += RowSum.sum(link.ring, sum, round.rowWidth());
       return;
     }
-    // Of all tasks together, whatever the vector is cut into.
-    result.bytes += 2L * (task.numTasks() - 1) * sum.length * Double.BYTES;
+    timeline.countAllReduce(link.task.numTasks(), sum.length);
     if (isScattered) {
-      ring.sum(sum, (from, to) -> update.apply(sum, from, to));
+      link.ring.sum(sum, (from, to) -> update.apply(sum, from, to));
     } else {
-      ring.sum(sum);
-    }
-  }
-
-  private void count(Round round, WorkerTimes times) {
-    PartialSum.addTo(result.busySeconds, times.busySeconds);
-    for (Worker worker : hosted.workers()) {
-      result.begunBatches[worker.index()] += round.numBatches();
-      result.usedBatches[worker.index()] += round.numBatches();
+      link.ring.sum(sum);
     }
   }
 
@@ -117,11 +115,59 @@ final class TaskWorkers implements Workers {
     return next;
   }
 
-  private void report() {
-    long now = System.nanoTime();
-    if (now - lastReport > REPORT_NANOS) {
-      lastReport = now;
-      Rendezvous.report(task.driver(), ring.endpoint(), sums);
+  @Override
+  public Cores cores() {
+    return new LentCores(plan.maxWait());
+  }
+
+  @Override
+  public boolean sharesMemory() {
+    return true;
+  }
+
+  @Override
+  boolean isTracePoint(Progress at) {
+    return at.updates() % plan.snapshotInterval(at.updates()) == 0;
+  }
+
+  @Override
+  Double objective(Progress at, double[] weights) {
+    double[] loss = {0};
+    for (Worker worker : hosted.workers()) {
+      worker.rows().forEach(block -> loss[0] += plan.objective().tracedLossSum(block, weights));
+    }
+    return plan.objective().value(link.total(loss[0]), plan.numRows(), weights);
+  }
+
+  @Override
+  boolean validate(Progress at, double[] weights) {
+    if (link.isFirst()) {
+      link.upload(weights, 0, weights.length, 0);
+    }
+    return link.validate(at, null, link.isFirst(), link).stops();
+  }
+
+  @Override
+  public void offer(long updates, double epochs, Supplier<List<double[]>> vectors) {
+    recovery.offer(updates, epochs, isCheckpoint -> save(updates, epochs, vectors, isCheckpoint));
+  }
+
+  private void save(
+      long updates, double epochs, Supplier<List<double[]>> state, boolean isCheckpoint) {
+    if (!isScattered && !link.isFirst()) {
+      return;
+    }
+    List<double[]> vectors = state.get();
+    // Each task has the optimizer's state of its own slices, and zeros elsewhere.
+    for (int k = 1; isScattered && k < SlicedOptimizer.NUM_VECTORS; k++) {
+      link.sum(vectors.get(k));
+    }
+    if (link.isFirst()) {
+      Progress at = new Progress(updates, timeline.secondsAt(now()), epochs, timeline.bytes);
+      byte[] point = new RecoveryPoint(at, List.copyOf(trace.values()), vectors).encode();
+      link.tell(
+          "the recovery point of update " + updates,
+          new StayingJob.Saved(point, epochs, isCheckpoint));
     }
   }
 }

@@ -40,7 +40,7 @@ record TrainingPlan(
     MiniBatches batches,
     MiniBatches all,
     long numRows,
-    @Nullable LocalStart localStart,
+    QuasiNewton.@Nullable LocalStart localStart,
     @Nullable Curvature curvature,
     Coordinates coordinates,
     double @Nullable [] labelSums)
@@ -69,7 +69,9 @@ record TrainingPlan(
         plain.batches,
         plain.all,
         data.numRows(),
-        warmStartPasses == 0 ? null : LocalStart.of(objective, data, settings, warmStartPasses),
+        warmStartPasses == 0
+            ? null
+            : QuasiNewton.LocalStart.of(objective, data, settings, warmStartPasses),
         lbfgs.hessian(),
         lbfgs.isDiagonal()
             ? plain.preconditioner(objective, statistics(data, run))
@@ -200,11 +202,15 @@ record TrainingPlan(
 
   /** Call it on the driver: an objective leaves its warm start behind when it is serialized. */
   InitialWeights initialWeights() {
-    return batches.objective().initialWeights(settings.run().seed());
+    return objective().initialWeights(settings.run().seed());
+  }
+
+  Objective objective() {
+    return batches.objective();
   }
 
   int numParameters() {
-    return batches.objective().model().numParameters();
+    return objective().model().numParameters();
   }
 
   /** Estimates the size of a {@link RecoveryPoint} of long-running tasks. */
@@ -235,8 +241,7 @@ record TrainingPlan(
 
   /** Estimates the heap that one copy of the algorithm takes, with its temporary vectors. */
   long heapBytes() {
-
-    int width = batches.objective().model().parametersPerFeature();
+    int width = objective().model().parametersPerFeature();
     long ofReplica = settings.run().steps().local().numVectors(width);
     return heapBytes(numParameters()) + ofReplica * Double.BYTES * numParameters();
   }

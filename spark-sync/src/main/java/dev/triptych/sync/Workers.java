@@ -53,6 +53,12 @@ interface Workers {
     return !DivergenceRule.isFinite(weights);
   }
 
+  static void addTo(double[] sum, double[] term) {
+    for (int j = 0; j < sum.length; j++) {
+      sum[j] += term[j];
+    }
+  }
+
   /**
    * What is made of a sum. Each of its values changes by itself, so ranges may come in any order.
    */
@@ -82,6 +88,11 @@ interface Workers {
     /** A pass over all examples. */
     static Round pass(int length, long number, Part part) {
       return new Round(length, number, 1, 0, 0, part);
+    }
+
+    /** Returns the share of a worker's rows in each of its mini-batches. */
+    double shareOf(long numRows) {
+      return batchSize == 0 || batchSize >= numRows ? 1 : (double) batchSize / numRows;
     }
   }
 }

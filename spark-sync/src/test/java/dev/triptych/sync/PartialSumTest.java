@@ -2,6 +2,8 @@ package dev.triptych.sync;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.sync.JobWorkers.PartialSum;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class PartialSumTest {
@@ -10,18 +12,16 @@ class PartialSumTest {
     double[] gradient = new double[100];
     gradient[3] = 1.5;
     gradient[99] = -2;
-    WorkerTimes times = new WorkerTimes(2);
-    times.busySeconds[0] = 1;
-    PartialSum sparse = new PartialSum(gradient, times);
+
+    PartialSum sparse = new PartialSum(gradient, List.of());
     assertThat(sparse.numBytes()).isEqualTo(2 * 12);
     assertThat(sparse.toArray()).containsExactly(gradient);
-    assertThat(sparse.times().busySeconds).containsExactly(1, 0);
   }
 
   @Test
   void itStaysDenseWhereThatIsHardlyLarger() {
     double[] gradient = {1, 0, 0, 2, 0, 3};
-    assertThat(new PartialSum(gradient, new WorkerTimes(1)).numBytes()).isEqualTo(6 * 8);
+    assertThat(new PartialSum(gradient, List.of()).numBytes()).isEqualTo(6 * 8);
   }
 
   @Test
@@ -37,6 +37,6 @@ class PartialSumTest {
   }
 
   private static PartialSum of(double[] gradient) {
-    return new PartialSum(gradient.clone(), new WorkerTimes(1));
+    return new PartialSum(gradient.clone(), List.of());
   }
 }

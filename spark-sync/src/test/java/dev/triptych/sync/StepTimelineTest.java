@@ -3,8 +3,8 @@ package dev.triptych.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.timeline.Activity;
-import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.timeline.Timeline;
+import dev.triptych.sync.StepTimeline.Turn;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -13,14 +13,15 @@ class StepTimelineTest {
   @Test
   void whatLiesBetweenAWorkersOwnGradientAndTheLastOnesIsWaiting() {
     long second = 1_000_000_000;
-    StepTimeline timeline = timeline(2);
+    StepTimeline timeline = new StepTimeline(0, 2);
     timeline.resume(1_000 * second);
-    WorkerTimes times = new WorkerTimes(2);
-    set(times, 0, 1_002 * second, 1_003 * second, 1_003 * second, 1_008 * second);
-    set(times, 1, 1_012 * second, 1_013 * second, 1_013 * second, 1_053 * second);
-    timeline.addJob(times, 1_001 * second, 1_054 * second);
+    Turn fast = new Turn(0, 1_003 * second, 1_008 * second);
+    Turn slow = new Turn(1, 1_013 * second, 1_053 * second);
+    fast.arrived = 1_002 * second;
+    slow.arrived = 1_012 * second;
+    timeline.addJob(List.of(fast, slow), 1, 1_001 * second, 1_054 * second);
     timeline.pause(1_055 * second);
-    Timeline result = Timeline.of(List.copyOf(timeline.recorders().values()));
+    Timeline result = Timeline.of(timeline.end().stream().map(tally -> tally.spans).toList());
     assertThat(result.workers().get(0).spans())
         .containsExactly(
             new Timeline.Span(0, 1, Activity.WAITING),
@@ -40,31 +41,14 @@ class StepTimelineTest {
 
   @Test
   void whileTheClockStandsStillNobodyDoesAnything() {
-    StepTimeline timeline = timeline(1);
+    StepTimeline timeline = new StepTimeline(0, 1);
     timeline.resume(100);
     timeline.pause(300);
     timeline.resume(5_000);
-    WorkerTimes times = new WorkerTimes(1);
-    set(times, 0, 5_000, 5_000, 5_000, 5_100);
-    timeline.addJob(times, 5_000, 5_100);
+
+    timeline.addJob(List.of(new Turn(0, 5_000, 5_100)), 1, 5_000, 5_100);
     timeline.pause(5_100);
     assertThat(timeline.seconds()).isEqualTo(300e-9);
-    assertThat(timeline.recorders().get(0).total(Activity.COMPUTING)).isEqualTo(100);
-  }
-
-  private static StepTimeline timeline(int numWorkers) {
-    StepTimeline timeline = new StepTimeline(0);
-    for (int worker = 0; worker < numWorkers; worker++) {
-      timeline.with(worker, SpanRecorder.MAX_SPANS);
-    }
-    return timeline;
-  }
-
-  private static void set(
-      WorkerTimes times, int worker, long arrived, long ready, long from, long to) {
-    times.arrived[worker] = arrived;
-    times.ready[worker] = ready;
-    times.from[worker] = from;
-    times.to[worker] = to;
+    assertThat(timeline.end().get(0).spans.total(Activity.COMPUTING)).isEqualTo(100);
   }
 }

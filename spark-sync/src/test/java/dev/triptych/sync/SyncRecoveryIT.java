@@ -216,16 +216,15 @@ class SyncRecoveryIT {
   }
 
   @Test
-  void kryoCarriesTheResultOfATaskWithoutATimeline() {
+  void kryoCarriesTheResultOfATask() {
     SerializerInstance kryo = new KryoSerializer(new SparkConf(false)).newInstance();
-    ClassTag<TaskResult> tag = ClassTag.apply(TaskResult.class);
+    ClassTag<StayingTask.Result> tag = ClassTag.apply(StayingTask.Result.class);
+    StayingTask.Result result = new StayingTask.Result();
+    result.tallies.addAll(new StepTimeline(0, WORKERS).end());
 
-    TaskResult copy = kryo.deserialize(kryo.serialize(new TaskResult(WORKERS), tag), tag);
+    StayingTask.Result copy = kryo.deserialize(kryo.serialize(result, tag), tag);
 
-    TaskResult all = new TaskResult(WORKERS);
-    all.takeOver(List.of(copy));
-
-    assertThat(all.recorders).isEmpty();
+    assertThat(copy.tallies).extracting(tally -> tally.worker).containsExactly(0, 1);
   }
 
   private Checkpoints every(double epochs) {

@@ -4,6 +4,8 @@ import static dev.triptych.core.Arguments.check;
 
 import dev.triptych.spark.allreduce.Ring.Piece;
 import dev.triptych.spark.transport.Address;
+import dev.triptych.spark.transport.Desk;
+import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.RequestHandler;
 import dev.triptych.spark.transport.RequestHandler.Reply;
@@ -19,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * arrives and sends it on from the array. A node's own thread works on whatever piece waits, until
  * its array is done.
  *
- * <p>First {@link #open}, then {@link #connect} once all nodes are open, then each node's thread
- * calls {@link #sum}, all of them equally often with arrays of the same length. Thread-safe. After
- * a failure nothing can be added up any more.
+ * <p>First {@link #open}, then {@link #join}, then each node's thread calls {@link #sum}, all of
+ * them equally often with arrays of the same length. Thread-safe. After a failure nothing can be
+ * added up any more.
  */
 public final class RingAllReduce implements AutoCloseable {
   // Of all arrays together, a piece of so many values stays in a core's own cache.
@@ -45,7 +48,7 @@ public final class RingAllReduce implements AutoCloseable {
   private final Map<String, Ring> process;
   private final Ring ring;
   private final Endpoint endpoint;
-  private volatile Map<Integer, Address> addresses = Map.of();
+  private volatile List<Address> addresses = List.of();
   private volatile boolean inOneProcess;
   // What the node is in, or has failed in. Written under the lock.
   private volatile @Nullable Share turn;
@@ -53,6 +56,21 @@ public final class RingAllReduce implements AutoCloseable {
   // others cannot finish without this node.
   private final List<Piece> early = new ArrayList<>();
   private long sequence;
+
+  /**
+   * What is done with sums before all nodes get them: each value's sum is complete at one node
+   * first. Which one depends only on the number of nodes and values, so what belongs to a value
+   * (the state of an optimizer) can stay there from one all-reduce to the next.
+   */
+  @FunctionalInterface
+  public interface Completion {
+    /**
+     * The node's array has sums over all nodes from {@code begin} to before {@code end}. What it
+     * has there when this returns is what all nodes get. The same ranges come in every all-reduce
+     * of equally many values, in any order and on any thread, several at a time. Must not block.
+     */
+    void completed(int begin, int end);
+  }
 
   /**
    * @param process the rings that have nodes in this process, by run
@@ -95,16 +113,22 @@ public final class RingAllReduce implements AutoCloseable {
     return endpoint;
   }
 
-  /** Tells where all nodes of the run are; every one of them is open. */
-  public void connect(Map<Integer, Address> everybody) {
+  /** Lets the nodes of a run {@link #join} at the driver, each waiting at most {@code maxWait}. */
+  public static void serve(Desk desk, int numNodes, Duration maxWait) {
+    new Rendezvous(desk, numNodes, maxWait);
+  }
+
+  /** Waits until all nodes have joined at the driver, which fails after its {@code maxJoin}. */
+  public void join(DeskAddress driver, Duration maxJoin) throws InterruptedException {
+    connect(Rendezvous.join(driver, endpoint, node, maxJoin));
+  }
+
+  /** Takes the addresses of all nodes, every one of which is open. */
+  void connect(List<Address> everybody) {
+    check(everybody.size() == numNodes, "%s: %s nodes have an address", this, everybody.size());
     // All nodes come to the same answer, so that they cut arrays alike.
-    boolean here = true;
-    for (int other = 0; other < numNodes; other++) {
-      check(everybody.containsKey(other), "%s: node %s has no address", this, other);
-      here &= ring.find(other) != null;
-    }
-    inOneProcess = here;
-    addresses = Map.copyOf(everybody);
+    inOneProcess = IntStream.range(0, numNodes).allMatch(other -> ring.find(other) != null);
+    addresses = List.copyOf(everybody);
   }
 
   /**
@@ -138,7 +162,7 @@ public final class RingAllReduce implements AutoCloseable {
   private void sum(double[] values, int length, Completion completion, int valueBytes)
       throws InterruptedException {
     if (addresses.isEmpty()) {
-      throw new IllegalStateException(this + ": call connect() first");
+      throw new IllegalStateException(this + ": call join() first");
     }
     RingPlan plan = plan(length);
     Share begun = begin(plan, values, completion);
@@ -325,15 +349,11 @@ public final class RingAllReduce implements AutoCloseable {
     if (ring.find(next) != null) {
       return new Piece(at, current.values, 0, current);
     }
-    Address peer = addresses.get(next);
-    if (peer == null) {
-      current.fail(new IllegalStateException("node " + next + " has no address"));
-      return null;
-    }
+
     CompletableFuture<Void> unused =
         endpoint
             .upload(
-                peer,
+                addresses.get(next),
                 "node %d's chunk for node %d in all-reduce %d".formatted(node, next, at.sequence()),
                 PieceHeader.CODEC.encode(at),
                 new ValuesSource(

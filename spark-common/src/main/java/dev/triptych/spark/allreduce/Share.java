@@ -1,6 +1,7 @@
 package dev.triptych.spark.allreduce;
 
 import dev.triptych.spark.allreduce.Ring.Piece;
+import dev.triptych.spark.allreduce.RingAllReduce.Completion;
 import dev.triptych.spark.transport.Values;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -63,6 +64,16 @@ public final class Desk implements AutoCloseable {
     answers.put(
         question.getName(),
         body -> answer.apply(questions.decode(ByteBuffer.wrap(body))).thenApply(coded::encode));
+  }
+
+  /** Says what happens to one kind of message, on an event loop like an {@link #answer}. */
+  public <Q extends Question<Question.Noted>> void listen(Class<Q> message, Consumer<Q> listener) {
+    answer(
+        message,
+        received -> {
+          listener.accept(received);
+          return CompletableFuture.completedFuture(new Question.Noted());
+        });
   }
 
   /** Where tasks ask. */

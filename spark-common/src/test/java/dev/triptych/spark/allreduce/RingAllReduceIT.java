@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -187,8 +186,7 @@ class RingAllReduceIT {
     List<RingAllReduce> ring = open(protection.conf(folder), WAIT, 1, 1);
     int length = 100_001;
     try (RecordingProxy wire = new RecordingProxy(ring.get(1).endpoint().address())) {
-      Map<Integer, Address> everybody =
-          Map.of(0, ring.get(0).endpoint().address(), 1, wire.address());
+      List<Address> everybody = List.of(ring.get(0).endpoint().address(), wire.address());
       ring.forEach(node -> node.connect(everybody));
 
       sumsAreExact(ring, 2, new int[] {length});
@@ -302,8 +300,7 @@ class RingAllReduceIT {
   }
 
   private static List<RingAllReduce> connect(List<RingAllReduce> ring) {
-    Map<Integer, Address> everybody = new HashMap<>();
-    ring.forEach(node -> everybody.put(everybody.size(), node.endpoint().address()));
+    List<Address> everybody = ring.stream().map(node -> node.endpoint().address()).toList();
     ring.forEach(node -> node.connect(everybody));
     return ring;
   }

@@ -1,4 +1,4 @@
-package dev.triptych.spark.worker;
+package dev.triptych.spark.allreduce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,7 +21,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkEnv;
-import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.junit.jupiter.api.Tag;
@@ -42,15 +41,16 @@ class LocalClusterIT {
   @Test
   void executorsTalkToEachOtherDirectly() throws Exception {
     try (SparkSession session = SparkSessions.localCluster(Map.of());
-        Rendezvous rendezvous = new Rendezvous(Desk.open("r1"), 2, LONG)) {
-      assertThatNeighboursMet(meetNeighbours(session, rendezvous.address()));
+        Desk desk = Desk.open("r1")) {
+      RingAllReduce.serve(desk, 2, LONG);
+      assertThatNeighboursMet(meetNeighbours(session, desk.address()));
     }
   }
 
   @Test
   void executorsTalkToEachOtherEncryptedAndStrangersAreRefused() throws Exception {
     try (SparkSession session = SparkSessions.localCluster(SECURE);
-        Rendezvous rendezvous = new Rendezvous(Desk.open("r1"), 2, LONG);
+        Desk desk = Desk.open("r1");
         Endpoint stranger =
             Endpoint.open(
                 "stranger",
@@ -59,12 +59,12 @@ class LocalClusterIT {
                 new SparkConf(false),
                 "127.0.0.1",
                 0)) {
-      assertThatThrownBy(
-              () -> Rendezvous.join(rendezvous.address(), stranger, new int[] {0}, 0, LONG))
+      Rendezvous rendezvous = new Rendezvous(desk, 2, LONG);
+      assertThatThrownBy(() -> Rendezvous.join(desk.address(), stranger, 0, LONG))
           .isInstanceOf(TransportException.class);
       assertThat(rendezvous.missing()).containsExactly(0, 1);
 
-      assertThatNeighboursMet(meetNeighbours(session, rendezvous.address()));
+      assertThatNeighboursMet(meetNeighbours(session, desk.address()));
     }
   }
 
@@ -86,9 +86,7 @@ class LocalClusterIT {
           called.countDown();
         };
     try (Endpoint endpoint = Endpoint.open("worker " + worker, 1, tellName)) {
-      int attempt = TaskContext.get().attemptNumber();
-      Map<Integer, Address> members =
-          Rendezvous.join(desk, endpoint, new int[] {worker}, attempt, LONG);
+      List<Address> members = Rendezvous.join(desk, endpoint, worker, LONG);
       Address neighbour = members.get(1 - worker);
       ByteBuffer reply = endpoint.call(neighbour, "a request", ByteBuffer.allocate(1), LONG).get();
       String met = StandardCharsets.UTF_8.decode(reply).toString();
