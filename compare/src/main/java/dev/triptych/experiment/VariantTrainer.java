@@ -222,14 +222,7 @@ final class VariantTrainer {
     secondsPerEpoch.put(variant.label(), secondsPerEpoch(run));
     return run.stopReason() != StopReason.COMPLETED
         ? run
-        : new TrainingRun(
-            run.description(),
-            StopReason.OUT_OF_TIME,
-            null,
-            run.weights(),
-            run.trace(),
-            run.totals(),
-            run.participants());
+        : run.withStopReason(StopReason.OUT_OF_TIME);
   }
 
   private static double secondsPerEpoch(TrainingRun run) {

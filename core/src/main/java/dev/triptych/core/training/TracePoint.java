@@ -46,6 +46,18 @@ public record TracePoint(
         progress, objective, testMetric, consensusDistance, maxStaleness, nodeObjectives, result);
   }
 
+  /** Returns the same point in a run that had come so far before. */
+  public TracePoint after(Progress earlier) {
+    return new TracePoint(
+        earlier.plus(progress),
+        objective,
+        testMetric,
+        consensusDistance,
+        maxStaleness,
+        nodeObjectives,
+        validation);
+  }
+
   public long updates() {
     return progress.updates();
   }

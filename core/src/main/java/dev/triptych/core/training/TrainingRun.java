@@ -2,9 +2,12 @@ package dev.triptych.core.training;
 
 import dev.triptych.core.timeline.Timeline;
 import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,6 +121,13 @@ public record TrainingRun(
         description, StopReason.DIVERGED, update, weights, trace, totals, participants);
   }
 
+  /** Returns the same run with another reason for its end, unless it has diverged. */
+  public TrainingRun withStopReason(StopReason reason) {
+    return stopReason == StopReason.DIVERGED
+        ? this
+        : new TrainingRun(description, reason, null, weights, trace, totals, participants);
+  }
+
   /** Returns the same run with one setting added or replaced. */
   public TrainingRun withSetting(String name, String value) {
     Map<String, String> settings = new LinkedHashMap<>(settings());
@@ -130,15 +140,14 @@ public record TrainingRun(
     Map<String, Long> counters = new LinkedHashMap<>(counters());
     counters.putAll(more);
     Totals old = totals;
-    return new TrainingRun(
-        description,
-        stopReason,
-        divergedAtUpdate,
-        weights,
-        trace,
+    return with(
         new Totals(
-            old.seconds, old.updates, old.bytesSent, old.bytesReceived, old.staleness, counters),
-        participants);
+            old.seconds, old.updates, old.bytesSent, old.bytesReceived, old.staleness, counters));
+  }
+
+  private TrainingRun with(Totals other) {
+    return new TrainingRun(
+        description, stopReason, divergedAtUpdate, weights, trace, other, participants);
   }
 
   public ExecutedPlan plan() {
@@ -152,14 +161,40 @@ public record TrainingRun(
 
   private TrainingRun with(Map<String, String> settings, ExecutedPlan plan) {
     Description old = description;
+    return with(new Description(old.mode, old.algorithm, settings, old.seed, old.versions, plan));
+  }
+
+  /** Returns the same run with another description. */
+  public TrainingRun with(Description other) {
     return new TrainingRun(
-        new Description(old.mode, old.algorithm, settings, old.seed, old.versions, plan),
-        stopReason,
-        divergedAtUpdate,
-        weights,
-        trace,
-        totals,
-        participants);
+        other, stopReason, divergedAtUpdate, weights, trace, totals, participants);
+  }
+
+  /** Adds a phase that ends at these weights, and whose points count from its beginning. */
+  public TrainingRun followedBy(Phase phase, double @Nullable [] result, List<TracePoint> points) {
+    TracePoint last = last();
+    Progress start = new Progress(totals.updates, totals.seconds, last.epochs(), totals.bytesSent);
+    List<TracePoint> all = new ArrayList<>(trace);
+    for (TracePoint point : points) {
+      all.add(
+          new TracePoint(
+              start.plus(point.progress()),
+              point.objective(),
+              point.testMetric(),
+              last.consensusDistance(),
+              last.maxStaleness(),
+              List.of(),
+              point.validation()));
+    }
+    Progress end = all.get(all.size() - 1).progress();
+    long received = totals.bytesReceived + end.bytes() - start.bytes();
+    NavigableMap<Long, Phase> phases = new TreeMap<>(plan().phases());
+    phases.put(start.updates() + 1, phase);
+    return with(new Totals(
+            end.seconds(), end.updates(), end.bytes(), received, totals.staleness, totals.counters))
+        .withTrace(all)
+        .withWeights(result)
+        .withPlan(new ExecutedPlan(plan().decisions(), phases));
   }
 
   /** Returns the same run with other points at the same updates. */
@@ -186,14 +221,19 @@ public record TrainingRun(
     return weights;
   }
 
+  /** Returns the point of the final weights. */
+  public TracePoint last() {
+    return trace.get(trace.size() - 1);
+  }
+
   /** F(w) of the final weights. */
   public double finalObjective() {
-    return trace.get(trace.size() - 1).objective();
+    return last().objective();
   }
 
   /** Consensus distance at the end, gossip only. */
   public @Nullable Double consensusDistance() {
-    return trace.isEmpty() ? null : trace.get(trace.size() - 1).consensusDistance();
+    return trace.isEmpty() ? null : last().consensusDistance();
   }
 
   /**

@@ -18,12 +18,14 @@ import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
+import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncTrainer;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -33,19 +35,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes the {@link Finish} of a plan: refinement, the choice of the best weights, pruning, the
- * intercept and the convergence check.
+ * convergence check and the intercept.
  *
  * @param validated null without validation
  */
 record FinalPhases(
-    Plan plan,
-    Phases phases,
+    PlannedRun planned,
     RunSettings settings,
     ModeRunner mode,
     @Nullable ValidatedFit validated,
     ProgressListener progress,
     Consumer<SettingMessage> warnings) {
-
   /** A relative decrease of the objective. */
   private static final double WARN_ABOVE = 0.05;
 
@@ -54,12 +54,19 @@ record FinalPhases(
   private static final double NEGLIGIBLE_FOR_NUMBERS = 1e-4;
 
   /** Returns the run with its final weights, and warns if they are far from a stationary point. */
-  TrainingRun after(TrainingRun run) {
-    boolean isLbfgs = plan.lbfgs() != null;
-    boolean refines = plan.finish().refinement().value();
-    if (isLbfgs && hasConverged(run, settings.epochs())) {
+  TrainingRun after(TrainingRun main) {
+    TrainingRun run = validated == null ? main : validated.annotate(main);
+    boolean isLbfgs = plan().lbfgs() != null;
+    if (run.stopReason() == StopReason.DIVERGED) {
+      return run;
+    } else if (run.stopReason() == StopReason.TARGET_REACHED
+        && settings.target() != null
+        && run.weights() != null) {
+      return finish(run); // The best validated weights can be from before the objective's target.
+    } else if (run.stopReason() != StopReason.COMPLETED
+        || (isLbfgs && hasConverged(run, settings.epochs()))) {
       return finish(select(run));
-    } else if (refines && run.weights() != null) {
+    } else if (plan().finish().refinement().value() && run.weights() != null) {
       return refine(select(run));
     }
     TrainingRun result = prune(select(run));
@@ -70,73 +77,25 @@ record FinalPhases(
     return finish(result);
   }
 
-  /** Finishes a run that has reached its target, run out of time or diverged. */
-  TrainingRun afterStop(TrainingRun run) {
-    if (run.stopReason() == StopReason.DIVERGED) {
-      return run;
-    }
-    // The best validated weights can be from before the objective reached its target.
-    boolean keepsLast =
-        run.stopReason() == StopReason.TARGET_REACHED
-            && settings.budget().target() != null
-            && run.weights() != null;
-    return finish(keepsLast ? run : select(run));
-  }
-
-  private TrainingRun select(TrainingRun run) {
-    return validated == null ? run : validated.select(run);
-  }
-
-  private TrainingRun finish(TrainingRun run) {
-    TrainingRun result =
-        plan.finish().fitsIntercept() && run.weights() != null && !isAtTarget(run)
-            ? InterceptFit.apply(phases, run)
-            : run;
-    if (validated == null) {
-      return result;
-    }
-    result =
-        plan.finish().selectsRank() && result.weights() != null
-            ? validated.withBestRank(result)
-            : result;
-    return validated.withFinalResult(
-        validated.atLeastConstant(
-            result, plan.transform().hasTrainedStart() || isAtTarget(run), warnings));
-  }
-
-  /** Weights that have reached the user's target are final, because a change could miss it. */
-  private boolean isAtTarget(TrainingRun run) {
-    return run.stopReason() == StopReason.TARGET_REACHED
-        || (validated != null && validated.validator().hasReachedTarget());
-  }
-
   /** Continues a refinement from its checkpoint, which has no trace of the main run. */
   TrainingRun resume() {
-    String from = Checkpoints.refinementDirectory(Objects.requireNonNull(mode.resumeFrom()));
     progress.began(Phase.REFINEMENT);
-    TrainingRun more = lbfgs(objective(), Finish.MAX_PASSES, plan.main().lbfgs(), from, true);
+    String from = Checkpoints.refinementDirectory(Objects.requireNonNull(mode.resumeFrom()));
+    TrainingRun more = refinement(objective(), from);
     if (isSmoothed()) {
       more =
-          phases.append(more, Phase.REFINEMENT, more.collectedWeights(), new Progress(1, 0, 0, 0));
+          planned.append(more, Phase.REFINEMENT, more.collectedWeights(), new Progress(1, 0, 0, 0));
     }
     TrainingRun.Description sync = more.description();
-    String name = plan.request().method().name();
-    TrainingRun run =
-        new TrainingRun(
+    String name = plan().request().method().name();
+    String asked = name.substring(0, name.indexOf(','));
+    ExecutedPlan executed =
+        new ExecutedPlan(plan().decisions(), new TreeMap<>(Map.of(0L, Phase.REFINEMENT)));
+    return refined(
+        more.with(
             new TrainingRun.Description(
-                name.substring(0, name.indexOf(',')),
-                sync.algorithm(),
-                sync.settings(),
-                sync.seed(),
-                sync.versions(),
-                new ExecutedPlan(plan.decisions(), new TreeMap<>(Map.of(0L, Phase.REFINEMENT)))),
-            more.stopReason(),
-            more.divergedAtUpdate(),
-            more.weights(),
-            more.trace(),
-            more.totals(),
-            more.participants());
-    return refined(run, more);
+                asked, sync.algorithm(), sync.settings(), sync.seed(), sync.versions(), executed)),
+        more);
   }
 
   private TrainingRun refine(TrainingRun run) {
@@ -145,34 +104,23 @@ record FinalPhases(
     }
     progress.began(Phase.REFINEMENT);
     FitClock.begin(FitClock.Stage.REFINEMENT);
-    TrainingRun more =
-        lbfgs(
-            objective().startingFrom(run.collectedWeights()),
-            Finish.MAX_PASSES,
-            plan.main().lbfgs(),
-            null,
-            true);
+    TrainingRun more = refinement(objective().startingFrom(run.collectedWeights()), null);
     FitClock.begin(FitClock.Stage.FINISHING);
-    Progress cost = Phases.last(more).progress();
+    Progress cost = more.last().progress();
     boolean hasStepped = more.stopReason() == StopReason.COMPLETED && more.updates() > 0;
     if (hasStepped && !isSmoothed()) {
-      return refined(
-          Phases.append(
-              run,
-              Phase.REFINEMENT,
-              more.collectedWeights(),
-              more.trace().subList(1, more.trace().size())),
-          more);
+      List<TracePoint> steps = more.trace().subList(1, more.trace().size());
+      return refined(run.followedBy(Phase.REFINEMENT, more.collectedWeights(), steps), more);
     } else if (hasStepped) {
       // L-BFGS saw a smoothed loss, so its objectives do not belong in the trace.
-      TrainingRun result = phases.append(run, Phase.REFINEMENT, more.collectedWeights(), cost);
+      TrainingRun result = planned.append(run, Phase.REFINEMENT, more.collectedWeights(), cost);
       if (result.finalObjective() < run.finalObjective()) {
         return refined(result, more);
       }
     }
     Progress wasted = new Progress(1, cost.seconds(), cost.epochs(), cost.bytes());
     return refined(
-        prune(phases.append(run, Phase.REFINEMENT, run.collectedWeights(), wasted)), more);
+        prune(planned.append(run, Phase.REFINEMENT, run.collectedWeights(), wasted)), more);
   }
 
   private TrainingRun refined(TrainingRun run, TrainingRun lbfgs) {
@@ -183,69 +131,73 @@ record FinalPhases(
     if (!hasConverged(lbfgs, Finish.MAX_PASSES)) {
       check(result, false);
     }
-    return finish(result)
-        .withSetting(
-            PlannedRun.REFINEMENT,
-            Math.round(Phases.last(lbfgs).epochs()) + " passes of synchronous L-BFGS");
+    String passes = Math.round(lbfgs.last().epochs()) + " passes of synchronous L-BFGS";
+    return finish(result).withSetting(PlannedRun.REFINEMENT, passes);
+  }
+
+  private TrainingRun select(TrainingRun run) {
+    return validated == null ? run : validated.select(run);
   }
 
   private TrainingRun prune(TrainingRun run) {
-    long begin = System.nanoTime();
-    double[] pruned =
-        plan.finish().prunes() && !isAtTarget(run)
-            ? L1Pruning.apply(objective(), phases.data(), run)
-            : null;
-    return pruned == null
-        ? run
-        : phases.append(
-            run,
-            Phase.PRUNING,
-            pruned,
-            new Progress(1, (double) (System.nanoTime() - begin) / 1e9, 1, 0));
+    return plan().finish().prunes() && mayChange(run) ? L1Pruning.apply(planned, run) : run;
+  }
+
+  private TrainingRun finish(TrainingRun run) {
+    TrainingRun result =
+        plan().finish().fitsIntercept() && mayChange(run) ? InterceptFit.apply(planned, run) : run;
+    if (validated == null) {
+      return result;
+    } else if (plan().finish().selectsRank() && result.weights() != null) {
+      result = validated.withBestRank(result);
+    }
+    boolean keepsWeights = plan().transform().hasTrainedStart() || !mayChange(run);
+    result = validated.withFinalResult(validated.atLeastConstant(result, keepsWeights, warnings));
+    return validated.withCheckedTarget(result, settings.target());
+  }
+
+  /** Weights that have reached the user's target are final, because a change could miss it. */
+  private boolean mayChange(TrainingRun run) {
+    return run.weights() != null
+        && run.stopReason() != StopReason.TARGET_REACHED
+        && (validated == null || !validated.validator().hasReachedTarget());
   }
 
   private void check(TrainingRun run, boolean isLbfgs) {
     double recent =
         run.trace().get(3 * (run.trace().size() - 1) / 4).objective() - run.finalObjective();
-    if (plan.finish().isBadlyScaled()) {
+    if (plan().finish().isBadlyScaled()) {
       warnings.accept(
           new SettingMessage(
               "training has probably not converged: some features have large values, and models with more than %d weights are not standardized automatically; center and scale the numeric columns",
               CostModel.MAX_COLLECTED_WEIGHTS));
-    } else if (validated != null || plan.safeguards().skipsValidation()) {
+    } else if (validated != null || plan().safeguards().skipsValidation()) {
       return; // A lower objective could mean a worse model.
-    } else if (!plan.family().needsConvergence()) {
+    } else if (!plan().family().needsConvergence()) {
       return;
-    } else if (plan.hasConvexReplicas() && !plan.finish().checksByLbfgs()) {
+    } else if (plan().hasConvexReplicas() && !plan().finish().checksByLbfgs()) {
       warnings.accept(
           new SettingMessage(
               "convergence was not checked: replicas can level off above the optimum, and the driver cannot run L-BFGS on so many weights; use mode sync for the optimum"));
-    } else if (run.weights() == null || !plan.finish().checksByLbfgs()) {
+    } else if (run.weights() == null || !plan().finish().checksByLbfgs()) {
       warn(run, "at the end, the objective still fell by", recent, run.finalObjective() + recent);
     } else if (!isLbfgs || run.updates() == 0 || isLarge(recent, Finish.MIN_GAIN, run)) {
       int passes = Finish.CHECK_PASSES;
-      TrainingRun probe =
-          lbfgs(
-              objective().startingFrom(run.collectedWeights()),
-              passes,
-              new StopRule(passes, 0),
-              null,
-              false);
-      warn(
-          run,
-          "the objective can be lowered by at least",
-          run.finalObjective() - probe.finalObjective(),
-          run.finalObjective());
+      SyncSettings probe = lbfgs(Budget.of(passes, 4), new StopRule(passes, 0));
+      Objective start = objective().startingFrom(run.collectedWeights());
+      double lowest = train(start, probe, ProgressListener.SILENT).finalObjective();
+      double reached = run.finalObjective();
+      warn(run, "the objective can be lowered by at least", reached - lowest, reached);
     }
   }
 
   private void warn(TrainingRun run, String evidence, double decrease, double before) {
     // The result of replicas depends on the cluster, so a smaller gap is worth knowing.
-    if (!isLarge(decrease, plan.hasConvexReplicas() ? Finish.MIN_GAIN : WARN_ABOVE, run)) {
+    if (!isLarge(decrease, plan().hasConvexReplicas() ? Finish.MIN_GAIN : WARN_ABOVE, run)) {
       return;
     }
     boolean isFar = isLarge(decrease, WARN_ABOVE, run);
-    Request.StepSettings steps = plan.request().steps();
+    Request.StepSettings steps = plan().request().steps();
     warnings.accept(
         new SettingMessage(
             "training stopped %s: %s; increase %s%s",
@@ -269,55 +221,58 @@ record FinalPhases(
           case BINARY, CLASS -> NEGLIGIBLE_FOR_CLASSES;
           case REAL, COUNT -> NEGLIGIBLE_FOR_NUMBERS;
         };
-    negligible *= plan.hasConvexReplicas() ? share / WARN_ABOVE : 1;
+    negligible *= plan().hasConvexReplicas() ? share / WARN_ABOVE : 1;
     return decrease > share * Math.abs(run.finalObjective())
         && decrease > negligible * Math.abs(run.trace().get(0).objective());
   }
 
   private boolean hasConverged(TrainingRun lbfgs, double maxPasses) {
-    return lbfgs.updates() < plan.main().lbfgs().maxIterations()
-        && Phases.last(lbfgs).epochs() < Math.floor(maxPasses);
+    return lbfgs.updates() < plan().main().lbfgs().maxIterations()
+        && lbfgs.last().epochs() < Math.floor(maxPasses);
   }
 
-  /** Runs L-BFGS; only a phase has checkpoints and reports its progress. */
-  private TrainingRun lbfgs(
-      Objective start, int maxPasses, StopRule stop, @Nullable String resumeFrom, boolean isPhase) {
-    Model rounded = plan.family().smoothed();
-    Objective smooth = rounded == null ? start : start.withModel(rounded);
-    Checkpoints given = isPhase ? mode.checkpoints() : null;
+  /** Runs L-BFGS as a phase, with checkpoints and validation. */
+  private TrainingRun refinement(Objective start, @Nullable String resumeFrom) {
+    Checkpoints given = mode.checkpoints();
     Checkpoints saving =
         given == null
             ? null
             : given
                 .in(Checkpoints.refinementDirectory(given.directory()))
-                .withPlan(SavedPlan.words(plan, phases.data()));
-    Budget.Checks checks = isPhase && validated != null ? Budget.Checks.EPOCHS : Budget.Checks.NONE;
-    TrainingRun run =
-        new SyncTrainer()
-            .train(
-                smooth,
-                phases.data(),
-                new SyncSettings(
-                        new RunSettings(
-                            phases.data().numWorkers(),
-                            new Budget(maxPasses, null, null, 4, 0, checks),
-                            settings.steps().inner(),
-                            settings.seed(),
-                            Stragglers.none(),
-                            settings.maxWait()),
-                        SyncSettings.Algorithm.LBFGS,
-                        stop)
-                    .with(OptionName.parse(Aggregation.class, plan.finish().aggregation().value()))
-                    .withDurability(saving, resumeFrom),
-                isPhase ? progress : ProgressListener.SILENT);
-    return isPhase && validated != null ? validated.annotate(run) : run;
+                .withPlan(SavedPlan.words(plan(), planned.data()));
+    Budget.Checks checks = validated == null ? Budget.Checks.NONE : Budget.Checks.EPOCHS;
+    SyncSettings sync =
+        lbfgs(new Budget(Finish.MAX_PASSES, null, null, 4, 0, checks), plan().main().lbfgs());
+    TrainingRun run = train(start, sync.withDurability(saving, resumeFrom), progress);
+    return validated == null ? run : validated.annotate(run);
+  }
+
+  private SyncSettings lbfgs(Budget budget, StopRule stop) {
+    RunSettings run =
+        settings
+            .withWorkers(planned.data().numWorkers())
+            .with(budget)
+            .with(settings.steps().inner())
+            .with(Stragglers.none());
+    return new SyncSettings(run, SyncSettings.Algorithm.LBFGS, stop)
+        .with(OptionName.parse(Aggregation.class, plan().finish().aggregation().value()));
+  }
+
+  private TrainingRun train(Objective start, SyncSettings sync, ProgressListener listener) {
+    Model rounded = plan().family().smoothed();
+    Objective smooth = rounded == null ? start : start.withModel(rounded);
+    return new SyncTrainer().train(smooth, planned.data(), sync, listener);
+  }
+
+  private Plan plan() {
+    return planned.plan();
   }
 
   private Objective objective() {
-    return plan.transform().objective();
+    return plan().transform().objective();
   }
 
   private boolean isSmoothed() {
-    return plan.family().smoothed() != null;
+    return plan().family().smoothed() != null;
   }
 }

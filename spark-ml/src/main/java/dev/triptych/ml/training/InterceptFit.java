@@ -31,14 +31,14 @@ final class InterceptFit {
   private InterceptFit() {}
 
   /** Returns the same run if its intercept is right. */
-  static TrainingRun apply(Phases phases, TrainingRun run) {
+  static TrainingRun apply(PlannedRun planned, TrainingRun run) {
     long begin = System.nanoTime();
-    Model model = phases.objective().model();
+    Model model = planned.plan().transform().objective().model();
     double[] weights = run.collectedWeights().clone();
     int passes = 0;
     double step;
     do {
-      step = newtonStep(model, phases.data(), weights);
+      step = newtonStep(model, planned.data(), weights);
       if (passes++ == 0 && Math.abs(step) < NEGLIGIBLE_STEP) {
         return run;
       }
@@ -46,7 +46,7 @@ final class InterceptFit {
     } while (Math.abs(step) > LAST_STEP && passes < MAX_PASSES);
     double seconds = (double) (System.nanoTime() - begin) / 1e9;
     TrainingRun fitted =
-        phases.append(run, Phase.INTERCEPT, weights, new Progress(1, seconds, passes, 0));
+        planned.append(run, Phase.INTERCEPT, weights, new Progress(1, seconds, passes, 0));
     // Newton's method can overshoot where the loss is nearly flat, as on separable data.
     return fitted.finalObjective() <= run.finalObjective() ? fitted : run;
   }

@@ -3,13 +3,14 @@ package dev.triptych.ml.training;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.training.Phase;
+import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Restores the exact zeros of an L1 penalty, which subgradient steps and averaging leave as small
@@ -22,14 +23,13 @@ final class L1Pruning {
 
   private L1Pruning() {}
 
-  /** Returns the pruned weights, or null if there is nothing to prune. */
-  static double @Nullable [] apply(Objective objective, TrainingData data, TrainingRun run) {
+  /** Returns the same run if there is nothing to prune. */
+  static TrainingRun apply(PlannedRun planned, TrainingRun run) {
+    long begin = System.nanoTime();
+    Objective objective = planned.plan().transform().objective();
+    TrainingData data = planned.data();
     Model model = objective.model();
-    double[] weights = run.weights();
-    if (weights == null) {
-      return null;
-    }
-
+    double[] weights = run.collectedWeights();
     double[] gradient = smoothGradient(objective, data, weights);
     double[] thresholds = objective.l1Factors();
     FeatureStatistics features = data.featureStatistics();
@@ -54,9 +54,10 @@ final class L1Pruning {
       best = values[k] <= values[best] ? k : best;
     }
     if (values[best] > run.finalObjective() || Arrays.equals(candidates.get(best), weights)) {
-      return null;
+      return run;
     }
-    return candidates.get(best);
+    double seconds = (double) (System.nanoTime() - begin) / 1e9;
+    return planned.append(run, Phase.PRUNING, candidates.get(best), new Progress(1, seconds, 1, 0));
   }
 
   private static double[] smoothGradient(Objective objective, TrainingData data, double[] weights) {

@@ -2,6 +2,7 @@ package dev.triptych.ml.training;
 
 import dev.triptych.core.Setting;
 import dev.triptych.core.SettingMessage;
+import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
@@ -18,12 +19,14 @@ import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.BestConstant;
+import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.evaluate.ValidationRows;
 import java.util.List;
 import java.util.Locale;
@@ -115,29 +118,30 @@ public final class PlannedRun implements Training {
     return validationRows != null || testRows != null;
   }
 
+  private ValidationRows heldOutRows() {
+    return Objects.requireNonNull(validationRows != null ? validationRows : testRows);
+  }
+
   @Override
   public double heldOutMetricOfConstant() {
     if (plan.family().popularity() != null) {
       return 1 - Objects.requireNonNull(heldOutLossOfConstant());
     }
-    ValidationRows rows =
-        Objects.requireNonNull(validationRows != null ? validationRows : testRows);
     LabelKind labels = plan.transform().objective().model().labelKind();
-    return plan.transform().labelUnit()
+    return labelUnit()
         * Objects.requireNonNull(
-            rows.labels(labels).constantMetrics().get(Metric.usualFor(labels)));
+            heldOutRows().labels(labels).constantMetrics().get(Metric.usualFor(labels)));
   }
 
   @Override
   public @Nullable Double heldOutLossOfConstant() {
-    ValidationRows rows =
-        Objects.requireNonNull(validationRows != null ? validationRows : testRows);
+    ValidationRows rows = heldOutRows();
     Model model = plan.transform().objective().model();
     if (plan.family().popularity() != null) {
       return ValidationRows.ofPopular(model, data.blocks(), rows.blocks()).loss();
     }
     BestConstant constant = BestConstant.of(model, data.blocks());
-    double unit = plan.transform().labelUnit();
+    double unit = labelUnit();
     if (constant != null) {
       return unit
           * unit
@@ -156,25 +160,22 @@ public final class PlannedRun implements Training {
 
   @Override
   public TrainingRun train(Budget budget, ProgressListener progress) {
-    UserUnits units = new UserUnits(plan.transform());
-    RunSettings run = settings.with(units.convert(budget));
+    RunSettings run = settings.with(inPlanUnit(budget));
     if (!budget.checksTrace()) {
-      return units.restore(main(run, units.convert(progress)), budget.target());
+      return inUserUnits(main(run, listener(progress, null)), budget);
     }
-    Phases phases = new Phases(plan.tracedObjective(), data);
     ValidatedFit validated =
         validationRows != null
-            ? ValidatedFit.begin(plan, phases, validationRows, mode, false)
-            : ValidatedFit.passive(plan, phases, Objects.requireNonNull(testRows));
+            ? ValidatedFit.begin(this, validationRows, mode, false)
+            : ValidatedFit.passive(this, heldOutRows());
     if (stop != null) {
-      validated.validator().stopAt(stop.inUnit(plan.transform().labelUnit()));
+      validated.validator().stopAt(stop.inUnit(labelUnit()));
     }
-    TrainingRun result =
-        validated.annotate(main(run, units.convert(validated.offeredBy(progress))));
+    TrainingRun result = validated.annotate(main(run, listener(progress, validated)));
     if (validationRows != null && result.stopReason() != StopReason.DIVERGED) {
       result = validated.withValidatedEnd(validated.select(result));
     }
-    return units.restore(validated.withStart(result, run.seed()), budget.target());
+    return inUserUnits(validated.withStart(result, run.seed()), budget);
   }
 
   @Override
@@ -186,48 +187,24 @@ public final class PlannedRun implements Training {
               "%s: continuing from the checkpoint's weights after %.1f epochs; the optimizer restarts, because it ran under another plan",
               Setting.RESUME, saved.earlierEpochs()));
     }
-    UserUnits units = new UserUnits(plan.transform());
     Budget given = settings.budget();
-    RunSettings run =
-        settings.with(
-            units.convert(
-                new Budget(
-                    plan.main().epochs().value(),
-                    given.target(),
-                    given.maxSeconds(),
-                    given.snapshots(),
-                    plan.main().plateauTolerance(),
-                    validationRows == null ? Budget.Checks.NONE : Budget.Checks.EPOCHS)));
+    Budget planned =
+        new Budget(
+            plan.main().epochs().value(),
+            given.target(),
+            given.maxSeconds(),
+            given.snapshots(),
+            plan.main().plateauTolerance(),
+            validationRows == null ? Budget.Checks.NONE : Budget.Checks.EPOCHS);
+    RunSettings run = settings.with(inPlanUnit(planned));
     boolean resumes = saved.isRefinement() && plan.finish().refinement().value();
-    Phases phases = new Phases(plan.tracedObjective(), data);
     ValidatedFit validated =
-        validationRows == null
-            ? null
-            : ValidatedFit.begin(plan, phases, validationRows, mode, resumes);
-    ProgressListener listener =
-        units.convert(validated == null ? progress : validated.offeredBy(progress));
-    FinalPhases rest =
-        new FinalPhases(
-            plan,
-            phases,
-            run,
-            mode,
-            validated,
-            listener,
-            FitClock.isRepetition() ? unused -> {} : warnings);
-    TrainingRun result;
-    if (resumes) {
-      result = rest.resume();
-    } else {
-      result = FitClock.timed(() -> main(run, listener));
-      result = validated == null ? result : validated.annotate(result);
-      result =
-          result.stopReason() == StopReason.COMPLETED ? rest.after(result) : rest.afterStop(result);
-    }
-    result =
-        validated == null ? result : validated.withCheckedTarget(result, run.budget().target());
-    fitted = result;
-    return units.restore(result, given.target());
+        validationRows == null ? null : ValidatedFit.begin(this, validationRows, mode, resumes);
+    PhaseListener listener = listener(progress, validated);
+    Consumer<SettingMessage> once = FitClock.isRepetition() ? unused -> {} : warnings;
+    FinalPhases rest = new FinalPhases(this, run, mode, validated, listener, once);
+    fitted = resumes ? rest.resume() : rest.after(FitClock.timed(() -> main(run, listener)));
+    return inUserUnits(fitted, given);
   }
 
   /**
@@ -239,73 +216,74 @@ public final class PlannedRun implements Training {
         validationRows == null || plan.safeguards().heldOut().value() == 0
             ? data.blocks()
             : data.blocks().union(validationRows.blocks());
-    return Residuals.of(rows, data.numFeatures(), weights, plan.transform().labelUnit());
+    return Residuals.of(rows, data.numFeatures(), weights, labelUnit());
   }
 
-  /** Trains for the epochs that remain after the earlier ones, but for one at least. */
-  private TrainingRun main(RunSettings run, ProgressListener progress) {
+  /**
+   * Runs the mode's trainer for the epochs that remain after earlier ones, but for one at least.
+   */
+  private TrainingRun main(RunSettings whole, PhaseListener listener) {
     double done = saved.earlierEpochs();
-    if (done == 0 && saved.start() == null) {
-      return main(mode, run, progress);
-    }
-    TrainingRun rest =
-        main(
-            saved.start() == null ? mode : mode.withoutResuming(),
-            run.with(run.budget().withEpochs(Math.max(1, run.epochs() - done))),
-            progress);
-    return rest.withTrace(rest.trace().stream().map(point -> after(done, point)).toList())
-        .withSetting("resumed", "yes");
-  }
-
-  private static TracePoint after(double epochs, TracePoint point) {
-    Progress at = point.progress();
-    return new TracePoint(
-        new Progress(at.updates(), at.seconds(), epochs + at.epochs(), at.bytes()),
-        point.objective(),
-        point.testMetric(),
-        point.consensusDistance(),
-        point.maxStaleness(),
-        point.nodeObjectives(),
-        point.validation());
-  }
-
-  private TrainingRun main(ModeRunner runner, RunSettings run, ProgressListener progress) {
+    boolean continues = done > 0 || saved.start() != null;
+    double epochs = continues ? Math.max(1, whole.epochs() - done) : whole.epochs();
     // Each pass of the warm start is one update.
-    long numWarm = Math.min(plan.warmStartPasses(), Math.round(run.epochs()) - 1);
-    ProgressListener listener = numWarm > 0 ? new WarmStartListener(progress, numWarm) : progress;
-    TrainingRun result =
-        DivergenceRule.judge(
-            runner.train(
-                plan,
-                plan.steps() instanceof ReplicaPlan ? data.ofReplicas(plan.numTrainers()) : data,
-                run,
-                listener));
+    long numWarm = Math.min(plan.warmStartPasses(), Math.round(epochs) - 1);
+    if (numWarm > 0) {
+      listener.beginWarmStart(numWarm);
+    }
+    ModeRunner runner = saved.start() == null ? mode : mode.withoutResuming();
+    TrainingData rows =
+        plan.steps() instanceof ReplicaPlan ? data.ofReplicas(plan.numTrainers()) : data;
+    RunSettings rest = whole.with(whole.budget().withEpochs(epochs));
+    TrainingRun run = DivergenceRule.judge(runner.train(plan, rows, rest, listener));
     NavigableMap<Long, Phase> phases =
         new TreeMap<>(Map.of(0L, numWarm > 0 ? Phase.WARM_START : Phase.MAIN));
-    if (numWarm > 0 && result.updates() > numWarm) {
+    if (numWarm > 0 && run.updates() > numWarm) {
       phases.put(numWarm + 1, Phase.MAIN);
     }
-    return result.withPlan(new ExecutedPlan(decisions(), phases));
+    if (continues) {
+      Progress before = new Progress(0, 0, done, 0);
+      run =
+          run.withTrace(run.trace().stream().map(point -> point.after(before)).toList())
+              .withSetting("resumed", "yes");
+    }
+    return run.withPlan(new ExecutedPlan(decisions(), phases));
   }
 
-  /** Reports the beginning of the warm start, and of L-BFGS after it. */
-  private static final class WarmStartListener extends ForwardingListener {
-    private final long numPasses;
-    private boolean isOver;
+  /** Adds a phase that ends at these weights; evaluates them in a Spark job. */
+  TrainingRun append(TrainingRun run, Phase phase, double[] weights, Progress cost) {
+    List<Snapshot> end = List.of(new Snapshot(cost, weights));
+    return run.followedBy(
+        phase, weights, SnapshotEvaluator.trace(plan.tracedObjective(), data, end));
+  }
 
-    WarmStartListener(ProgressListener next, long numPasses) {
-      super(next);
-      this.numPasses = numPasses;
-      next.began(Phase.WARM_START);
-    }
+  double labelUnit() {
+    return plan.transform().labelUnit();
+  }
 
-    @Override
-    public synchronized void progressed(double epochsDone, double epochs) {
-      if (!isOver && epochsDone > (double) numPasses) {
-        isOver = true;
-        began(Phase.MAIN);
-      }
-      super.progressed(epochsDone, epochs);
+  private PhaseListener listener(ProgressListener progress, @Nullable ValidatedFit validated) {
+    return new PhaseListener(
+        progress, labelUnit(), validated == null ? null : validated.validator());
+  }
+
+  private Budget inPlanUnit(Budget budget) {
+    Double target = budget.target();
+    return target == null ? budget : budget.withTarget(target / (labelUnit() * labelUnit()));
+  }
+
+  /** Converts weights, objectives, test metrics and the target back. */
+  private TrainingRun inUserUnits(TrainingRun run, Budget given) {
+    FeatureTransform transform = plan.transform();
+    List<TracePoint> trace =
+        run.trace().stream().map(point -> PhaseListener.inUserUnit(point, labelUnit())).toList();
+    TrainingRun result =
+        run.withTrace(trace)
+            .withWeights(run.weights() == null ? null : transform.originalWeights(run.weights()));
+    if (!transform.conditioning().isEmpty()) {
+      result = result.withSetting("conditioning", transform.conditioning());
     }
+    return given.target() == null
+        ? result
+        : result.withSetting("target", given.target().toString());
   }
 }

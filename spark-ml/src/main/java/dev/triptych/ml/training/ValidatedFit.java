@@ -9,6 +9,7 @@ import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
@@ -19,7 +20,6 @@ import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.checkpoint.ValidationCheckpoints;
 import dev.triptych.spark.evaluate.ValidationRows;
@@ -37,7 +37,7 @@ import org.apache.hadoop.conf.Configuration;
 import org.jspecify.annotations.Nullable;
 
 /** Puts the validation results of a fit into its trace, and makes its best weights the result. */
-record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, double labelUnit) {
+record ValidatedFit(PlannedRun planned, ValidationRows rows, Validator validator) {
   /** Choosing among weights takes no training time. */
   private static final Progress FREE = new Progress(1, 0, 0, 0);
 
@@ -46,9 +46,10 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
 
   /** Creates the validator of a plan, with the state of the checkpoint that it resumes. */
   static ValidatedFit begin(
-      Plan plan, Phases phases, ValidationRows rows, ModeRunner mode, boolean resumesRefinement) {
-    Configuration conf = HadoopConf.of(phases.data().blocks().context());
-    Model model = phases.objective().model();
+      PlannedRun planned, ValidationRows rows, ModeRunner mode, boolean resumesRefinement) {
+    Plan plan = planned.plan();
+    Configuration conf = HadoopConf.of(planned.data().blocks().context());
+    Model model = plan.transform().objective().model();
     Checkpoints saving = mode.checkpoints();
     ValidationCheckpoints checkpoints =
         saving == null
@@ -58,7 +59,7 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
         new Validator(
             model, rows, Objects.requireNonNull(plan.validation()).patience(), checkpoints);
     QualityTarget target = plan.request().generalization().target();
-    validator.stopAt(target == null ? null : target.inUnit(plan.transform().labelUnit()));
+    validator.stopAt(target == null ? null : target.inUnit(planned.labelUnit()));
     if (resumesRefinement) {
       validator.begin(Phase.REFINEMENT, ValidationPlan.LBFGS_PATIENCE);
     }
@@ -72,26 +73,17 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
     } else if (checkpoints != null) {
       checkpoints.clear();
     }
-    return new ValidatedFit(phases, rows, validator, plan.transform().labelUnit());
+    return new ValidatedFit(planned, rows, validator);
   }
 
   /** Records the loss on rows that must not influence the fit, such as the test set. */
-  static ValidatedFit passive(Plan plan, Phases phases, ValidationRows rows) {
-    return new ValidatedFit(
-        phases,
-        rows,
-        Validator.passive(phases.objective().model(), rows),
-        plan.transform().labelUnit());
+  static ValidatedFit passive(PlannedRun planned, ValidationRows rows) {
+    Model model = planned.plan().transform().objective().model();
+    return new ValidatedFit(planned, rows, Validator.passive(model, rows));
   }
 
-  /** Returns a listener that hands the validator to a trainer. */
-  ProgressListener offeredBy(ProgressListener listener) {
-    return new ForwardingListener(listener) {
-      @Override
-      public Validator validator() {
-        return validator;
-      }
-    };
+  private Objective objective() {
+    return planned.plan().transform().objective();
   }
 
   /** Adds the checks of the current phase to its run, whose end is checked too. */
@@ -99,11 +91,11 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
     if (run.stopReason() == StopReason.DIVERGED) {
       return run;
     }
-    TracePoint last = Phases.last(run);
+    TracePoint last = run.last();
     if (validator.resultAt(last.updates()) == null && run.weights() != null) {
       boolean unused = validator.check(last.progress(), run.collectedWeights());
     }
-    return (validator.hasReachedTarget() ? with(run, StopReason.TARGET_REACHED) : run)
+    return (validator.hasReachedTarget() ? run.withStopReason(StopReason.TARGET_REACHED) : run)
         .withTrace(
             run.trace().stream()
                 .map(point -> point.withValidation(validator.resultAt(point.updates())))
@@ -112,40 +104,29 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
 
   /** Marks a fit by whether its final weights meet its target, whatever earlier weights did. */
   TrainingRun withCheckedTarget(TrainingRun run, @Nullable Double objective) {
-    TracePoint last = Phases.last(run);
+    TracePoint last = run.last();
     boolean isMet =
         objective != null
             ? run.stopReason() == StopReason.TARGET_REACHED
                 && (run.plan().phaseOf(last) != Phase.BEST_WEIGHTS || last.objective() <= objective)
             : last.validation() != null && validator.meetsTarget(last.validation());
     return isMet
-        ? with(run, StopReason.TARGET_REACHED)
-        : run.stopReason() == StopReason.TARGET_REACHED ? with(run, StopReason.COMPLETED) : run;
-  }
-
-  private static TrainingRun with(TrainingRun run, StopReason reason) {
-    return run.stopReason() == StopReason.DIVERGED
-        ? run
-        : new TrainingRun(
-            run.description(),
-            reason,
-            null,
-            run.weights(),
-            run.trace(),
-            run.totals(),
-            run.participants());
+        ? run.withStopReason(StopReason.TARGET_REACHED)
+        : run.stopReason() == StopReason.TARGET_REACHED
+            ? run.withStopReason(StopReason.COMPLETED)
+            : run;
   }
 
   /** Validates the initial weights too, where they fit the driver. */
   TrainingRun withStart(TrainingRun run, long seed) {
-    int length = phases.objective().model().numParameters();
+    int length = objective().model().numParameters();
     if (length > CostModel.MAX_COLLECTED_WEIGHTS
         || run.trace().isEmpty()
         || run.trace().get(0).updates() > 0) {
       return run;
     }
     List<TracePoint> trace = new ArrayList<>(run.trace());
-    double[] start = phases.objective().initialWeights(seed).toArray(length);
+    double[] start = objective().initialWeights(seed).toArray(length);
     trace.set(0, trace.get(0).withValidation(validator.evaluate(start)));
     return run.withTrace(trace);
   }
@@ -156,15 +137,13 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
     TracePoint best = bestPoint(run);
     if (weights == null) { // The trainer has kept the best weights, and returned them.
       validator.adopt(run.weights());
-      return (best == null || best.equals(Phases.last(run)))
-          ? run
-          : repeat(run, best, run.weights());
+      return (best == null || best.equals(run.last())) ? run : repeat(run, best, run.weights());
     } else if (Arrays.equals(weights, run.weights())) {
       return run;
     }
-    return (best != null && (best.testMetric() != null || phases.data().test() == null))
+    return (best != null && (best.testMetric() != null || planned.data().test() == null))
         ? repeat(run, best, weights)
-        : phases.append(run, Phase.BEST_WEIGHTS, weights, FREE);
+        : planned.append(run, Phase.BEST_WEIGHTS, weights, FREE);
   }
 
   /** Returns null if the best weights are from before a resume, and the trace lacks them. */
@@ -180,16 +159,15 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
   /** Ends with an earlier point. A model-parallel run has tested its result at its last one. */
   private static TrainingRun repeat(
       TrainingRun run, TracePoint point, double @Nullable [] weights) {
-    Double testMetric =
-        point.testMetric() != null ? point.testMetric() : Phases.last(run).testMetric();
+    Double testMetric = point.testMetric() != null ? point.testMetric() : run.last().testMetric();
     TracePoint again =
         new TracePoint(FREE, point.objective(), testMetric).withValidation(point.validation());
-    return Phases.append(run, Phase.BEST_WEIGHTS, weights, List.of(again));
+    return run.followedBy(Phase.BEST_WEIGHTS, weights, List.of(again));
   }
 
   /** Drops the weakest factors while that lowers the validation loss. */
   TrainingRun withBestRank(TrainingRun run) {
-    ModelFamily family = ModelFamily.of(phases.objective().model());
+    ModelFamily family = planned.plan().family();
     IntFunction<double[]> keeping =
         Objects.requireNonNull(family.truncation(run.collectedWeights()));
     double[] best = null;
@@ -201,7 +179,7 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
       loss = validator.evaluate(weights).loss();
       best = validator.offer(weights, loss) ? weights : best;
     }
-    return best == null ? run : phases.append(run, Phase.BEST_WEIGHTS, best, FREE);
+    return best == null ? run : planned.append(run, Phase.BEST_WEIGHTS, best, FREE);
   }
 
   /**
@@ -214,7 +192,7 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
    */
   TrainingRun atLeastConstant(
       TrainingRun run, boolean keepsWeights, Consumer<SettingMessage> warnings) {
-    Model model = phases.objective().model();
+    Model model = objective().model();
     LabelSums heldOut = rows.labels(model.labelKind());
     ModelFamily family = ModelFamily.of(model);
     double minority = family.rows().numInformative(heldOut);
@@ -230,7 +208,7 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
       return run;
     }
     double[] constant =
-        family.constantWeights(ValidationRows.labels(phases.data().blocks(), model.labelKind()));
+        family.constantWeights(ValidationRows.labels(planned.data().blocks(), model.labelKind()));
     if (beats(constant)) {
       return run;
     } else if (keepsWeights
@@ -245,7 +223,7 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
         new SettingMessage(
             "the model is a constant, because no epoch predicted the %d validation rows better; add rows or more informative features, or set %s to 0 to keep the trained weights",
             rows.size().numRows(), Setting.VALIDATION));
-    return phases.append(run, Phase.BEST_WEIGHTS, Objects.requireNonNull(constant), FREE);
+    return planned.append(run, Phase.BEST_WEIGHTS, Objects.requireNonNull(constant), FREE);
   }
 
   private boolean beats(double @Nullable [] constant) {
@@ -273,7 +251,7 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
 
   /** Validates the final weights if a later phase has changed them. */
   TrainingRun withValidatedEnd(TrainingRun run) {
-    TracePoint last = Phases.last(run);
+    TracePoint last = run.last();
     if (last.validation() != null || run.weights() == null) {
       return run;
     }
@@ -285,16 +263,16 @@ record ValidatedFit(Phases phases, ValidationRows rows, Validator validator, dou
   /** States the outcome of the final weights in the run's settings. */
   TrainingRun withFinalResult(TrainingRun given) {
     TrainingRun run = withValidatedEnd(given);
-    Validation result = Phases.last(run).validation();
+    Validation result = run.last().validation();
     if (result == null) {
       return run;
     }
-    LabelKind labels = phases.objective().model().labelKind();
+    LabelKind labels = objective().model().labelKind();
     Metric metric = Metric.usualFor(labels);
     double constant = Objects.requireNonNull(rows.labels(labels).constantMetrics().get(metric));
+    double unit = planned.labelUnit();
     Scorecard scores =
-        new Scorecard(
-            Map.of(metric, labelUnit * result.metric()), Map.of(metric, labelUnit * constant));
+        new Scorecard(Map.of(metric, unit * result.metric()), Map.of(metric, unit * constant));
     return run.withSetting(
         PlannedRun.VALIDATION,
         String.format(Locale.ROOT, "%s on %,d rows", scores.text(), rows.size().numRows()));
