@@ -97,8 +97,10 @@ final class ServerCommand extends Subcommand {
       requirePort("--health-port", health);
     }
     ServerSettings serverSettings = new ServerSettings(conf, host, port, maxShardBytes, threads);
-    try (ParameterServer server =
-        ParameterServer.start(serverSettings, snapshotDir, this::restored)) {
+    try (ParameterServer server = ParameterServer.start(serverSettings, snapshotDir)) {
+      if (snapshotDir != null && server.numShards() > 0) {
+        out().println("restored %d shards from %s".formatted(server.numShards(), snapshotDir));
+      }
       try (HealthServer healthServer =
           health == null ? null : HealthServer.start(server, host, health)) {
         if (healthServer != null) {
@@ -110,12 +112,6 @@ final class ServerCommand extends Subcommand {
         boolean unused = server.stop(snapshotDir, MAX_STOP);
         throw e;
       }
-    }
-  }
-
-  private void restored(int numShards) {
-    if (numShards > 0) {
-      out().println("restored %d shards from %s".formatted(numShards, snapshotDir));
     }
   }
 

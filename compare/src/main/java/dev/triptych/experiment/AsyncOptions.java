@@ -14,7 +14,6 @@ import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.ShardPlacement;
-import dev.triptych.async.train.StandaloneServers;
 import dev.triptych.async.train.Transport;
 import dev.triptych.async.worker.Traffic;
 import dev.triptych.core.InvalidInputException;
@@ -229,7 +228,7 @@ public final class AsyncOptions extends OptionGroup {
 
   /** Of the stand-alone servers. */
   List<Address> addresses() {
-    return servers == null ? List.of() : StandaloneServers.parse("--servers", servers);
+    return servers == null ? List.of() : ShardPlacement.parseAddresses("--servers", servers);
   }
 
   /** Stand-alone servers that may come later. */
@@ -237,7 +236,7 @@ public final class AsyncOptions extends OptionGroup {
     require(spareServers == null || servers != null, "--spare-servers: needs --servers");
     return spareServers == null
         ? List.of()
-        : StandaloneServers.parse("--spare-servers", spareServers);
+        : ShardPlacement.parseAddresses("--spare-servers", spareServers);
   }
 
   private boolean isPlanned() {

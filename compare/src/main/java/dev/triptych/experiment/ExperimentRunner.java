@@ -1,6 +1,6 @@
 package dev.triptych.experiment;
 
-import dev.triptych.async.train.StandaloneServers;
+import dev.triptych.async.train.RunServers;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Planner;
@@ -192,7 +192,7 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
         transport -> transport.checkMaster(context.isLocal(), context.master()));
     try {
       if (!async.placement().addresses().isEmpty()) {
-        StandaloneServers.reach(async.placement().addresses());
+        RunServers.reach(async.placement().addresses());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -5,7 +5,6 @@ import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.async.train.AsyncTrainer;
 import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
-import dev.triptych.async.train.VirtualAsyncTrainer;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
@@ -243,7 +242,7 @@ final class VariantTrainer {
               run -> syncSettings(variant, run, keep));
       case ASYNC ->
           new TrainingMethod.Async(
-              costs == null ? new AsyncTrainer() : new VirtualAsyncTrainer(costs),
+              costs == null ? new AsyncTrainer() : AsyncTrainer.simulated(costs),
               run -> asyncSettings(variant, run, keep));
       case GOSSIP ->
           new TrainingMethod.Gossip(

@@ -124,8 +124,10 @@ class FirstReleaseIT {
   void serverSnapshotKeepsWeightsClockAndOptimizerState() {
     SparkSessions.localContext();
     try (ParameterServer server =
-        ParameterServer.start(new ServerSettings(new SparkConf(), "127.0.0.1", 0, 1L << 30, 2))) {
-      assertThat(server.takeUp(folder.resolve("server"))).isEqualTo(1);
+        ParameterServer.start(
+            new ServerSettings(new SparkConf(), "127.0.0.1", 0, 1L << 30, 2),
+            folder.resolve("server"))) {
+      assertThat(server.numShards()).isEqualTo(1);
       RunLocation run =
           new RunLocation(0x3b19ab7877f23463L, 3, List.of(server.address()), null, null);
       try (WorkerClient worker = new RunHandle(run, 1, Duration.ofSeconds(60)).connect(0)) {

@@ -2,7 +2,7 @@ package dev.triptych.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.async.train.StandaloneServers;
+import dev.triptych.async.train.ShardPlacement;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.testing.JavaProcess;
 import java.io.IOException;
@@ -76,7 +76,7 @@ record ServerProcess(JavaProcess process, String address, String health) impleme
 
   /** The parts of {@link #address}. */
   Address place() {
-    return StandaloneServers.parse("", address).get(0);
+    return ShardPlacement.parseAddresses("", address).get(0);
   }
 
   @Override

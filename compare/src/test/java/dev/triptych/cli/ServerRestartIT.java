@@ -78,7 +78,7 @@ class ServerRestartIT {
         Endpoint endpoint =
             Endpoint.open("test", 1, (in, reply) -> {}, new SparkConf(false), "127.0.0.1", 0)) {
       RunLocation run = new RunLocation(7, 5, List.of(server.place()), null, null);
-      new DriverClient(endpoint, run, LONG).open(StandaloneServersIT::twoWorkers);
+      new DriverClient(endpoint, run, LONG).open(StandaloneServersIT.twoWorkers(5));
       Files.deleteIfExists(shards);
       Files.createFile(shards);
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.AsyncSettings;
+import dev.triptych.async.train.AsyncTrainer;
 import dev.triptych.async.train.Deployment;
-import dev.triptych.async.train.VirtualAsyncTrainer;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.model.LinearModel;
@@ -169,7 +169,7 @@ class SimulationIT {
   }
 
   private static TrainingRun async(Costs costs, RunSettings run, Consistency consistency) {
-    return new VirtualAsyncTrainer(costs)
+    return AsyncTrainer.simulated(costs)
         .train(
             objective(),
             data(run.numWorkers(), 1),

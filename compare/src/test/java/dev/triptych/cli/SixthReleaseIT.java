@@ -70,8 +70,10 @@ class SixthReleaseIT {
   void serverSnapshotKeepsTheUnfinishedClockOfBsp() {
     SparkSessions.localContext();
     try (ParameterServer server =
-        ParameterServer.start(new ServerSettings(new SparkConf(), "127.0.0.1", 0, 1L << 30, 2))) {
-      assertThat(server.takeUp(folder.resolve("server"))).isOne();
+        ParameterServer.start(
+            new ServerSettings(new SparkConf(), "127.0.0.1", 0, 1L << 30, 2),
+            folder.resolve("server"))) {
+      assertThat(server.numShards()).isOne();
       RunLocation run =
           new RunLocation(0x459fba1c6ee76f22L, 3, List.of(server.address()), null, null);
       try (WorkerClient worker = new RunHandle(run, 2, Duration.ofSeconds(60)).connect(1)) {

@@ -7,7 +7,7 @@ import dev.triptych.async.client.ParameterClient;
 import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRules;
-import dev.triptych.async.protocol.RunPhase;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Sgd;
@@ -92,7 +92,7 @@ class StandaloneServersIT {
         Endpoint endpoint =
             Endpoint.open("test", 1, (in, reply) -> {}, new SparkConf(false), "127.0.0.1", 0)) {
       RunLocation run = new RunLocation(7, 5, List.of(server.place()), null, null);
-      new DriverClient(endpoint, run, LONG).open(StandaloneServersIT::twoWorkers);
+      new DriverClient(endpoint, run, LONG).open(StandaloneServersIT.twoWorkers(5));
       ParameterClient worker = new ParameterClient(endpoint, run, 0, 1, LONG);
       CompletableFuture<RunPhase> parked = worker.pull(0, null, new double[5]);
       Awaitility.await()
@@ -120,19 +120,18 @@ class StandaloneServersIT {
       RunLocation run = new RunLocation(-7, 2, List.of(before.place()), null, null);
       DriverClient driver = new DriverClient(endpoint, run, LONG);
       driver.open(
-          length ->
-              new ShardSettings(
-                  2,
-                  length,
-                  new Sgd(),
-                  StepSize.constant(1),
-                  Consistency.bsp(),
-                  10,
-                  99,
-                  1,
-                  4,
-                  DelayRules.none(),
-                  InitialWeights.zero()));
+          new ShardSettings(
+              2,
+              run.numParameters(),
+              new Sgd(),
+              StepSize.constant(1),
+              Consistency.bsp(),
+              10,
+              99,
+              1,
+              4,
+              DelayRules.none(),
+              InitialWeights.zero()));
       ParameterClient[] workers = new ParameterClient[2];
       double[][] weights = new double[2][2];
       List<CompletableFuture<RunPhase>> pulls = new ArrayList<>();

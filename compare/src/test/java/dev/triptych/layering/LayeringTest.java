@@ -1,10 +1,8 @@
 package dev.triptych.layering;
 
-import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
@@ -19,9 +17,6 @@ import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.properties.HasName;
 import com.tngtech.archunit.lang.ArchRule;
-import dev.triptych.async.api.ServerFunction;
-import dev.triptych.async.api.ServerFunctions;
-import dev.triptych.async.api.Slice;
 import dev.triptych.core.kernel.Lapack;
 import dev.triptych.spark.read.InternalRows;
 import java.time.Clock;
@@ -110,16 +105,9 @@ class LayeringTest {
         .check(ProjectClasses.MAIN);
   }
 
-  /** The exceptions are API types, which share their package with the entry point above them. */
   @Test
   void packagesHaveNoCycles() {
-    slices()
-        .matching("dev.triptych.(**)")
-        .should()
-        .beFreeOfCycles()
-        .ignoreDependency(
-            alwaysTrue(), belongToAnyOf(ServerFunction.class, ServerFunctions.class, Slice.class))
-        .check(ProjectClasses.MAIN);
+    slices().matching("dev.triptych.(**)").should().beFreeOfCycles().check(ProjectClasses.MAIN);
   }
 
   /** Java LAPACK is not thread-safe before {@link Lapack} has initialized it. */

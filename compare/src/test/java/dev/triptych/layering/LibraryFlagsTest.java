@@ -28,8 +28,8 @@ class LibraryFlagsTest {
   /** Code that estimators never run, such as file readers, and the table of both spellings. */
   private static final Pattern EXEMPT_FILES =
       Pattern.compile(
-          "/spark/(read|table)/|/(FeedbackPlan|LibsvmParser|InputLoader|ListenAddress|ShardFiles"
-              + "|StandaloneServers|Transport|Virtual\\w+|WorkerSettings)\\.java");
+          "/spark/(read|table)/|/(FeedbackPlan|LibsvmParser|InputLoader|ServerSettings"
+              + "|Transport|Virtual\\w+|WorkerSettings)\\.java");
 
   /** A message that starts with one of these rejects a setting that estimators do not have. */
   private static final Pattern EXEMPT_MESSAGES =

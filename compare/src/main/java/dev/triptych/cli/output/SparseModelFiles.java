@@ -39,12 +39,7 @@ public final class SparseModelFiles {
   public static void save(
       Model model, LoadedInput input, ServedWeights weights, Location out, String run)
       throws IOException {
-    Source source =
-        () -> {
-          ServedWeights.NonZeros read = weights.read();
-          return new SparseWeights(read.indices(), read.values());
-        };
-    write(model, input, source, out, run);
+    write(model, input, weights::read, out, run);
   }
 
   public static void save(

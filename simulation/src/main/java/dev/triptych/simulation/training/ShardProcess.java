@@ -2,8 +2,8 @@ package dev.triptych.simulation.training;
 
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Message;
+import dev.triptych.async.protocol.Message.ShardRequest;
 import dev.triptych.async.protocol.Request;
-import dev.triptych.async.protocol.ShardRequest;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.shard.ShardMachine;
 import dev.triptych.async.shard.ShardMachine.ShardReply;

@@ -3,7 +3,7 @@ package dev.triptych.simulation.training;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.protocol.RunPhase;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;

@@ -3,7 +3,10 @@ package dev.triptych.async.api;
 import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.plugin.ServerDirectory;
-import dev.triptych.async.protocol.ShardSettings;
+import dev.triptych.async.protocol.Answer;
+import dev.triptych.async.protocol.RangePartition;
+import dev.triptych.async.protocol.Request;
+import dev.triptych.async.shard.ShardFunction;
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Durability;
@@ -16,6 +19,8 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.IntFunction;
 import org.apache.spark.SparkContext;
 
 /**
@@ -24,7 +29,7 @@ import org.apache.spark.SparkContext;
  * Thread-safe.
  */
 public final class ParameterRun implements AutoCloseable {
-  static final int MIN_SNAPSHOTS = 4;
+  private static final int MIN_SNAPSHOTS = 4;
 
   private final RunServers servers;
   private final RunHandle handle;
@@ -71,9 +76,21 @@ public final class ParameterRun implements AutoCloseable {
     return await(
         () -> {
           RunServers servers =
-              new RunServers(spark, settings.withDurability(Durability.none()), numParameters);
+              new RunServers(
+                  spark, settings.withDurability(Durability.none()), numParameters, null);
           try {
-            servers.client().open(length -> ofShard(settings, length));
+            // A run without an end, whose epochs are one push of every worker.
+            long never = Long.MAX_VALUE;
+            servers
+                .client()
+                .open(
+                    settings.ofShard(
+                        numParameters,
+                        InitialWeights.zero(),
+                        run.numWorkers(),
+                        never,
+                        never,
+                        MIN_SNAPSHOTS));
             servers.start();
           } catch (InterruptedException | RuntimeException e) {
             servers.close();
@@ -82,17 +99,6 @@ public final class ParameterRun implements AutoCloseable {
           return new ParameterRun(
               servers, new RunHandle(servers.location(), run.numWorkers(), run.maxWait()));
         });
-  }
-
-  /** A run without an end, whose epochs are one push of every worker. */
-  private static ShardSettings ofShard(AsyncSettings settings, int length) {
-    return settings.ofShard(
-        length,
-        InitialWeights.zero(),
-        settings.run().numWorkers(),
-        Long.MAX_VALUE,
-        Long.MAX_VALUE,
-        MIN_SNAPSHOTS);
   }
 
   /** What the tasks need; serializable. */
@@ -106,14 +112,30 @@ public final class ParameterRun implements AutoCloseable {
   }
 
   /**
-   * Runs a function where the weights are; only its result travels.
+   * Runs a function where the weights are; only its result travels. While workers push, shards may
+   * be at different versions.
    *
    * @param function on the class path of the servers too
    * @param numbers whatever the function takes
    * @throws ParameterServerException if it failed; says why
    */
   public double[] call(Class<? extends ServerFunction> function, double... numbers) {
-    return await(() -> servers.client().call(function, numbers));
+    String name = function.getName();
+    RangePartition partition = handle.location().partition();
+    IntFunction<Request> call =
+        shard -> new Request.CallFunction(partition.start(shard), name, numbers);
+    List<Answer.FunctionResult> parts =
+        await(() -> servers.client().askAll(call, Answer.FunctionResult.class, "calling " + name));
+    try {
+      ServerFunction combining =
+          function.cast(ShardFunction.named(name, function.getClassLoader()));
+      return parts.stream()
+          .map(Answer.FunctionResult::numbers)
+          .reduce((left, right) -> combining.combine(left, right, numbers))
+          .orElseThrow();
+    } catch (IllegalArgumentException e) {
+      throw new ParameterServerException(String.valueOf(e.getMessage()), e);
+    }
   }
 
   /** Something to wait for. */

@@ -1,5 +1,8 @@
 package dev.triptych.async.api;
 
+import dev.triptych.async.shard.Shard;
+import dev.triptych.async.shard.ShardFunction;
+
 /**
  * A user's function that runs on every shard, next to the parameters; only its small result travels
  * (Li et al., Scaling Distributed Machine Learning with the Parameter Server, OSDI 2014, section
@@ -10,12 +13,12 @@ package dev.triptych.async.api;
  * version, and the shard answers nobody meanwhile, so it must be quick and must not wait. A
  * function that fails fails its own call; the weights cannot be changed by one.
  */
-public interface ServerFunction {
+public interface ServerFunction extends ShardFunction {
   /**
    * The result of one shard.
    *
    * @param numbers what the caller gave, the same on every shard
-   * @return at most {@link ServerFunctions#MAX_RESULT} numbers
+   * @return at most {@link ShardFunction#MAX_RESULT} numbers
    */
   double[] apply(Slice slice, double[] numbers);
 
@@ -33,5 +36,11 @@ public interface ServerFunction {
       sum[k] = left[k] + right[k];
     }
     return sum;
+  }
+
+  /** Called by the server; not meant to be overridden. */
+  @Override
+  default double[] applyTo(Shard shard, int first, double[] numbers) {
+    return apply(Slice.of(first, shard), numbers);
   }
 }

@@ -17,7 +17,7 @@ public record Slice(int first, int length, Map<String, IntToDoubleFunction> vect
   private static final String WEIGHTS = "weights";
 
   /** The shard as it is; live. */
-  public static Slice of(int first, Shard shard) {
+  static Slice of(int first, Shard shard) {
     Map<String, IntToDoubleFunction> vectors = new TreeMap<>();
     vectors.put(WEIGHTS, shard.weights()::get);
     shard.state().forEach((name, vector) -> vectors.put(name, vector::get));

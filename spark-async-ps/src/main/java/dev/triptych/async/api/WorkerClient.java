@@ -3,8 +3,8 @@ package dev.triptych.async.api;
 import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.ParameterClient;
 import dev.triptych.async.client.ParameterServerException;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Gradient;
-import dev.triptych.async.protocol.RunPhase;
 import dev.triptych.spark.transport.Endpoint;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -14,10 +14,8 @@ import org.jspecify.annotations.Nullable;
  * is kept here: a task that is retried continues at {@link #clock}, and a lost connection is made
  * again.
  *
- * <p>Keys are ascending parameter numbers, null for all parameters. Calls are carried out in the
- * order they are made, one after the other; the futures of {@code …Async} need not be waited for.
- * The first pull waits until all N workers have asked. Arrays of a call belong to the client until
- * its future is done. For one thread.
+ * <p>Keys are ascending parameter numbers, null for all parameters. The first pull waits until all
+ * N workers have asked. For one thread.
  *
  * <p>Failures are {@link ParameterServerException}s that name request, worker and shard; also when
  * a wait takes longer than the bound.
@@ -27,7 +25,7 @@ public final class WorkerClient implements AutoCloseable {
   private final ParameterClient client;
   private final int worker;
   private final int numParameters;
-  private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
+
   private long clock;
   private boolean hasPulled;
 
@@ -51,58 +49,35 @@ public final class WorkerClient implements AutoCloseable {
 
   /** All weights, for the step of this clock. */
   public double[] pull() {
-    return join(pullAsync(null));
+    return pull(null);
   }
 
   /** The weights of some parameters, in the order of the keys. */
   public double[] pull(int @Nullable [] keys) {
-    return join(pullAsync(keys));
+    double[] weights = new double[keys == null ? numParameters : keys.length];
+    goOn(join(client.pull(clock, keys, weights)));
+    hasPulled = true;
+    return weights;
   }
 
   /** Pushes the gradient of this step, of all parameters; the clock ticks. */
   public void push(double[] gradient) {
-    join(pushAsync(null, gradient));
-  }
-
-  /** Pushes the gradient of this step, of some parameters; the clock ticks. */
-  public void push(int @Nullable [] keys, double[] gradient) {
-    join(pushAsync(keys, gradient));
-  }
-
-  /** Like {@link #pull(int[])}, without waiting. */
-  public CompletableFuture<double[]> pullAsync(int @Nullable [] keys) {
-    hasPulled = true;
-    long step = clock;
-    double[] weights = new double[keys == null ? numParameters : keys.length];
-    CompletableFuture<double[]> pulled =
-        last.thenCompose(done -> client.pull(step, keys, weights))
-            .thenApply(
-                phase -> {
-                  goOn(phase);
-                  return weights;
-                });
-    last = pulled;
-    return pulled;
+    push(null, gradient);
   }
 
   /**
-   * Like {@link #push(int[], double[])}, without waiting.
+   * Pushes the gradient of this step, of some parameters; the clock ticks.
    *
    * @throws IllegalArgumentException if the gradient has not one value per key, or one that is NaN
    *     or infinite; nothing was sent then
    * @throws IllegalStateException before the first pull of this client
    */
-  public CompletableFuture<Void> pushAsync(int @Nullable [] keys, double[] gradient) {
+  public void push(int @Nullable [] keys, double[] gradient) {
     if (!hasPulled) {
       throw new IllegalStateException("worker " + worker + " has to pull before it pushes");
     }
     check(keys, gradient);
-    long step = clock++;
-    CompletableFuture<Void> pushed =
-        last.thenCompose(done -> client.push(step, 1, keys, gradient))
-            .thenAccept(WorkerClient::goOn);
-    last = pushed;
-    return pushed;
+    goOn(join(client.push(clock++, 1, keys, gradient)));
   }
 
   private static void goOn(RunPhase phase) {
@@ -138,13 +113,8 @@ public final class WorkerClient implements AutoCloseable {
     return ParameterRun.await(() -> DriverClient.join(future));
   }
 
-  /** Waits for what is under way, then closes the connections. */
   @Override
   public void close() {
-    try {
-      Object unused = join(last.handle((done, failure) -> true));
-    } finally {
-      endpoint.close();
-    }
+    endpoint.close();
   }
 }

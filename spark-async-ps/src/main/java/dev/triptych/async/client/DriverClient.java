@@ -1,9 +1,6 @@
 package dev.triptych.async.client;
 
-import dev.triptych.async.api.ServerFunction;
-import dev.triptych.async.api.ServerFunctions;
 import dev.triptych.async.protocol.Answer;
-import dev.triptych.async.protocol.Answer.ShardCut;
 import dev.triptych.async.protocol.Answer.SnapshotSummary;
 import dev.triptych.async.protocol.RangePartition;
 import dev.triptych.async.protocol.Request;
@@ -12,10 +9,6 @@ import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Interleaving;
 import dev.triptych.spark.transport.Endpoint;
-import java.io.EOFException;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -35,10 +28,9 @@ import org.jspecify.annotations.Nullable;
  * are {@link ParameterServerException}s. Thread-safe.
  */
 public final class DriverClient {
-  private static final int PART_BYTES = 1 << 20;
 
   /** Keys in one message: 1 MB of keys, 2 MB of weights. */
-  private static final int MAX_KEYS = 1 << 18;
+  public static final int MAX_KEYS = 1 << 18;
 
   private final Shards shards;
   private final RangePartition partition;
@@ -59,46 +51,26 @@ public final class DriverClient {
   }
 
   /**
-   * Opens every shard.
+   * Opens every shard with its slice.
    *
-   * @param settings by length of the slice, with zero or drawn initial weights of all shards
+   * @param whole the settings of a single shard with all weights
    */
-  public void open(IntFunction<ShardSettings> settings) throws InterruptedException {
-    open(settings.apply(partition.length(0)).initialWeights(), settings);
-  }
-
-  /**
-   * Opens every shard with its slice of the initial weights.
-   *
-   * @param settings by length of the slice; their initial weights are replaced
-   */
-  public void open(InitialWeights initial, IntFunction<ShardSettings> settings)
-      throws InterruptedException {
-    InitialWeights placed = order == null ? initial : order.apply(initial);
-    all(
+  public void open(ShardSettings whole) throws InterruptedException {
+    InitialWeights placed =
+        order == null ? whole.initialWeights() : order.apply(whole.initialWeights());
+    askAll(
         shard -> {
           int length = partition.length(shard);
-          ShardSettings own = settings.apply(length);
           return new Request.OpenRun(
-              own.withInitialWeights(placed.slice(partition.start(shard), length)));
+              whole.with(length, placed.slice(partition.start(shard), length)));
         },
         Answer.Done.class,
         "opening the run");
   }
 
-  /** Lets the run go on to a larger budget, in examples. */
-  public void extend(long budget) throws InterruptedException {
-    all(shard -> new Request.ExtendRun(budget), Answer.Done.class, "extending the run");
-  }
-
-  /** A worker is dead: nobody waits for it any more until a newer attempt of it comes. */
-  public void removeWorker(int worker) throws InterruptedException {
-    all(shard -> new Request.RemoveWorker(worker), Answer.Done.class, "removing a worker");
-  }
-
   /** How every shard stands. */
   public List<ShardStatus> status() throws InterruptedException {
-    return all(shard -> new Request.Status(), Answer.Status.class, "status").stream()
+    return askAll(shard -> new Request.Status(), Answer.Status.class, "status").stream()
         .map(Answer.Status::status)
         .toList();
   }
@@ -115,7 +87,7 @@ public final class DriverClient {
       throws InterruptedException {
     Map<Long, List<SnapshotSummary>> byVersion = new TreeMap<>();
     for (Answer.SnapshotList answer :
-        all(
+        askAll(
             shard ->
                 new Request.ListSnapshots(
                     version,
@@ -134,14 +106,6 @@ public final class DriverClient {
         .toList();
   }
 
-  /** Every shard forgets its snapshots before a version, but for one. */
-  public void dropSnapshots(long before, long except) throws InterruptedException {
-    all(
-        shard -> new Request.DropSnapshots(before, except),
-        Answer.Done.class,
-        "dropping snapshots");
-  }
-
   private static SnapshotSummary joined(List<SnapshotSummary> slices) {
     SnapshotSummary first = slices.get(0);
     return new SnapshotSummary(
@@ -152,13 +116,6 @@ public final class DriverClient {
         first.maxStaleness(),
         slices.stream().mapToDouble(SnapshotSummary::squaredNorm).sum(),
         slices.stream().mapToDouble(SnapshotSummary::absoluteNorm).sum());
-  }
-
-  /** Requests that wait at all shards together. */
-  public int queueDepth() throws InterruptedException {
-    return all(shard -> new Request.Queue(), Answer.Queued.class, "queue depth").stream()
-        .mapToInt(Answer.Queued::requests)
-        .sum();
   }
 
   /** All weights as they are now. While workers push, shards may be at different versions. */
@@ -212,7 +169,7 @@ public final class DriverClient {
       throws InterruptedException {
     KeysByShard byShard = new KeysByShard(partition, keys);
     List<Answer.Weights> slices =
-        all(
+        askAll(
             shard -> new Request.FetchWeights(version, byShard.selection(shard)),
             Answer.Weights.class,
             "fetching the weights");
@@ -223,112 +180,30 @@ public final class DriverClient {
     return weights;
   }
 
-  /**
-   * Runs a server function on every shard and combines the results in the order of the shards. The
-   * shards of a running run may be at different versions meanwhile.
-   *
-   * @throws ParameterServerException if it failed on a shard or here; says why
-   */
-  public double[] call(Class<? extends ServerFunction> function, double... numbers)
-      throws InterruptedException {
-    String name = function.getName();
-    List<Answer.FunctionResult> parts =
-        all(
-            shard -> new Request.CallFunction(partition.start(shard), name, numbers),
-            Answer.FunctionResult.class,
-            "calling " + name);
-    try {
-      ServerFunction combining = ServerFunctions.named(name, function.getClassLoader());
-      double[] result = parts.get(0).numbers();
-      for (Answer.FunctionResult part : parts.subList(1, parts.size())) {
-        result = combining.combine(result, part.numbers(), numbers);
-      }
-      return result;
-    } catch (IllegalArgumentException e) {
-      throw new ParameterServerException(String.valueOf(e.getMessage()), e);
-    }
-  }
-
-  /**
-   * Opens a shard with a state that was saved; {@link #resume} makes the run go on.
-   *
-   * @param total bytes of the state
-   */
-  public void install(int shard, long total, InputStream state)
-      throws InterruptedException, IOException {
-    for (long offset = 0; offset < total; ) {
-      byte[] part = state.readNBytes((int) Math.min(PART_BYTES, total - offset));
-      if (part.length == 0) {
-        throw new EOFException("the state of shard " + shard + " ends too early");
-      }
-      Answer unused =
-          join(
-              shards.ask(
-                  shard, new Request.Install(0, offset, total, part), "installing a saved state"));
-      offset += part.length;
-    }
-  }
-
-  /** The installed shards go on, at epoch 1, to this budget in examples. */
-  public void resume(long budget) throws InterruptedException {
-    all(shard -> new Request.Promote(1), Answer.ReplicaState.class, "resuming the run");
-    all(shard -> new Request.ResumeRun(budget), Answer.Done.class, "resuming the run");
-  }
-
-  /** Closes the gates of all shards: every worker comes to wait. */
-  public void hold() throws InterruptedException {
-    all(shard -> new Request.Hold(), Answer.Done.class, "holding the run");
-  }
-
-  /** Opens them again. */
-  public void release() throws InterruptedException {
-    all(shard -> new Request.Release(), Answer.Done.class, "continuing");
-  }
-
-  /** How far every worker is at every shard. */
-  public List<ShardCut> cut() throws InterruptedException {
-    return all(shard -> new Request.Cut(), Answer.Cut.class, "looking at the cut").stream()
-        .map(Answer.Cut::cut)
-        .toList();
-  }
-
-  /**
-   * Every shard keeps its state under this number.
-   *
-   * @return the bytes of each
-   */
-  public List<Long> freeze(long number) throws InterruptedException {
-    return all(shard -> new Request.Freeze(number), Answer.Frozen.class, "copying the state")
-        .stream()
-        .map(Answer.Frozen::total)
-        .toList();
-  }
-
-  /**
-   * Writes the state that a shard has kept.
-   *
-   * @param number it was kept under
-   * @param total its bytes
-   */
-  public void fetchState(int shard, long number, long total, OutputStream out)
-      throws InterruptedException, IOException {
-    for (long offset = 0; offset < total; ) {
-      Request request = new Request.FetchState(number, offset);
-      byte[] part =
-          join(shards.ask(shard, request, Answer.StatePart.class, "fetching the state")).part();
-      out.write(part);
-      offset += part.length;
-    }
-  }
-
   /** Forgets the run everywhere. */
   public void close() throws InterruptedException {
-    all(shard -> new Request.CloseRun(), Answer.Done.class, "closing the run");
+    tell(new Request.CloseRun(), "closing the run");
   }
 
-  private <A extends Answer> List<A> all(
+  /**
+   * Has every shard carry out a request whose answer is {@link Answer.Done}.
+   *
+   * @param what names the request in failures
+   */
+  public void tell(Request request, String what) throws InterruptedException {
+    askAll(shard -> request, Answer.Done.class, what);
+  }
+
+  /** Asks all shards at once, and returns their answers in order. */
+  public <A extends Answer> List<A> askAll(
       IntFunction<Request> request, Class<A> expected, String what) throws InterruptedException {
     return join(shards.askAll(partition.numShards(), request, expected, what));
+  }
+
+  /** Asks one shard. */
+  public <A extends Answer> A ask(int shard, Request request, Class<A> expected, String what)
+      throws InterruptedException {
+    return join(shards.ask(shard, request, expected, what));
   }
 
   /** Waits for a client's future; its own bound ends the wait. */

@@ -3,13 +3,13 @@ package dev.triptych.async.client;
 import static java.util.Comparator.comparing;
 
 import dev.triptych.async.protocol.Answer;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.RangePartition;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.Request.Hello;
 import dev.triptych.async.protocol.Request.Pull;
 import dev.triptych.async.protocol.Request.Push;
-import dev.triptych.async.protocol.RunPhase;
 import dev.triptych.async.protocol.Selection;
 import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.async.worker.GradientCompressor;

@@ -10,11 +10,10 @@ public final class ParameterServerException extends RuntimeException {
   private final Answer.@Nullable Reason reason;
 
   ParameterServerException(String message) {
-    super(message);
-    this.reason = null;
+    this(message, (Throwable) null);
   }
 
-  ParameterServerException(String message, @Nullable Throwable cause) {
+  public ParameterServerException(String message, @Nullable Throwable cause) {
     super(message, cause);
     this.reason = null;
   }

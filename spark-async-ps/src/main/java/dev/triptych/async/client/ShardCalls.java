@@ -5,10 +5,11 @@ import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.Rejected;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Message;
+import dev.triptych.async.protocol.Message.ShardId;
+import dev.triptych.async.protocol.Message.ShardRequest;
 import dev.triptych.async.protocol.Request;
-import dev.triptych.async.protocol.ShardId;
-import dev.triptych.async.protocol.ShardRequest;
 import dev.triptych.async.protocol.ValueFormat;
+import dev.triptych.async.server.ParameterServer;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.TransportException.ConnectionLostException;
@@ -61,9 +62,9 @@ public final class ShardCalls implements Shards {
   /**
    * Creates calls that may bypass the sockets.
    *
-   * @param callsLocally whether {@link LocalServers} get requests as objects. Their keys must then
-   *     never change. Values other than float64 must be rounded already and never change either,
-   *     and the caller rounds the weights that it pulls
+   * @param callsLocally whether servers in this process get requests as objects. Their keys must
+   *     then never change. Values other than float64 must be rounded already and never change
+   *     either, and the caller rounds the weights that it pulls
    */
   public ShardCalls(Endpoint endpoint, RunLocation run, Duration maxWait, boolean callsLocally) {
     this.callsLocally = callsLocally;
@@ -97,7 +98,7 @@ public final class ShardCalls implements Shards {
     String label = what + " on shard " + shard;
     long deadline = System.nanoTime() + maxWait.toNanos();
     Sending sending;
-    if (callsLocally && LocalServers.at(servers.get(shard)) != null) {
+    if (callsLocally && ParameterServer.inThisProcess(servers.get(shard)) != null) {
       ShardRequest copy = withOwnValues(request).to(id);
       sending = new Sending(shard, copy, () -> Message.encode(copy), label, deadline);
     } else {
@@ -122,24 +123,10 @@ public final class ShardCalls implements Shards {
   private CompletableFuture<Answer> call(Address server, Sending sending) {
     Duration left = Duration.ofNanos(Math.max(1, sending.nanosLeft()));
     ShardRequest request = sending.request();
-    LocalServers.Server local = LocalServers.at(server);
+    ParameterServer local = ParameterServer.inThisProcess(server);
     return request == null || local == null
-        ? endpoint.call(server, sending.what(), sending.bytes().get(), left, ShardCalls::answerIn)
+        ? endpoint.call(server, sending.what(), sending.bytes().get(), left, Answer::decode)
         : local.call(request).orTimeout(left.toNanos(), TimeUnit.NANOSECONDS);
-  }
-
-  /** A server's answer to a request that is sent once, or a failure when the bound is over. */
-  public static CompletableFuture<Answer> askOnce(
-      Endpoint endpoint, Address server, ShardRequest request, Duration maxWait) {
-    String what = request.request().getClass().getSimpleName();
-    return endpoint.call(server, what, Message.encode(request), maxWait, ShardCalls::answerIn);
-  }
-
-  private static Answer answerIn(ByteBuffer bytes) {
-    if (Message.decode(bytes) instanceof Answer answer) {
-      return answer;
-    }
-    throw new IllegalArgumentException("expected a response from the server, got a request");
   }
 
   /**
@@ -253,7 +240,7 @@ public final class ShardCalls implements Shards {
     }
     ShardRequest question = new Request.Locate().to(new ShardId(run.run(), 0));
     CompletableFuture<Answer> unused =
-        askOnce(endpoint, driver, question, MAX_DRIVER_WAIT)
+        ParameterServer.askOnce(endpoint, driver, question, MAX_DRIVER_WAIT)
             .whenComplete(
                 (answer, failure) -> {
                   synchronized (this) {

@@ -1,6 +1,5 @@
 package dev.triptych.async.plugin;
 
-import dev.triptych.async.server.ParameterServer;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.rdd.Placement;
@@ -17,7 +16,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 import org.apache.spark.ExecutorAllocationManager;
 import org.apache.spark.SparkContext;
-import org.apache.spark.SparkEnv;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.api.plugin.DriverPlugin;
@@ -92,7 +90,7 @@ public final class ServerDirectory implements DriverPlugin {
     List<String> locations = List.copyOf(missing.values());
     JavaRDD<String> entries =
         Placement.preferring(context.parallelize(locations, locations.size()), locations)
-            .map(location -> OnDemandServer.entry());
+            .map(location -> ExecutorServer.startOnDemand());
     WatchedJob.run(context, "starting the parameter servers", entries::collect)
         .forEach(this::receive);
   }
@@ -236,27 +234,6 @@ public final class ServerDirectory implements DriverPlugin {
           TimeUnit.NANOSECONDS.timedWait(this, Math.min(left, SECOND_NANOS));
         }
       }
-    }
-  }
-
-  /** The parameter server that a task starts in its executor. It stays for later runs. */
-  private static final class OnDemandServer {
-
-    private static @Nullable ParameterServer server;
-
-    private OnDemandServer() {}
-
-    /** Starts the server unless it runs, and returns its {@link ServerDirectory#entry}. */
-    static synchronized String entry() {
-      if (server == null) {
-        ParameterServer started =
-            ParameterServer.start("parameter server", ExecutorServer.EVENT_LOOPS);
-        Runtime.getRuntime()
-            .addShutdownHook(
-                new Thread(() -> ExecutorServer.leave(started), "triptych-server-stop"));
-        server = started;
-      }
-      return ServerDirectory.entry(SparkEnv.get().executorId(), server.address());
     }
   }
 }

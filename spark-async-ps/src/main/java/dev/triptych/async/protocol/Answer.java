@@ -1,11 +1,21 @@
 package dev.triptych.async.protocol;
 
+import dev.triptych.core.training.Progress;
+import java.nio.ByteBuffer;
 import java.nio.DoubleBuffer;
 import java.util.BitSet;
 import java.util.List;
 
 /** What a server answers. */
 public sealed interface Answer extends Message {
+  /** Like {@link Message#decode}, but refuses a request. */
+  static Answer decode(ByteBuffer bytes) {
+    if (Message.decode(bytes) instanceof Answer answer) {
+      return answer;
+    }
+    throw new IllegalArgumentException("expected a response from the server, got a request");
+  }
+
   /** It was done. */
   record Done() implements Answer {}
 
@@ -142,7 +152,17 @@ public sealed interface Answer extends Message {
       long bytes,
       long maxStaleness,
       double squaredNorm,
-      double absoluteNorm) {}
+      double absoluteNorm) {
+    /** How far a run on so many rows had come. */
+    public Progress progress(long numRows) {
+      return new Progress(version, nanos / 1e9, (double) numExamples / numRows, bytes);
+    }
+
+    /** The largest staleness, as a trace has it. */
+    public int staleness() {
+      return (int) Math.min(Integer.MAX_VALUE, maxStaleness);
+    }
+  }
 
   /**
    * How far every worker is at a shard whose gate is held: what decides whether the shards' states
@@ -181,5 +201,15 @@ public sealed interface Answer extends Message {
       }
       return true;
     }
+  }
+
+  /** How a run stands at one shard. */
+  enum RunPhase {
+    /** Workers go on. */
+    RUNNING,
+    /** The update budget is spent: workers stop; gradients still in flight are applied. */
+    DONE,
+    /** A gradient was infinite or NaN: workers stop, nothing is applied any more. */
+    DIVERGED
   }
 }

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
  * What travels between workers, driver and servers: a request to a shard, or an answer. Messages
  * are records; their bytes follow from their components. Immutable.
  */
-public sealed interface Message permits ShardRequest, Answer {
+public sealed interface Message permits Message.ShardRequest, Answer {
   /** First byte of every message. */
   byte VERSION = 8;
 
@@ -37,5 +37,33 @@ public sealed interface Message permits ShardRequest, Answer {
           "protocol version " + bytes.get(bytes.position()) + ", expected " + VERSION);
     }
     return MessageParts.CODEC.decode(bytes).message();
+  }
+
+  /**
+   * One shard of one run.
+   *
+   * @param run drawn by the driver
+   * @param shard 0-based
+   */
+  record ShardId(long run, int shard) {
+    @Override
+    public String toString() {
+      return "shard " + shard + " of run " + Long.toHexString(run);
+    }
+  }
+
+  /**
+   * A request on its way to a shard.
+   *
+   * @param to the shard that is asked
+   */
+  record ShardRequest(ShardId to, Request request) implements Message {
+    /** Like {@link Message#decode}, but refuses an answer. */
+    public static ShardRequest decode(ByteBuffer bytes) {
+      if (Message.decode(bytes) instanceof ShardRequest request) {
+        return request;
+      }
+      throw new IllegalArgumentException("expected a request, got a response");
+    }
   }
 }

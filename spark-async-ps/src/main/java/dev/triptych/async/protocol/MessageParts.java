@@ -2,6 +2,7 @@ package dev.triptych.async.protocol;
 
 import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.core.message.RecordCodec;
 import dev.triptych.core.message.RecordCodec.MessagePart;
 import dev.triptych.core.optimizer.Optimizer;

@@ -51,11 +51,11 @@ public record ShardSettings(
     }
   }
 
-  /** The same settings with another start. */
-  public ShardSettings withInitialWeights(InitialWeights other) {
+  /** The same settings for another slice. */
+  public ShardSettings with(int otherLength, InitialWeights other) {
     return new ShardSettings(
         numWorkers,
-        length,
+        otherLength,
         optimizer,
         stepSize,
         consistency,

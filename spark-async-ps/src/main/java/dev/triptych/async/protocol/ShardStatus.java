@@ -1,5 +1,6 @@
 package dev.triptych.async.protocol;
 
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.core.training.StalenessHistogram;
 import java.util.List;
 

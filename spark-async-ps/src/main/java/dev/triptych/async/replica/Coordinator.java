@@ -6,6 +6,7 @@ import dev.triptych.async.protocol.Answer.Rejected;
 import dev.triptych.async.protocol.Answer.ReplicaState;
 import dev.triptych.async.protocol.Answer.Role;
 import dev.triptych.async.protocol.Request;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -547,6 +548,38 @@ public final class Coordinator {
     void forgetCandidate() {
       candidate = null;
       moving = false;
+    }
+  }
+
+  /**
+   * What the coordinator wants of a server.
+   *
+   * @param shard which shard it is about
+   * @param epoch larger than that of every earlier command to the shard, but for {@link
+   *     Request.Retire}
+   * @param server who has to do it
+   * @param request what to do: {@link Request.Promote} as a backup in sync, {@link Request.Follow}
+   *     or {@link Request.Unfollow} as the primary, or {@link Request.Retire}
+   */
+  public record Command(int shard, long epoch, String server, Request request) {}
+
+  /**
+   * How long the coordinator waits for a server. Replacing a lost server is safe and can be quick;
+   * giving up the last replica of a shard ends the run, so that takes much longer.
+   *
+   * @param silence a server that has not answered for longer is lost
+   * @param refusal a server that refuses connections for longer is lost
+   * @param outage a lost server that has not answered for longer is not expected back
+   */
+  public record Timeouts(Duration silence, Duration refusal, Duration outage) {
+    /** Returns the timeouts of a run whose calls fail after {@code maxWait}. */
+    public static Timeouts of(int replicas, Duration maxWait) {
+      // Slightly less than a call's timeout, so that the run's error names the lost shard.
+      Duration outage = maxWait.minusMillis(Math.min(1000, maxWait.toMillis() / 10));
+      // Without a backup there is nothing to gain by giving up a slow server early.
+      return replicas > 1
+          ? new Timeouts(Duration.ofMillis(1500), Duration.ofMillis(500), outage)
+          : new Timeouts(maxWait.dividedBy(2), Duration.ofSeconds(3), outage);
     }
   }
 }

@@ -95,7 +95,7 @@ public final class Replica<T, R> {
    */
   public void append(Request.Event event, int numBytes, long now) {
     if (!followers.isEmpty()) {
-      Entry entry = new Entry(nextIndex, now, numBytes, event);
+      Entry entry = new Entry(nextIndex, now, numBytes, event.exact());
       log.add(entry);
       logBytes += bytesOf(entry);
     }

@@ -34,7 +34,7 @@ public final class HealthServer implements AutoCloseable {
     try {
       http = HttpServer.create(new InetSocketAddress(host, port), 0);
     } catch (IOException e) {
-      throw ListenAddress.cannotListen(host, port, e);
+      throw ServerSettings.cannotListen(host, port, e);
     }
     ExecutorService executor = ThreadUtils.newDaemonFixedThreadPool(2, "triptych-health");
     http.setExecutor(executor);

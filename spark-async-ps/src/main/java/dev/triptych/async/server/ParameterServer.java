@@ -3,15 +3,14 @@ package dev.triptych.async.server;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.codahale.metrics.MetricRegistry;
-import dev.triptych.async.client.LocalServers;
-import dev.triptych.async.client.ShardCalls;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.Rejected;
 import dev.triptych.async.protocol.Message;
+import dev.triptych.async.protocol.Message.ShardId;
+import dev.triptych.async.protocol.Message.ShardRequest;
 import dev.triptych.async.protocol.Request;
-import dev.triptych.async.protocol.ShardId;
-import dev.triptych.async.protocol.ShardRequest;
+import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.spark.transport.Address;
@@ -21,16 +20,15 @@ import dev.triptych.spark.transport.RequestHandler.Reply;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntConsumer;
-import org.apache.spark.SparkConf;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.metrics.source.Source;
 import org.apache.spark.util.ThreadUtils;
@@ -45,14 +43,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class ParameterServer implements RequestHandler, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ParameterServer.class);
+  private static final String ROLE = "parameter server";
+  private static final int EVENT_LOOPS_IN_SPARK = 2;
+  private static final Map<Address, ParameterServer> IN_THIS_PROCESS = new ConcurrentHashMap<>();
   private static final long MAX_STATUS_WAIT_MILLIS = 1000;
 
   /** A driver finds a server that has just started within a tick or two. */
   private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private static final long LEAVE_POLL_NANOS = MILLISECONDS.toNanos(100);
-  private static final Rejected LEAVING =
-      new Rejected(Reason.LEAVING, "this server is leaving and accepts no shards");
 
   private final ShardMemory memory;
   private final ServerMetrics metrics;
@@ -65,38 +64,41 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
   private volatile boolean leaving;
 
   /**
+   * Creates a server that does not listen yet.
+   *
    * @param maxShardBytes memory of all shards' weights, optimizer states and snapshots together
    */
-  ParameterServer(long maxShardBytes, ServerMetrics metrics) {
+  ParameterServer(long maxShardBytes, MetricRegistry registry) {
     memory = new ShardMemory(maxShardBytes);
-    this.metrics = metrics;
-    metrics.observe(this);
+    metrics = new ServerMetrics(registry, this);
   }
 
   /**
-   * Starts a server in this Spark process, on a free port. Its metrics are Spark's, as source
-   * {@code triptych}.
-   *
-   * @param role names it in messages
-   * @param threads event loops
+   * Creates the server of a Spark process, which may use half of its heap. It does not listen yet.
    */
-  public static ParameterServer start(String role, int threads) {
-    ServerMetrics metrics = new ServerMetrics(new MetricRegistry());
-    ParameterServer server = start(role, threads, metrics);
-    server.source = new SparkSource(metrics.registry(), SparkEnv.get()).open();
+  public ParameterServer(MetricRegistry registry) {
+    this(Runtime.getRuntime().maxMemory() / 2, registry);
+  }
+
+  /** Listens on a free port of this Spark process, and serves its workers without sockets. */
+  public void listenInSpark() {
+    endpoint = Endpoint.open(ROLE, EVENT_LOOPS_IN_SPARK, this).metered();
+    IN_THIS_PROCESS.put(address(), this);
+  }
+
+  /** Starts a server in this Spark process. Its metrics are Spark's, as source {@code triptych}. */
+  public static ParameterServer startInSpark() {
+    SparkSource source = new SparkSource(new MetricRegistry(), SparkEnv.get());
+    ParameterServer server = new ParameterServer(source.metricRegistry());
+    server.listenInSpark();
+    source.env().metricsSystem().registerSource(source);
+    server.source = source;
     return server;
   }
 
-  /**
-   * Like {@link #start(String, int)}.
-   *
-   * @param metrics registered already, such as a Spark plugin's
-   */
-  public static ParameterServer start(String role, int threads, ServerMetrics metrics) {
-    ParameterServer server = new ParameterServer(Runtime.getRuntime().maxMemory() / 2, metrics);
-    server.endpoint = Endpoint.open(role, threads, server).metered();
-    LocalServers.add(server.address(), server::call);
-    return server;
+  /** Returns the server that Spark runs at an address, or null if it is not in this process. */
+  public static @Nullable ParameterServer inThisProcess(Address address) {
+    return IN_THIS_PROCESS.get(address);
   }
 
   /**
@@ -107,7 +109,7 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
    *     without a secret
    */
   public static ParameterServer start(ServerSettings settings) {
-    return start(settings, null, numShards -> {});
+    return start(settings, null);
   }
 
   /**
@@ -115,48 +117,31 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
    * request: a driver takes an answer without the shard for its loss.
    *
    * @param snapshotFolder null to restore nothing
-   * @param restored receives the number of restored shards
    * @throws InvalidInputException also if the directory is not writable or has a damaged file
    */
-  public static ParameterServer start(
-      ServerSettings settings, @Nullable Path snapshotFolder, IntConsumer restored) {
+  public static ParameterServer start(ServerSettings settings, @Nullable Path snapshotFolder) {
     if (snapshotFolder != null) {
       ShardFiles.requireWritable(snapshotFolder);
     }
-    SparkConf conf = ListenAddress.withSecretFromFile(settings.conf());
-    ListenAddress.check(settings.host(), conf);
-    ParameterServer server =
-        new ParameterServer(settings.maxShardBytes(), new ServerMetrics(new MetricRegistry()));
+    ParameterServer server = new ParameterServer(settings.maxShardBytes(), new MetricRegistry());
     try {
       // Requests wait for this lock. Restoring deletes the files, so the port must be ours first.
       synchronized (server) {
-        server.listen(settings, conf);
-        restored.accept(snapshotFolder == null ? 0 : server.takeUp(snapshotFolder));
+        server.endpoint = settings.listen(ROLE, server);
+        if (snapshotFolder != null) {
+          server.restore(snapshotFolder);
+        }
       }
     } catch (RuntimeException e) {
       server.close();
       throw e;
     }
-    long round = Lease.ROUND.toSeconds();
+    long round = ShardOwner.LEASE_ROUND.toSeconds();
     server.leases.scheduleWithFixedDelay(server::closeAbandoned, round, round, TimeUnit.SECONDS);
     return server;
   }
 
-  private void listen(ServerSettings settings, SparkConf conf) {
-    String host = settings.host();
-    int port = settings.port();
-    try {
-      endpoint =
-          conf.contains("spark.authenticate")
-              ? Endpoint.open("parameter server", settings.threads(), this, conf, host, port)
-              : Endpoint.openForUser(
-                  "parameter server", settings.threads(), this, conf, host, port);
-    } catch (Exception e) { // Netty throws its IOException past the compiler
-      throw ListenAddress.cannotListen(host, port, e);
-    }
-  }
-
-  private Endpoint endpoint() {
+  Endpoint endpoint() {
     return Objects.requireNonNull(endpoint, "the server has not been started");
   }
 
@@ -174,147 +159,132 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
     return PrometheusText.of(metrics);
   }
 
-  /** What another server answers, or a failure when {@code maxWait} is over. */
-  CompletableFuture<Answer> ask(String server, ShardRequest request, Duration maxWait) {
-    return ShardCalls.askOnce(endpoint(), Address.parse(server), request, maxWait);
+  /** Returns a server's answer to a request that is sent once; fails after {@code maxWait}. */
+  public static CompletableFuture<Answer> askOnce(
+      Endpoint from, Address server, ShardRequest request, Duration maxWait) {
+    String what = request.request().getClass().getSimpleName();
+    return from.call(server, what, Message.encode(request), maxWait, Answer::decode);
   }
 
   @Override
-  public void handle(ByteBuffer bytes, Reply to) {
+  public void handle(ByteBuffer bytes, Reply reply) {
     int numBytes = bytes.remaining();
     metrics.bytesReceived.mark(numBytes);
-    Message message;
+    ShardRequest asked;
     try {
-      message = Message.decode(bytes);
+      asked = ShardRequest.decode(bytes);
     } catch (IllegalArgumentException e) {
       metrics.malformed.inc();
-      to.failure("malformed message: " + e.getMessage());
+      reply.failure("malformed message: " + e.getMessage());
       return;
     }
-    if (message instanceof ShardRequest asked) {
-      handle(asked.to(), asked.request(), numBytes, new TimedReply(to, asked.request(), metrics));
-    } else {
-      metrics.malformed.inc();
-      to.failure("expected a request, got a response");
-    }
+    Caller caller = new Caller.Remote(reply, metrics, metrics.arrived(asked.request()));
+    serve(asked.to(), asked.request(), numBytes, caller);
   }
 
-  /** Counts the bytes that the request would have in a socket. */
-  private CompletableFuture<Answer> call(ShardRequest asked) {
+  /**
+   * Takes a request from this process, whose arrays must never change. Answers and counts bytes as
+   * it would over a socket.
+   */
+  public CompletableFuture<Answer> call(ShardRequest asked) {
     int numBytes = Math.toIntExact(Message.length(asked));
     metrics.bytesReceived.mark(numBytes);
-    LocalReply reply = new LocalReply(new CompletableFuture<>());
-    handle(asked.to(), asked.request(), numBytes, new TimedReply(reply, asked.request(), metrics));
-    return reply.future();
+    CompletableFuture<Answer> answer = new CompletableFuture<>();
+    Caller caller = new Caller.Local(answer, metrics, metrics.arrived(asked.request()));
+    serve(asked.to(), asked.request(), numBytes, caller);
+    return answer;
   }
 
-  private void handle(ShardId id, Request request, int numBytes, Reply reply) {
+  private void serve(ShardId id, Request request, int numBytes, Caller caller) {
     ShardOwner owner = find(id);
     if (owner != null) {
-      owner.lease().renew(Lease.LENGTH);
+      owner.renewLease(ShardOwner.LEASE);
     }
-    if (request instanceof Request.OpenRun open) {
-      open(id, open, reply);
+    if (request instanceof Request.OpenRun || request instanceof Request.Install) {
+      host(id, request, caller);
     } else if (request instanceof Request.CloseRun) {
-      stop(remove(id));
-      answer(reply, new Answer.Done());
-    } else if (request instanceof Request.Install install) {
-      install(id, install, reply);
+      remove(id);
+      caller.answer(new Answer.Done());
     } else if (request instanceof Request.Retire retire) {
       if (owner != null && owner.state().epoch() <= retire.epoch()) {
-        stop(remove(id));
+        remove(id);
       }
-      answer(reply, new Answer.Done());
+      caller.answer(new Answer.Done());
     } else if (owner == null) {
       Reason reason =
           leaving && request instanceof Request.ReplicaStatus ? Reason.LEAVING : Reason.UNKNOWN_RUN;
-      answer(reply, new Rejected(reason, "no " + id + " here"));
+      caller.answer(new Rejected(reason, "no " + id + " here"));
     } else if (request instanceof Request.ReplicaStatus status) {
       owner.driverAsked(status.replaceable());
-      answer(reply, owner.state().leaving(leaving)); // also when the owner is busy
+      caller.answer(owner.state().leaving(leaving)); // Also when the owner is busy.
     } else if (request instanceof Request.Queue) {
-      answer(reply, new Answer.Queued(owner.queueDepth()));
+      caller.answer(new Answer.Queued(owner.queueDepth()));
     } else if (request instanceof Request.Locate) {
-      answer(reply, Rejected.invalid("only the driver knows where the shards are"));
+      caller.answer(Rejected.invalid("only the driver knows where the shards are"));
     } else {
-      owner.deliver(request, numBytes, reply);
+      owner.deliver(request, numBytes, caller);
     }
   }
 
-  private static void answer(Reply reply, Answer answer) {
-    reply.success(Message.encode(answer));
+  /** Hands a new run or a part of a state to its owner, which answers when it has taken it. */
+  private synchronized void host(ShardId id, Request request, Caller caller) {
+    Rejected refusal =
+        request instanceof Request.OpenRun open
+            ? admitPrimary(id, open.settings())
+            : admitBackup(id, ((Request.Install) request).epoch());
+    if (refusal == null) {
+      Objects.requireNonNull(owners.get(id)).deliver(request, 0, caller);
+    } else {
+      caller.answer(refusal);
+    }
   }
 
-  /** Opens a shard; its owner answers when the first weights are there. */
-  private void open(ShardId id, Request.OpenRun open, Reply reply) {
-    ShardOwner owner;
-    synchronized (this) {
-      owner = owners.get(id);
-      if (owner == null) {
-        long bytes = ServedShard.firstBytes(open.settings());
-        if (stopping || memory.isTooMuch(bytes)) {
-          String why = stopping ? "this server is stopping" : memory.refusal(id);
-          answer(reply, Rejected.invalid(why));
-          return;
-        }
-        owner = ShardOwner.ofPrimary(id, this, () -> new ShardState(open.settings()), bytes);
-        owners.put(id, owner);
-      }
+  /** Gives a new shard its owner, or returns why not. */
+  private @Nullable Rejected admitPrimary(ShardId id, ShardSettings settings) {
+    long bytes = ServedShard.firstBytes(settings);
+    ShardMemory.Share share = memory.shareOf(id);
+    if (owners.containsKey(id)) {
+      return null;
+    } else if (stopping) {
+      return Rejected.invalid("this server is stopping");
+    } else if (share.lacks(bytes)) {
+      return share.refusal();
     }
-    owner.deliver(open, 0, reply);
+    owners.put(id, ShardOwner.ofPrimary(id, this, () -> new ShardState(settings), bytes));
+    return null;
   }
 
-  private static void stop(@Nullable ShardOwner owner) {
-    if (owner != null) {
-      owner.stop(null);
+  /** Gives the state of a term its owner, or returns why not. */
+  private @Nullable Rejected admitBackup(ShardId id, long epoch) {
+    ShardOwner owner = owners.get(id);
+    if (owner != null && owner.state().epoch() == epoch) {
+      return null;
+    } else if (epoch < (owner == null ? 0 : owner.state().epoch())) {
+      return new Rejected(Reason.NOT_PRIMARY, "this server has a newer term");
+    } else if (stopping) {
+      return new Rejected(Reason.LEAVING, "this server is leaving and accepts no shards");
+    } else if (owner != null && owner.isAlive()) {
+      owner.stop(null); // The new state needs its memory; the primary asks again.
+      return new Rejected(Reason.OUT_OF_ORDER, "an outdated replica is shutting down");
     }
+    owners.put(id, ShardOwner.ofBackup(id, this, epoch));
+    return null;
   }
 
   /**
    * Closes the shards that nobody asks for any more, since their driver was killed or has replaced
    * this server, and those of which no further part comes. To be called once in a {@link
-   * Lease#ROUND}.
+   * ShardOwner#LEASE_ROUND}.
    */
-  void closeAbandoned() {
-    List<ShardId> abandoned = new ArrayList<>();
-    synchronized (this) {
-      owners.forEach(
-          (id, owner) -> {
-            if (owner.lease().endsAfterRound()) {
-              abandoned.add(id);
-            }
-          });
-    }
-    for (ShardId id : abandoned) {
-      LOG.warn("{} was closed: no requests for {} s", id, Lease.LENGTH.toSeconds());
-      stop(remove(id));
-    }
-  }
-
-  /** Takes a part of a state, for an owner who becomes a backup with the last one. */
-  private void install(ShardId id, Request.Install install, Reply reply) {
-    ShardOwner owner;
-    Rejected refusal = null;
-    synchronized (this) {
-      owner = owners.get(id);
-      long epoch = owner == null ? -1 : owner.state().epoch();
-      if (epoch > install.epoch()) {
-        refusal = new Rejected(Reason.NOT_PRIMARY, "this server has a newer term");
-      } else if (epoch < install.epoch() && stopping) {
-        refusal = LEAVING;
-      } else if (epoch < install.epoch() && owner != null && owner.isAlive()) {
-        owner.stop(null); // the new state needs its memory; the primary asks again
-        refusal = new Rejected(Reason.OUT_OF_ORDER, "an outdated replica is shutting down");
-      } else if (epoch < install.epoch()) {
-        owner = ShardOwner.ofBackup(id, this, install.epoch());
-        owners.put(id, owner);
-      }
-    }
-    if (owner == null || refusal != null) {
-      answer(reply, refusal == null ? LEAVING : refusal);
-    } else {
-      owner.deliver(install, 0, reply);
-    }
+  synchronized void closeAbandoned() {
+    Map.copyOf(owners)
+        .forEach(
+            (id, owner) -> {
+              if (owner.leaseEndsAfterRound()) {
+                LOG.warn("{} was closed: no requests for {} s", id, ShardOwner.LEASE.toSeconds());
+                remove(id);
+              }
+            });
   }
 
   /** An owner has nothing to serve. */
@@ -326,33 +296,27 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
     return owners.get(id);
   }
 
-  private synchronized @Nullable ShardOwner remove(ShardId id) {
+  private synchronized void remove(ShardId id) {
+    ShardOwner owner = owners.remove(id);
+    if (owner != null) {
+      owner.stop(null);
+    }
     notifyAll();
-    return owners.remove(id);
   }
 
-  /**
-   * Goes on with the shards that {@link #stop(Path, Duration)} has left in a folder; before any
-   * worker asks.
-   *
-   * @return how many there were
-   * @throws InvalidInputException if a file is damaged
-   */
-  public synchronized int takeUp(Path snapshotFolder) {
-    Map<ShardId, ShardState> left = ShardFiles.take(snapshotFolder);
-    left.forEach(
-        (id, state) -> {
-          ShardOwner owner = ShardOwner.ofPrimary(id, this, () -> state, 0);
-          owner.lease().renew(Lease.LENGTH); // its driver has been asking all the time
-          owners.put(id, owner);
-        });
-    return left.size();
+  /** Continues with the shards that {@link #stop} has left in a folder. */
+  private synchronized void restore(Path snapshotFolder) {
+    for (Map.Entry<ShardId, ShardState> left : ShardFiles.take(snapshotFolder).entrySet()) {
+      ShardOwner owner = ShardOwner.ofPrimary(left.getKey(), this, left::getValue, 0);
+      owner.renewLease(ShardOwner.LEASE); // Its driver has been asking all the time.
+      owners.put(left.getKey(), owner);
+    }
   }
 
   /**
    * Takes no new run and nothing of a running one, and tells the drivers, which move what is here
    * to other servers; waits for that as long as they say that they can, and a moment for another
-   * server to show up. {@link #stop(Path, Duration)} is still to be called.
+   * server to show up. {@link #stop} is still to be called.
    *
    * @return how many shards are left, because nobody can take them or {@code maxWait} is over
    */
@@ -372,8 +336,7 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
   }
 
   private synchronized boolean mayMove(boolean searching) {
-    return owners.values().stream()
-        .anyMatch(owner -> owner.canMove() || (searching && owner.isWatched()));
+    return owners.values().stream().anyMatch(owner -> owner.mayMove(searching));
   }
 
   /**
@@ -411,7 +374,7 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
   }
 
   /** How many shards there are. */
-  synchronized int numShards() {
+  public synchronized int numShards() {
     return owners.size();
   }
 
@@ -438,39 +401,23 @@ public final class ParameterServer implements RequestHandler, AutoCloseable {
   public void close() {
     leases.shutdownNow();
     if (endpoint != null) {
-      LocalServers.remove(address());
+      IN_THIS_PROCESS.remove(address());
       endpoint.close();
     }
     synchronized (this) {
       stopping = true;
-      owners.values().forEach(ParameterServer::stop);
-      owners.clear();
+      Set.copyOf(owners.keySet()).forEach(this::remove);
     }
     if (source != null) {
-      source.close();
+      source.env().metricsSystem().removeSource(source);
     }
   }
 
-  /**
-   * A server's metrics among those of the Spark process it runs in, under the name {@code
-   * triptych}, from {@link #open} until it is closed: whatever sinks Spark is configured with then
-   * see them.
-   */
-  private record SparkSource(MetricRegistry metricRegistry, SparkEnv env)
-      implements Source, AutoCloseable {
-    SparkSource open() {
-      env.metricsSystem().registerSource(this);
-      return this;
-    }
-
+  /** A server's metrics among those of its Spark process, for the sinks that Spark has. */
+  private record SparkSource(MetricRegistry metricRegistry, SparkEnv env) implements Source {
     @Override
     public String sourceName() {
       return "triptych";
-    }
-
-    @Override
-    public void close() {
-      env.metricsSystem().removeSource(this);
     }
   }
 }

@@ -45,7 +45,7 @@ final class PrometheusText {
       line(name, number.doubleValue());
     } else if (metric instanceof Timer timer) {
       summary(name.replaceAll("_time$", "_seconds"), timer);
-    } else if (metric instanceof StalenessMetric staleness) {
+    } else if (metric instanceof ServerMetrics.Staleness staleness) {
       histogram(name, staleness.exact());
     }
   }

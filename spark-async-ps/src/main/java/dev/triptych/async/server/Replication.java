@@ -5,12 +5,10 @@ import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.Rejected;
 import dev.triptych.async.protocol.Answer.ReplicaState;
 import dev.triptych.async.protocol.Answer.Role;
-import dev.triptych.async.protocol.Message;
+import dev.triptych.async.protocol.Message.ShardId;
 import dev.triptych.async.protocol.Request;
-import dev.triptych.async.protocol.ShardId;
 import dev.triptych.async.replica.Replica;
-import dev.triptych.spark.transport.RequestHandler.Reply;
-import java.nio.ByteBuffer;
+import dev.triptych.spark.transport.Address;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -20,15 +18,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a shard's server has to do with the shard's other servers, around a {@link Replica}: a
- * primary sends its followers its state and events, and keeps answers back until they have them; a
- * backup takes the primary's events. Used by the owner's thread only; what followers answer comes
- * back through its queue.
+ * Connects a shard's {@link Replica} to its other servers: carries out the driver's changes of
+ * role, and sends a primary's state and events to its followers, if it has any. Used by the owner's
+ * thread only; what followers answer comes back through its queue.
  *
  * <p>Many batches of events may be on their way; after a failure what is not acknowledged is sent
  * again, until the coordinator gives the follower up. A follower that refuses the state, or takes
@@ -36,9 +34,6 @@ import org.slf4j.LoggerFactory;
  */
 final class Replication {
   private static final Logger LOG = LoggerFactory.getLogger(Replication.class);
-
-  /** Of events that are kept while a follower gets the state. */
-  private static final long MAX_LOG_BYTES = 64L << 20;
 
   private static final int MAX_BATCH_BYTES = 4 << 20;
 
@@ -49,11 +44,10 @@ final class Replication {
   private static final Duration MAX_SILENCE = Duration.ofSeconds(10);
 
   /** The answer to the last part of a state comes when the follower has read all of it. */
-  private static final Duration MAX_READING = Lease.LENGTH;
+  private static final Duration MAX_READING = ShardOwner.LEASE;
 
   private final ShardId id;
-  private final ServedShard shard;
-  private final Replica<Reply, ByteBuffer> replica;
+  private final Replica<Caller, Runnable> replica;
   private final ParameterServer server;
   private final Executor owner;
   private final Set<String> pausing = new HashSet<>();
@@ -61,40 +55,20 @@ final class Replication {
   private int numUnsent;
   private volatile ReplicaState state;
 
-  private Replication(
-      ShardId id,
-      ServedShard shard,
-      Replica<Reply, ByteBuffer> replica,
-      ParameterServer server,
-      Executor owner) {
+  /**
+   * Takes an executor that runs a task on the owner's thread, or not at all once that has ended.
+   */
+  Replication(
+      ShardId id, Replica<Caller, Runnable> replica, ParameterServer server, Executor owner) {
     this.id = id;
-    this.shard = shard;
     this.replica = replica;
     this.server = server;
     this.owner = owner;
     state = currentState();
   }
 
-  /**
-   * For a server that has had the shard alone.
-   *
-   * @param owner runs a task on the owner's thread, or not at all once that has ended
-   */
-  static Replication ofPrimary(
-      ShardId id, ServedShard shard, ParameterServer server, Executor owner) {
-    return new Replication(id, shard, Replica.primary(MAX_LOG_BYTES), server, owner);
-  }
-
-  /** For a server that has got the state with the events before {@code nextIndex}. */
-  static Replication ofBackup(
-      ShardId id,
-      ServedShard shard,
-      ParameterServer server,
-      Executor owner,
-      long epoch,
-      long nextIndex) {
-    return new Replication(
-        id, shard, Replica.backup(MAX_LOG_BYTES, epoch, nextIndex), server, owner);
+  Replica<Caller, Runnable> replica() {
+    return replica;
   }
 
   /** What this server is to the shard; any thread. */
@@ -102,78 +76,9 @@ final class Replication {
     return state;
   }
 
-  boolean isPrimary() {
-    return replica.role() == Role.PRIMARY;
-  }
-
-  /** Whether a follower could take over. */
-  boolean hasBackup() {
-    return replica.followers().stream().anyMatch(replica::isInSync);
-  }
-
-  /** As {@link ServedShard#serve}, but that followers know an event before whoever has asked. */
-  void serve(Request request, int numBytes, Reply reply) {
-    if (request instanceof Request.ToReplica order) {
-      ServedShard.answer(reply, carryOut(order));
-    } else if (!isPrimary()) {
-      ServedShard.answer(reply, notPrimary());
-    } else if (request instanceof Request.Event event && !shard.isTooMuch(request)) {
-      long now = shard.now();
-      replica.append(event.exact(), numBytes, now);
-      shard.take(event, numBytes, reply, now, this::answer);
-      numUnsent++;
-    } else {
-      shard.serve(request, numBytes, reply);
-    }
-  }
-
-  private Answer carryOut(Request.ToReplica order) {
-    if (order instanceof Request.Replicate batch) {
-      return take(batch);
-    } else if (order instanceof Request.Promote promote) {
-      boolean promoted = replica.promote(promote.epoch());
-      LOG.info("{}: {} primary in term {}", id, promoted ? "now" : "not", promote.epoch());
-    } else if (!isPrimary()) {
-      return notPrimary();
-    } else if (order instanceof Request.Unfollow unfollow) {
-      release(replica.unfollow(unfollow.epoch(), unfollow.server()));
-    } else if (order instanceof Request.Follow follow
-        && replica.follow(follow.epoch(), follow.server())) {
-      ShardState.Parts all = shard.copy(replica.nextIndex());
-      LOG.info("{}: sending {} bytes of state to {}", id, all.total(), follow.server());
-      install(new Installing(follow.server(), follow.epoch(), all), 0, System.nanoTime());
-    }
-    return publish();
-  }
-
-  /** Sends an answer to an event, or keeps it back until the followers have the event. */
-  private void answer(Reply to, Answer answer) {
-    if (to != NoReply.INSTANCE) {
-      ByteBuffer bytes = Message.encode(answer);
-      if (replica.mayReply(to, bytes)) {
-        ServedShard.send(to, bytes);
-      }
-    }
-  }
-
-  private static void release(List<Replica.Withheld<Reply, ByteBuffer>> released) {
-    released.forEach(answer -> ServedShard.send(answer.to(), answer.reply()));
-  }
-
-  /** Tells whoever waits for followers that another server is the primary now. */
-  void endPrimary(long newerEpoch) {
-    replica.refused(newerEpoch).forEach(answer -> ServedShard.answer(answer.to(), notPrimary()));
-  }
-
-  private Rejected notPrimary() {
-    return new Rejected(Reason.NOT_PRIMARY, "this server is not the primary of " + id);
-  }
-
   /** Tells other threads what has changed. */
-  private ReplicaState publish() {
-    ReplicaState current = currentState();
-    state = current;
-    return current;
+  void publish() {
+    state = currentState();
   }
 
   private ReplicaState currentState() {
@@ -182,30 +87,49 @@ final class Replication {
         replica.role(), replica.epoch(), inSync, replica.refusing(), refusal, false);
   }
 
-  /** Takes the events that this backup still lacks. */
-  private Answer take(Request.Replicate batch) {
-    List<Request.Entry> fresh = replica.offered(batch.epoch(), batch.entries());
-    for (Request.Entry entry : fresh == null ? List.<Request.Entry>of() : fresh) {
-      replica.taken();
-      shard.setClock(entry.now());
-      try {
-        shard.take(
-            entry.event(), entry.numBytes(), NoReply.INSTANCE, entry.now(), (to, answer) -> {});
-      } catch (RuntimeException e) { // as at the primary
-        LOG.error("{} could not take {}", id, entry.event().getClass().getSimpleName(), e);
-      }
+  /**
+   * Changes this server's role or its followers.
+   *
+   * @param copy of the shard's state as it is now
+   */
+  Answer carryOut(Request.ToReplica order, Supplier<ShardState.Parts> copy) {
+    if (order instanceof Request.Promote promote) {
+      boolean promoted = replica.promote(promote.epoch());
+      LOG.info("{}: {} primary in term {}", id, promoted ? "now" : "not", promote.epoch());
+    } else if (replica.role() != Role.PRIMARY) {
+      return notPrimary();
+    } else if (order instanceof Request.Unfollow unfollow) {
+      release(replica.unfollow(unfollow.epoch(), unfollow.server()));
+    } else if (order instanceof Request.Follow follow
+        && replica.follow(follow.epoch(), follow.server())) {
+      ShardState.Parts all = copy.get();
+      LOG.info("{}: sending {} bytes of state to {}", id, all.total(), follow.server());
+      install(new Installing(follow.server(), follow.epoch(), all), 0, System.nanoTime());
     }
     publish();
-    return new Answer.Replicated(fresh != null, replica.epoch(), replica.nextIndex());
+    return state;
+  }
+
+  private static void release(List<Replica.Withheld<Caller, Runnable>> released) {
+    released.forEach(answer -> answer.reply().run());
+  }
+
+  /** Tells whoever waits for followers that another server is the primary now. */
+  void stepDown(long newerEpoch) {
+    replica.refused(newerEpoch).forEach(answer -> answer.to().answer(notPrimary()));
+  }
+
+  Rejected notPrimary() {
+    return new Rejected(Reason.NOT_PRIMARY, "this server is not the primary of " + id);
   }
 
   /**
-   * Sends followers what they lack, unless more is about to come in.
+   * Sends followers what they lack, unless more is about to come in. Call it after each request.
    *
    * @param isIdle whether no request waits
    */
   void sendEvents(boolean isIdle) {
-    if (isIdle || numUnsent >= MAX_UNSENT) {
+    if (isIdle || ++numUnsent >= MAX_UNSENT) {
       numUnsent = 0;
       for (String follower : replica.followers()) {
         while (!pausing.contains(follower) && sendBatch(follower)) {}
@@ -233,7 +157,7 @@ final class Replication {
       if (replicated.taken()) {
         release(replica.acknowledged(follower, replicated.nextIndex(), sentUpTo));
       } else {
-        endPrimary(replicated.epoch());
+        stepDown(replicated.epoch());
         if (replica.role() == Role.DEPOSED) {
           LOG.info("{}: {} was promoted, this server is no longer the primary", id, follower);
         }
@@ -302,8 +226,7 @@ final class Replication {
       Duration maxWait,
       BiConsumer<@Nullable Answer, @Nullable Throwable> then) {
     CompletableFuture<Answer> unused =
-        server
-            .ask(follower, request.to(id), maxWait)
+        ParameterServer.askOnce(server.endpoint(), Address.parse(follower), request.to(id), maxWait)
             .whenComplete(
                 (answer, failure) ->
                     owner.execute(

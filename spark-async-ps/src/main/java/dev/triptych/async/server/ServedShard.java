@@ -1,25 +1,28 @@
 package dev.triptych.async.server;
 
 import dev.triptych.async.protocol.Answer;
-import dev.triptych.async.protocol.Message;
+import dev.triptych.async.protocol.Answer.Rejected;
+import dev.triptych.async.protocol.Answer.Role;
+import dev.triptych.async.protocol.Message.ShardId;
 import dev.triptych.async.protocol.Request;
-import dev.triptych.async.protocol.ShardId;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.protocol.ShardStatus;
+import dev.triptych.async.replica.Replica;
 import dev.triptych.async.shard.PagedVector;
+import dev.triptych.async.shard.ShardFunction;
 import dev.triptych.async.shard.ShardMachine;
 import dev.triptych.async.shard.ShardMachine.ShardReply;
-import dev.triptych.spark.transport.RequestHandler.Reply;
-import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A shard that is here: lets its {@link ShardMachine} take what workers and driver ask, and sends
- * the answers. Weights are written into the answer before the next request is looked at, so nothing
- * is locked and nothing is torn. Used by the owner's thread only.
+ * One server's copy of a shard, primary or backup: lets its {@link ShardMachine} take what workers
+ * and driver ask, and sends the answers once the followers have the event. Weights are written into
+ * an answer before the next request is looked at, so nothing is locked and nothing is torn. Used by
+ * the owner's thread only.
  */
 final class ServedShard {
   private static final Logger LOG = LoggerFactory.getLogger(ServedShard.class);
@@ -28,25 +31,24 @@ final class ServedShard {
 
   private final ShardId id;
   private final ShardSettings settings;
-  private final ShardMachine<Reply> machine;
-  private final ShardQuestions questions;
-  private final ShardMemory memory;
-  private final ShardMemory.Share share;
-  // the primary's clock less this process's; a backup goes on with it
-  private long clockOffset;
+  private final ShardMachine<Caller> machine;
+  private final ShardMemory.Share memory;
+  private final Replication replication;
+  private final Replica<Caller, Runnable> replica;
 
-  /**
-   * @param state where the shard goes on
-   * @param share what it takes of the memory
-   */
-  ServedShard(ShardId id, ShardState state, ShardMemory memory, ShardMemory.Share share) {
+  // The primary's clock minus this process's, so that the time continues after a failover.
+  private long clockOffset;
+  private long frozenNumber;
+  private ShardState.@Nullable Parts frozen;
+
+  ServedShard(ShardId id, ShardState state, ShardMemory.Share memory, Replication replication) {
     this.id = id;
     this.settings = state.settings();
     this.machine = state.machine();
     this.memory = memory;
-    this.share = share;
-    setClock(state.now());
-    questions = new ShardQuestions(id, machine, () -> copy(0));
+    this.replication = replication;
+    this.replica = replication.replica();
+    clockOffset = state.now() - System.nanoTime();
     countMemory();
   }
 
@@ -63,32 +65,43 @@ final class ServedShard {
         + 256L * settings.numWorkers();
   }
 
+  /** Pages are allocated as gradients touch them. */
+  private void countMemory() {
+    memory.set(tableBytes(settings) + machine.allocatedBytes());
+  }
+
+  Replication replication() {
+    return replication;
+  }
+
   /** Answers a request, now or later. */
-  void serve(Request request, int numBytes, Reply reply) {
-    if (isTooMuch(request)) {
-      answer(reply, Answer.Rejected.invalid(memory.refusal(id)));
+  void serve(Request request, int numBytes, Caller caller) {
+    if (request instanceof Request.Hosting) {
+      caller.answer(new Answer.Done()); // It was opened or installed.
+    } else if (request instanceof Request.Replicate batch) {
+      caller.answer(replay(batch));
+    } else if (request instanceof Request.ToReplica order) {
+      caller.answer(replication.carryOut(order, () -> copy(replica.nextIndex())));
+    } else if (replica.role() != Role.PRIMARY) {
+      caller.answer(replication.notPrimary());
+    } else if (request instanceof Request.Push && memory.lacks(0)) {
+      caller.answer(memory.refusal());
     } else if (request instanceof Request.Event event) {
-      take(event, numBytes, reply, now(), ServedShard::answer);
+      long now = now();
+      replica.append(event, numBytes, now);
+      take(event, numBytes, caller, now);
     } else {
-      answer(reply, questions.answer((Request.Question) request));
+      caller.answer(answer((Request.Question) request));
     }
   }
 
-  /** Whether there is no memory for what a request brings. */
-  boolean isTooMuch(Request request) {
-    return request instanceof Request.Push && memory.isTooMuch(0);
-  }
-
-  /**
-   * Lets the machine take an event.
-   *
-   * @param answers gets the answers that are due now, each with whom it is for
-   */
-  void take(
-      Request.Event event, int numBytes, Reply from, long now, BiConsumer<Reply, Answer> answers) {
+  private void take(Request.Event event, int numBytes, Caller from, long now) {
     boolean hadDiverged = machine.divergence() != null;
-    for (ShardReply<Reply> reply : machine.take(event, numBytes, from, now)) {
-      answers.accept(reply.to(), reply.answer());
+    for (ShardReply<Caller> reply : machine.take(event, numBytes, from, now)) {
+      Runnable sending = reply.to().prepare(reply.answer());
+      if (reply.to() == Caller.NOBODY || replica.mayReply(reply.to(), sending)) {
+        sending.run();
+      }
     }
     if (event instanceof Request.FromWorker) {
       countMemory();
@@ -98,37 +111,65 @@ final class ServedShard {
     }
   }
 
-  static void answer(Reply to, Answer answer) {
-    send(
-        to instanceof TimedReply timed
-            ? () -> timed.success(answer)
-            : () -> to.success(Message.encode(answer)));
+  /** Takes the events that this backup still lacks. */
+  private Answer replay(Request.Replicate batch) {
+    List<Request.Entry> fresh = replica.offered(batch.epoch(), batch.entries());
+    for (Request.Entry entry : fresh == null ? List.<Request.Entry>of() : fresh) {
+      replica.taken();
+      clockOffset = entry.now() - System.nanoTime();
+      try {
+        take(entry.event(), entry.numBytes(), Caller.NOBODY, entry.now());
+      } catch (RuntimeException e) { // As at the primary.
+        LOG.error("{} could not take {}", id, entry.event().getClass().getSimpleName(), e);
+      }
+    }
+    replication.publish();
+    return new Answer.Replicated(fresh != null, replica.epoch(), replica.nextIndex());
   }
 
-  static void send(Reply to, ByteBuffer answer) {
-    send(() -> to.success(answer));
+  private Answer answer(Request.Question question) {
+    if (question instanceof Request.CallFunction call) {
+      return call(call);
+    } else if (question instanceof Request.Freeze freeze) {
+      return freeze(freeze.number());
+    } else if (question instanceof Request.FetchState fetch) {
+      return fetchState(fetch);
+    }
+    return machine.answer(question);
   }
 
-  private static void send(Runnable answering) {
+  private Answer call(Request.CallFunction call) {
     try {
-      answering.run();
-    } catch (RuntimeException e) {
-      LOG.warn("a shard could not answer: {}", e.toString());
+      return new Answer.FunctionResult(ShardFunction.run(call, machine.slice()));
+    } catch (IllegalArgumentException e) {
+      LOG.warn("{}: {}", id, e.getMessage());
+      return Rejected.invalid(id + ": " + e.getMessage());
     }
   }
 
-  /** Pages are allocated as gradients touch them. */
-  private void countMemory() {
-    share.set(tableBytes(settings) + machine.allocatedBytes());
+  private Answer freeze(long number) {
+    if (frozen == null || frozenNumber != number) {
+      frozen = copy(0);
+      frozenNumber = number;
+    }
+    return new Answer.Frozen(frozen.total());
   }
 
-  /** Nanoseconds on the shard's clock, which goes on when another server takes over. */
-  long now() {
+  /** The last part is given once. */
+  private Answer fetchState(Request.FetchState fetch) {
+    ShardState.Parts kept = frozen;
+    byte[] part = kept == null || frozenNumber != fetch.number() ? null : kept.part(fetch.offset());
+    if (kept == null || part == null) {
+      return Rejected.invalid("no state " + fetch.number() + " is kept here");
+    }
+    if (fetch.offset() + part.length >= kept.total()) {
+      frozen = null;
+    }
+    return new Answer.StatePart(part);
+  }
+
+  private long now() {
     return System.nanoTime() + clockOffset;
-  }
-
-  void setClock(long now) {
-    clockOffset = now - System.nanoTime();
   }
 
   /**
@@ -147,13 +188,14 @@ final class ServedShard {
   /** While nothing happens here somebody may wait for somebody who is gone. */
   void reportLongWait() {
     String wait = machine.longWait(now(), LONG_WAIT_NANOS);
-    if (wait != null) {
+    if (wait != null && replica.role() == Role.PRIMARY) {
       LOG.warn("{}: {}", id, wait);
     }
   }
 
   /** Tells whoever waits that the run is over here. */
   void close() {
-    machine.close().forEach(reply -> answer(reply.to(), reply.answer()));
+    replication.stepDown(Long.MAX_VALUE);
+    machine.close().forEach(reply -> reply.to().answer(reply.answer()));
   }
 }

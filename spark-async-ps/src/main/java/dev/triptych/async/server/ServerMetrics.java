@@ -1,18 +1,24 @@
 package dev.triptych.async.server;
 
+import com.codahale.metrics.CachedGauge;
 import com.codahale.metrics.Counter;
 import com.codahale.metrics.Gauge;
+import com.codahale.metrics.Histogram;
 import com.codahale.metrics.LockFreeExponentiallyDecayingReservoir;
 import com.codahale.metrics.Meter;
 import com.codahale.metrics.MetricRegistry;
+import com.codahale.metrics.Snapshot;
 import com.codahale.metrics.Timer;
+import com.codahale.metrics.UniformReservoir;
+import com.codahale.metrics.WeightedSnapshot;
+import com.codahale.metrics.WeightedSnapshot.WeightedSample;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.training.StalenessHistogram;
 import java.util.List;
-import java.util.function.Function;
+import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.IntStream;
 
 /**
  * The metrics of one server in a Dropwizard registry: Spark's own, or that of a stand-alone
@@ -32,33 +38,31 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>{@code staleness}</td><td>histogram of all gradients applied in those shards</td></tr>
  * </table>
  */
-public final class ServerMetrics {
-  private static final long MAX_AGE_NANOS = 500_000_000L;
+final class ServerMetrics {
+  private static final long MAX_AGE_MILLIS = 500;
 
-  /** Bytes of requests. */
-  public final Meter bytesReceived;
-
-  /** Bytes of answers. */
-  public final Meter bytesSent;
-
-  /** Times that bytes came in which were no request. */
-  public final Counter malformed;
-
-  /** Requests that failed. */
-  public final Counter failed;
-
+  final Meter bytesReceived;
+  final Counter malformed;
+  final Counter failed;
+  private final Meter bytesSent;
   private final MetricRegistry registry;
   private final Timer pushTime;
   private final Timer pullTime;
   private final Timer controlTime;
-  private volatile @Nullable ParameterServer shards;
-  // Both under the lock: several gauges are read at a time, shards are asked once.
-  private List<ShardStatus> statuses = List.of();
-  private long statusesAt = System.nanoTime() - MAX_AGE_NANOS;
+
+  // Several gauges are read at a time, and the shards are asked once.
+  private final Gauge<List<ShardStatus>> statuses;
 
   /** Registers all metrics. */
-  public ServerMetrics(MetricRegistry registry) {
+  ServerMetrics(MetricRegistry registry, ParameterServer server) {
     this.registry = registry;
+    statuses =
+        new CachedGauge<>(MAX_AGE_MILLIS, TimeUnit.MILLISECONDS) {
+          @Override
+          protected List<ShardStatus> loadValue() {
+            return server.statuses();
+          }
+        };
     pushTime = registry.register("pushTime", timer());
     pullTime = registry.register("pullTime", timer());
     controlTime = registry.register("controlTime", timer());
@@ -66,33 +70,23 @@ public final class ServerMetrics {
     bytesSent = registry.meter("bytesSent");
     malformed = registry.counter("malformed");
     failed = registry.counter("failed");
-    gauge("shards", () -> ofShards(ParameterServer::numShards, 0));
-    gauge("queueDepth", () -> ofShards(ParameterServer::queueDepth, 0));
-    gauge("parkedPulls", () -> sum(ShardStatus::numParked));
-    gauge("updates", () -> max(ShardStatus::version));
-    gauge("duplicates", () -> sum(ShardStatus::numDuplicates));
-    gauge("fenced", () -> sum(ShardStatus::numFenced));
-    gauge("maxClockGap", () -> max(ShardStatus::maxClockGap));
-    registry.register("staleness", new StalenessMetric(this::staleness));
+    registry.registerGauge("shards", server::numShards);
+    registry.registerGauge("queueDepth", server::queueDepth);
+    registry.registerGauge("parkedPulls", () -> sum(ShardStatus::numParked));
+    registry.registerGauge("updates", () -> max(ShardStatus::version));
+    registry.registerGauge("duplicates", () -> sum(ShardStatus::numDuplicates));
+    registry.registerGauge("fenced", () -> sum(ShardStatus::numFenced));
+    registry.registerGauge("maxClockGap", () -> max(ShardStatus::maxClockGap));
+    registry.register("staleness", new Staleness());
   }
 
   /** Where they are registered. */
-  public MetricRegistry registry() {
+  MetricRegistry registry() {
     return registry;
   }
 
-  /** From now on the gauges tell about these shards. */
-  void observe(ParameterServer hosted) {
-    shards = hosted;
-  }
-
-  private <A> A ofShards(Function<ParameterServer, A> question, A withoutShards) {
-    ParameterServer hosted = shards;
-    return hosted == null ? withoutShards : question.apply(hosted);
-  }
-
   /** A request has come in; the time ends when it is answered. */
-  public Timer.Context arrived(Request request) {
+  Timer.Context arrived(Request request) {
     Timer timer =
         request instanceof Request.Push
             ? pushTime
@@ -100,35 +94,49 @@ public final class ServerMetrics {
     return timer.time();
   }
 
-  /** Of all gradients applied in the shards that are here now. */
-  private StalenessHistogram staleness() {
-    StalenessHistogram all = new StalenessHistogram();
-    statuses().forEach(status -> all.addAll(status.staleness()));
-    return all;
-  }
-
-  private synchronized List<ShardStatus> statuses() {
-    long now = System.nanoTime();
-    if (now - statusesAt >= MAX_AGE_NANOS) {
-      statuses = ofShards(ParameterServer::statuses, List.of());
-      statusesAt = now;
-    }
-    return statuses;
+  /** Counts an answer, and ends the time of its request. */
+  void answered(Timer.Context time, long numBytes) {
+    bytesSent.mark(numBytes);
+    time.stop();
   }
 
   private long sum(ToLongFunction<ShardStatus> number) {
-    return statuses().stream().mapToLong(number).sum();
+    return statuses.getValue().stream().mapToLong(number).sum();
   }
 
   private long max(ToLongFunction<ShardStatus> number) {
-    return statuses().stream().mapToLong(number).max().orElse(0);
-  }
-
-  private void gauge(String name, Gauge<Number> gauge) {
-    registry.registerGauge(name, gauge);
+    return statuses.getValue().stream().mapToLong(number).max().orElse(0);
   }
 
   private static Timer timer() {
     return new Timer(LockFreeExponentiallyDecayingReservoir.builder().build());
+  }
+
+  /** The exact staleness counts of the shards that are here now, as a Dropwizard histogram. */
+  final class Staleness extends Histogram {
+    private Staleness() {
+      super(new UniformReservoir(1)); // It stays empty: the shards count.
+    }
+
+    StalenessHistogram exact() {
+      StalenessHistogram all = new StalenessHistogram();
+      statuses.getValue().forEach(status -> all.addAll(status.staleness()));
+      return all;
+    }
+
+    @Override
+    public long getCount() {
+      return exact().total();
+    }
+
+    @Override
+    public Snapshot getSnapshot() {
+      long[] counts = exact().counts();
+      return new WeightedSnapshot(
+          IntStream.range(0, counts.length)
+              .filter(delay -> counts[delay] > 0)
+              .mapToObj(delay -> new WeightedSample(delay, counts[delay]))
+              .toList());
+    }
   }
 }

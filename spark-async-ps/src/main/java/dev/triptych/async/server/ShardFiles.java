@@ -1,7 +1,8 @@
 package dev.triptych.async.server;
 
-import dev.triptych.async.protocol.ShardId;
+import dev.triptych.async.protocol.Message.ShardId;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -39,9 +40,12 @@ final class ShardFiles {
         Files.delete(probe);
       }
     } catch (IOException e) {
-      throw new InvalidInputException(
-          "--snapshot-dir: cannot write to %s (%s); expected a directory that this user can write (on Kubernetes, set fsGroup)"
-              .formatted(folder, e),
+      throw InvalidInputException.of(
+          e,
+          "%s: cannot write to %s (%s); expected a directory that this user can write"
+              + " (on Kubernetes, set fsGroup)",
+          Setting.SNAPSHOT_DIR,
+          folder,
           e);
     }
   }
@@ -86,7 +90,7 @@ final class ShardFiles {
       }
       return states;
     } catch (IOException e) {
-      throw new InvalidInputException("--snapshot-dir: cannot read " + folder + ": " + e, e);
+      throw InvalidInputException.of(e, "%s: cannot read %s: %s", Setting.SNAPSHOT_DIR, folder, e);
     }
   }
 

@@ -1,5 +1,7 @@
 package dev.triptych.async.server;
 
+import dev.triptych.async.protocol.Answer.Rejected;
+import dev.triptych.async.protocol.Message.ShardId;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The memory that all shards of a process share. Thread-safe. */
@@ -11,20 +13,18 @@ final class ShardMemory {
     this.maxBytes = maxBytes;
   }
 
-  /** Whether so many bytes more would be too many. */
-  boolean isTooMuch(long bytes) {
-    return allocatedBytes.get() + bytes > maxBytes;
-  }
-
-  /** One line for whoever is refused. */
-  String refusal(Object whom) {
-    return "%s needs more memory than this server allows: %d MB are used, at most %d MB"
-        .formatted(whom, allocatedBytes.get() >> 20, maxBytes >> 20);
+  Share shareOf(ShardId shard) {
+    return new Share(shard);
   }
 
   /** What one shard has of it. Used by one thread at a time. */
   final class Share {
+    private final ShardId shard;
     private long bytes;
+
+    private Share(ShardId shard) {
+      this.shard = shard;
+    }
 
     long bytes() {
       return bytes;
@@ -33,6 +33,17 @@ final class ShardMemory {
     void set(long newBytes) {
       allocatedBytes.addAndGet(newBytes - bytes);
       bytes = newBytes;
+    }
+
+    /** Whether the process has no room for so many more bytes. */
+    boolean lacks(long moreBytes) {
+      return allocatedBytes.get() + moreBytes > maxBytes;
+    }
+
+    Rejected refusal() {
+      return Rejected.invalid(
+          "%s needs more memory than this server allows: %d MB are used, at most %d MB"
+              .formatted(shard, allocatedBytes.get() >> 20, maxBytes >> 20));
     }
   }
 }

@@ -3,12 +3,12 @@ package dev.triptych.async.server;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.Rejected;
+import dev.triptych.async.protocol.Answer.ReplicaState;
 import dev.triptych.async.protocol.Answer.Role;
+import dev.triptych.async.protocol.Message.ShardId;
 import dev.triptych.async.protocol.Request;
-import dev.triptych.async.protocol.ShardId;
 import dev.triptych.async.protocol.ShardStatus;
-import dev.triptych.core.InvalidInputException;
-import dev.triptych.spark.transport.RequestHandler.Reply;
+import dev.triptych.async.replica.Replica;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,22 +18,32 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one thread that owns a shard: gets its first state, then takes requests from a queue, one
- * after the other. A {@link ServedShard} answers them; once other servers have the shard too, a
- * {@link Replication} is between the two.
+ * The one thread that owns a shard. It draws, restores or receives the first state, and then lets
+ * the {@link ServedShard} answer the requests from a queue, one after the other. Methods that are
+ * not private may be called by any thread.
  */
-final class ShardOwner implements Runnable {
+final class ShardOwner {
+  /** As long as Spark waits for a silent process ({@code spark.network.timeout}). */
+  static final Duration LEASE = Duration.ofMinutes(2);
+
+  /** Leases count rounds, so that a paused server does not take the time for a driver's silence. */
+  static final Duration LEASE_ROUND = Duration.ofSeconds(10);
+
   private static final Logger LOG = LoggerFactory.getLogger(ShardOwner.class);
   private static final long POLL_MILLIS = 1000;
+
+  /** Of events that are kept while a follower gets the state. */
+  private static final long MAX_LOG_BYTES = 64L << 20;
 
   /** A driver that has not asked for longer does not watch the run, or not any more. */
   private static final long DRIVER_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -43,38 +53,39 @@ final class ShardOwner implements Runnable {
 
   private final ShardId id;
   private final ParameterServer server;
-  private final @Nullable Supplier<ShardState> start;
-  private final Answer.ReplicaState alone;
-  private final ShardMemory.Share share;
-  private final LinkedBlockingQueue<Delivery> queue = new LinkedBlockingQueue<>();
-  private final Lease lease;
+  private final ReplicaState firstRole;
+  private final ShardMemory.Share memory;
+  private final LinkedBlockingQueue<Task> queue = new LinkedBlockingQueue<>();
+  private final List<InputStream> receivedParts = new ArrayList<>();
+  private final AtomicLong leaseRounds = new AtomicLong();
   private final Thread thread;
+
   private volatile long watchedUntil = System.nanoTime();
   private volatile long movableUntil = System.nanoTime();
   private volatile @Nullable ServedShard shard;
-  private volatile @Nullable Replication replication;
   private volatile boolean stopped;
-  private volatile @Nullable Path leaveIn;
+  private volatile @Nullable Path saveIn;
   private volatile boolean saveFailed;
   private volatile Rejected refusal;
 
-  private record Delivery(Request request, int numBytes, Reply reply, @Nullable Runnable task) {}
+  /** Something to do on the owner's thread, and who is refused if that never happens. */
+  private record Task(Caller caller, Runnable action) {}
 
   private ShardOwner(
       ShardId id,
       ParameterServer server,
-      @Nullable Supplier<ShardState> start,
-      long firstBytes,
-      Answer.ReplicaState alone) {
+      @Nullable Callable<ShardState> start,
+      long epoch,
+      long firstBytes) {
     this.id = id;
     this.server = server;
-    this.start = start;
-    this.alone = alone;
-    lease = new Lease(start == null ? Lease.LENGTH : MAX_LOADING);
+    Role role = start == null ? Role.BACKUP : Role.PRIMARY;
+    firstRole = new ReplicaState(role, epoch, List.of(), List.of(), "", false);
     refusal = new Rejected(Reason.UNKNOWN_RUN, id + " was closed");
-    share = server.memory().new Share();
-    share.set(firstBytes);
-    thread = new Thread(this, "triptych-shard-" + id.shard());
+    memory = server.memory().shareOf(id);
+    memory.set(firstBytes);
+    renewLease(role == Role.PRIMARY ? MAX_LOADING : LEASE);
+    thread = new Thread(() -> own(start), "triptych-shard-" + id.shard());
     thread.setDaemon(true);
     thread.start();
   }
@@ -86,47 +97,46 @@ final class ShardOwner implements Runnable {
    * @param firstBytes of memory that they take
    */
   static ShardOwner ofPrimary(
-      ShardId id, ParameterServer server, Supplier<ShardState> start, long firstBytes) {
-    return new ShardOwner(id, server, start, firstBytes, alone(Role.PRIMARY, 0));
+      ShardId id, ParameterServer server, Callable<ShardState> start, long firstBytes) {
+    return new ShardOwner(id, server, start, 0, firstBytes);
   }
 
   /** Waits for the parts of a state ({@link Request.Install}), then is a backup. */
   static ShardOwner ofBackup(ShardId id, ParameterServer server, long epoch) {
-    return new ShardOwner(id, server, null, 0, alone(Role.BACKUP, epoch));
+    return new ShardOwner(id, server, null, epoch, 0);
   }
 
-  private static Answer.ReplicaState alone(Role role, long epoch) {
-    return new Answer.ReplicaState(role, epoch, List.of(), List.of(), "", false);
-  }
-
-  /** The driver has asked, and said whether another server could take the shard; any thread. */
+  /** The driver has asked, and said whether another server could take the shard. */
   void driverAsked(boolean replaceable) {
     watchedUntil = System.nanoTime() + DRIVER_NANOS;
     movableUntil = replaceable ? watchedUntil : movableUntil;
   }
 
-  /** Whether a driver asks after the shard; any thread. */
-  boolean isWatched() {
-    return watchedUntil - System.nanoTime() > 0;
+  /**
+   * Whether the shard may be taken elsewhere, if this server leaves.
+   *
+   * @param searching whether a driver that has no other server could still find one
+   */
+  boolean mayMove(boolean searching) {
+    return (searching ? watchedUntil : movableUntil) - System.nanoTime() > 0;
   }
 
-  /** Whether the shard is about to be taken elsewhere, if this server leaves; any thread. */
-  boolean canMove() {
-    return movableUntil - System.nanoTime() > 0;
+  void renewLease(Duration length) {
+    leaseRounds.set(length.toSeconds() / LEASE_ROUND.toSeconds());
   }
 
-  /** Renewed by every request from outside; any thread. */
-  Lease lease() {
-    return lease;
+  /** Counts one more round. Returns true when it was one too many. */
+  boolean leaseEndsAfterRound() {
+    return leaseRounds.decrementAndGet() < 0;
   }
 
-  /** What this is to the shard; any thread. */
-  Answer.ReplicaState state() {
-    Replication others = replication;
-    return others == null ? alone : others.state();
+  /** What this server is to the shard. */
+  ReplicaState state() {
+    ServedShard served = shard;
+    return served == null ? firstRole : served.replication().state();
   }
 
-  /** How the shard stands, when its turn has come; null at a backup. Any thread. */
+  /** How the shard stands, when its turn has come; null at a backup. */
   CompletableFuture<@Nullable ShardStatus> status() {
     ServedShard served = shard;
     return served == null || state().role() != Role.PRIMARY
@@ -134,22 +144,21 @@ final class ShardOwner implements Runnable {
         : CompletableFuture.supplyAsync(served::status, this::execute);
   }
 
-  /** Any thread. */
-  void deliver(Request request, int numBytes, Reply reply) {
-    queue.add(new Delivery(request, numBytes, reply, null));
-    if (stopped && leaveIn == null) {
+  void deliver(Request request, int numBytes, Caller caller) {
+    enqueue(new Task(caller, () -> serve(request, numBytes, caller)));
+  }
+
+  private void execute(Runnable action) {
+    enqueue(new Task(Caller.NOBODY, action));
+  }
+
+  private void enqueue(Task task) {
+    queue.add(task);
+    if (stopped && saveIn == null) {
       refuseQueued();
     }
   }
 
-  /** Any thread: something that the owner has to do between requests. */
-  private void execute(Runnable task) {
-    if (!stopped) {
-      queue.add(new Delivery(new Request.Status(), 0, NoReply.INSTANCE, task));
-    }
-  }
-
-  /** Requests that wait; any thread. */
   int queueDepth() {
     return queue.size();
   }
@@ -159,158 +168,131 @@ final class ShardOwner implements Runnable {
   }
 
   /**
-   * Ends the owner soon; any thread. Without a folder whoever waits is answered. With one the shard
-   * is left there in a file, and whoever waits is not answered: when the connection is cut, it asks
-   * again, and finds the server that takes the file. A shard with a backup needs no file.
+   * Ends the owner soon. Without a folder whoever waits is answered. With one the shard is left
+   * there in a file, and whoever waits is not answered: when the connection is cut, it asks again,
+   * and finds the server that takes the file. A shard with a backup needs no file.
    */
   void stop(@Nullable Path snapshotFolder) {
-    leaveIn = snapshotFolder;
+    saveIn = snapshotFolder;
     stopped = true;
     thread.interrupt();
   }
 
-  /**
-   * Waits until the owner has ended.
-   *
-   * @return false if it has not by then, or could not save its shard
-   */
+  /** Waits for the owner's end. Returns false if it has not come, or the shard was not saved. */
   boolean awaitEnd(long deadlineNanos) throws InterruptedException {
-    long millis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
-    thread.join(Math.max(1, millis));
+    TimeUnit.NANOSECONDS.timedJoin(thread, Math.max(1, deadlineNanos - System.nanoTime()));
     return !thread.isAlive() && !saveFailed;
   }
 
-  @Override
-  public void run() {
+  private void own(@Nullable Callable<ShardState> start) {
     try {
-      ServedShard served = load();
-      while (served != null && !stopped) {
-        Delivery next = queue.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
+      if (start != null) {
+        load(start); // Even if it is stopped by now: a restored shard must be saved again.
+      }
+      while (!stopped) {
+        Task next = queue.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
+        ServedShard served = shard;
         if (next != null) {
-          serve(served, next);
-        } else if (state().role() == Role.PRIMARY) {
+          run(next);
+        } else if (served != null) {
           served.reportLongWait();
+        }
+        if (served != null) {
+          served.replication().sendEvents(queue.isEmpty());
         }
       }
     } catch (InterruptedException e) {
       LOG.debug("{} was closed", id);
     } finally {
-      stopped = true; // also after an error: nothing may queue up here unanswered
-      share.set(0);
+      stopped = true; // Also after an error: nothing may queue up here unanswered.
+      memory.set(0);
       end();
     }
   }
 
-  /** The shard with its first state, or null if there is none. */
-  private @Nullable ServedShard load() throws InterruptedException {
+  private void run(Task task) {
     try {
-      ShardState state = start == null ? receive() : start.get();
-      ServedShard served = new ServedShard(id, state, server.memory(), share);
-      if (start == null) {
-        replication =
-            Replication.ofBackup(
-                id, served, server, this::execute, alone.epoch(), state.nextIndex());
-        lease.renew(MAX_LOADING);
-      }
-      shard = served;
-      return served;
-    } catch (IOException | RuntimeException | OutOfMemoryError e) {
-      refusal =
-          Rejected.invalid(
-              e instanceof InvalidInputException
-                  ? String.valueOf(e.getMessage())
-                  : id + " could not be opened: " + e);
-      server.forget(id, this);
-      return null;
+      task.action().run();
+    } catch (RuntimeException e) {
+      LOG.error("{} could not serve a request", id, e);
+      task.caller().fail(id + ": " + e);
+    }
+  }
+
+  private void serve(Request request, int numBytes, Caller caller) {
+    ServedShard served = shard;
+    if (served != null) {
+      served.serve(request, numBytes, caller);
+    } else if (request instanceof Request.Install part) {
+      receive(part, caller);
+    } else {
+      caller.answer(new Rejected(Reason.UNKNOWN_RUN, "no " + id + " here"));
     }
   }
 
   /** Takes the parts of a state, in order; a first part begins anew. */
-  private ShardState receive() throws InterruptedException, IOException {
-    List<InputStream> parts = new ArrayList<>();
-    while (true) {
-      Delivery next = queue.take();
-      if (!(next.request() instanceof Request.Install part)) {
-        ServedShard.answer(next.reply(), new Rejected(Reason.UNKNOWN_RUN, "no " + id + " here"));
-        continue;
-      }
-      if (part.offset() == 0) {
-        parts.clear();
-        share.set(0);
-      }
-      long received = share.bytes() + part.part().length;
-      if (server.memory().isTooMuch(part.total() - part.offset())) {
-        queue.add(next);
-        throw new InvalidInputException(server.memory().refusal(id));
-      } else if (part.offset() != share.bytes() || received > part.total()) {
-        ServedShard.answer(
-            next.reply(), new Rejected(Reason.OUT_OF_ORDER, "an earlier part is missing"));
-        continue;
-      }
-      parts.add(new ByteArrayInputStream(part.part()));
-      share.set(received);
+  private void receive(Request.Install part, Caller caller) {
+    if (part.offset() == 0) {
+      receivedParts.clear();
+      memory.set(0);
+    }
+    long received = memory.bytes() + part.part().length;
+    if (memory.lacks(part.total() - part.offset())) {
+      giveUp(memory.refusal());
+    } else if (part.offset() != memory.bytes() || received > part.total()) {
+      caller.answer(new Rejected(Reason.OUT_OF_ORDER, "an earlier part is missing"));
+      return;
+    } else {
+      receivedParts.add(new ByteArrayInputStream(part.part()));
+      memory.set(received);
       if (received == part.total()) {
-        queue.add(next); // answered when the state was read
-        return ShardState.read(new SequenceInputStream(Collections.enumeration(parts)));
+        load(
+            () -> ShardState.read(new SequenceInputStream(Collections.enumeration(receivedParts))));
+        receivedParts.clear();
+        renewLease(MAX_LOADING);
       }
-      ServedShard.answer(next.reply(), new Answer.Done());
+    }
+    // An owner that has given up refuses this, once it has freed its memory.
+    queue.add(new Task(caller, () -> caller.answer(new Answer.Done())));
+  }
+
+  private void load(Callable<ShardState> source) {
+    try {
+      ShardState state = source.call();
+      Replica<Caller, Runnable> replica =
+          firstRole.role() == Role.PRIMARY
+              ? Replica.primary(MAX_LOG_BYTES)
+              : Replica.backup(MAX_LOG_BYTES, firstRole.epoch(), state.nextIndex());
+      shard =
+          new ServedShard(id, state, memory, new Replication(id, replica, server, this::execute));
+    } catch (Exception | OutOfMemoryError e) {
+      giveUp(Rejected.invalid(id + " could not be opened: " + e));
     }
   }
 
-  private void serve(ServedShard served, Delivery delivery) {
-    Request request = delivery.request();
-    try {
-      if (request instanceof Request.ToReplica && replication == null) {
-        replication = Replication.ofPrimary(id, served, server, this::execute);
-      }
-      Replication others = replication;
-      if (delivery.task() != null) {
-        delivery.task().run();
-      } else if (request instanceof Request.Hosting) {
-        ServedShard.answer(delivery.reply(), new Answer.Done()); // it was opened or installed
-      } else if (others == null) {
-        served.serve(request, delivery.numBytes(), delivery.reply());
-      } else {
-        others.serve(request, delivery.numBytes(), delivery.reply());
-      }
-    } catch (RuntimeException e) {
-      LOG.error("{} could not serve {}", id, request.getClass().getSimpleName(), e);
-      fail(delivery.reply(), id + ": " + e);
-    }
-    if (replication != null) {
-      replication.sendEvents(queue.isEmpty());
-    }
-  }
-
-  private static void fail(Reply to, String message) {
-    try {
-      to.failure(message);
-    } catch (IllegalStateException e) {
-      LOG.debug("a request had been answered before");
-    }
+  private void giveUp(Rejected why) {
+    refusal = why;
+    stopped = true;
+    server.forget(id, this);
   }
 
   private void end() {
     ServedShard served = shard;
-    Replication others = replication;
-    Path folder = leaveIn;
-    boolean isOnlyOne = others == null || (others.isPrimary() && !others.hasBackup());
-    if (folder != null && served != null && isOnlyOne && leave(served, folder)) {
+    Path folder = saveIn;
+    boolean isOnlyCopy = state().role() == Role.PRIMARY && state().inSync().isEmpty();
+    if (served != null && folder != null && isOnlyCopy && save(served, folder)) {
       queue.clear();
       return;
-    }
-    if (others != null) {
-      others.endPrimary(Long.MAX_VALUE);
     }
     if (served != null) {
       served.close();
     }
-    leaveIn = null;
+    saveIn = null;
     refuseQueued();
   }
 
-  private boolean leave(ServedShard served, Path folder) {
-    boolean unused = Thread.interrupted(); // or files could not be written
+  private boolean save(ServedShard served, Path folder) {
+    boolean unused = Thread.interrupted(); // Otherwise files could not be written.
     try {
       ShardFiles.write(folder, id, served.copy(0));
       LOG.info("{} was saved to {}", id, folder);
@@ -323,8 +305,8 @@ final class ShardOwner implements Runnable {
   }
 
   private void refuseQueued() {
-    for (Delivery left = queue.poll(); left != null; left = queue.poll()) {
-      ServedShard.answer(left.reply(), refusal);
+    for (Task left = queue.poll(); left != null; left = queue.poll()) {
+      left.caller().answer(refusal);
     }
   }
 }

@@ -9,7 +9,6 @@ import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.state.DamagedStateException;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
-import dev.triptych.spark.transport.RequestHandler.Reply;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param machine as it stood
  */
 public record ShardState(
-    ShardSettings settings, long nextIndex, long now, ShardMachine<Reply> machine) {
+    ShardSettings settings, long nextIndex, long now, ShardMachine<Caller> machine) {
   private static final int MAX_HEAD_BYTES = 1 << 16;
   private static final RecordCodec<Head> HEAD = Message.codecOf(Head.class);
 
@@ -51,7 +50,7 @@ public record ShardState(
       OutputStream buffered = new BufferedOutputStream(parts, Parts.LENGTH);
       StateWriter out = new StateWriter(buffered);
       // The machine has the weights; where they started, perhaps at a large vector, is past.
-      Head head = new Head(settings.withInitialWeights(InitialWeights.zero()), nextIndex, now);
+      Head head = new Head(settings.with(settings.length(), InitialWeights.zero()), nextIndex, now);
       out.putBytes(HEAD.encode(head).array());
       machine.writeTo(out);
       out.finish();
@@ -75,7 +74,7 @@ public record ShardState(
                     current.all().stream().map(ByteArrayInputStream::new).toList())));
       }
       Head head = HEAD.decode(ByteBuffer.wrap(in.readBytes(MAX_HEAD_BYTES)));
-      ShardMachine<Reply> machine = ShardMachine.read(head.settings(), NoReply.INSTANCE, in);
+      ShardMachine<Caller> machine = ShardMachine.read(head.settings(), Caller.NOBODY, in);
       in.finish();
       return new ShardState(head.settings(), head.nextIndex(), head.now(), machine);
     } catch (IllegalArgumentException e) {

@@ -2,13 +2,14 @@ package dev.triptych.async.shard;
 
 import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Request.Pull;
 import dev.triptych.async.protocol.Request.Push;
-import dev.triptych.async.protocol.RunPhase;
 import dev.triptych.async.protocol.Selection;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.shard.Steps.Step;
+import dev.triptych.async.shard.TrainingRecord.Counter;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import java.io.IOException;

@@ -6,6 +6,7 @@ import dev.triptych.async.protocol.Request.Pull;
 import dev.triptych.async.protocol.Request.Push;
 import dev.triptych.async.shard.ShardMachine.ShardReply;
 import dev.triptych.async.shard.Steps.Step;
+import dev.triptych.async.shard.TrainingRecord.Counter;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -153,4 +154,20 @@ abstract class ServerUpdate<T> {
 
   /** Answers an attempt that repeats a step which this shard has taken and another one lacks. */
   abstract void answerAgain(Pull pull, T from);
+
+  /**
+   * A pull that waits at a shard.
+   *
+   * @param since nanoseconds
+   * @param from who has asked
+   * @param <T> names the party that a reply goes to
+   */
+  record ParkedPull<T>(Pull pull, long since, T from) {
+    /** As it is saved: without whoever has asked. */
+    record Saved(Pull pull, long since) {}
+
+    Saved saved() {
+      return new Saved(pull, since);
+    }
+  }
 }

@@ -6,6 +6,7 @@ import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Request.Pull;
 import dev.triptych.async.protocol.Request.Push;
 import dev.triptych.async.protocol.ShardSettings;
+import dev.triptych.async.shard.TrainingRecord.Counter;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import java.io.IOException;

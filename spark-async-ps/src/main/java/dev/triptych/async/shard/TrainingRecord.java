@@ -1,11 +1,12 @@
 package dev.triptych.async.shard;
 
 import dev.triptych.async.protocol.Answer;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Request.Pull;
 import dev.triptych.async.protocol.Request.Push;
-import dev.triptych.async.protocol.RunPhase;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.protocol.ShardStatus;
+import dev.triptych.async.shard.KeptSnapshots.KeptSnapshot;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import dev.triptych.core.training.StalenessHistogram;
@@ -223,5 +224,23 @@ final class TrainingRecord {
 
   private static StalenessHistogram copyOf(StalenessHistogram staleness) {
     return StalenessHistogram.of(staleness.counts(), staleness.sum(), staleness.max());
+  }
+
+  /** What a shard counts for its {@link ShardStatus}. */
+  enum Counter {
+    /** Bytes of requests. */
+    BYTES_RECEIVED,
+    /** Bytes of replies. */
+    BYTES_SENT,
+    /** What both would be with plain keys and doubles, nothing kept back. */
+    BYTES_PLAIN,
+    /** Largest gap between two workers' clocks. */
+    CLOCK_GAP,
+    /** Pushes that had been applied before. */
+    DUPLICATES,
+    /** Requests of replaced attempts. */
+    FENCED,
+    /** Gradients that the delay rule did not apply. */
+    DISCARDED
   }
 }

@@ -1,8 +1,9 @@
 package dev.triptych.async.train;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.protocol.RunPhase;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.ShardStatus;
+import dev.triptych.core.model.Objective;
 import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.timeline.SpanRecorder;
@@ -14,6 +15,7 @@ import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.core.training.TrainingRun.ShardLoad;
 import dev.triptych.core.training.TrainingRun.WorkerActivity;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.ProgressListener.LiveStatus;
@@ -26,6 +28,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
@@ -41,20 +44,26 @@ import org.slf4j.LoggerFactory;
 /**
  * One run as the driver sees it: runs the workers as a Spark job (several, one after the other,
  * when a target has to be checked in between), watches that something moves, and evaluates what the
- * weights were, with the training clock stopped. The {@link Parameters} keep weights and counts
- * between the jobs.
+ * weights were, with the training clock stopped.
+ *
+ * <p>Subclasses keep the weights and counts between the jobs: on parameter servers ({@link
+ * ServedRun}), in this process's memory ({@link SharedRun}), or on a simulated cluster ({@link
+ * VirtualRun}).
  */
-final class AsyncRun {
+abstract class AsyncRun {
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(10);
   private static final Logger LOG = LoggerFactory.getLogger(AsyncRun.class);
   private static final long POLL_MILLIS = 500;
 
-  private final TrainingData data;
-  private final AsyncSettings settings;
-  private final RunSettings run;
+  final Objective objective;
+  final TrainingData data;
+  final AsyncSettings settings;
+  final RunSettings run;
+
+  /** Whether workers pull and push only the parameters that a mini-batch touches. */
+  final boolean isSparse;
+
   private final ProgressListener progress;
-  private final PushFormat format;
-  private final Parameters parameters;
   private final List<WorkerTally> tallies;
   private final ProgressLine line;
   private final List<TracePoint> trace = new ArrayList<>();
@@ -67,25 +76,81 @@ final class AsyncRun {
   private long selected;
 
   AsyncRun(
-      TrainingData data,
-      AsyncSettings settings,
-      ProgressListener progress,
-      PushFormat format,
-      Parameters parameters) {
+      Objective objective, TrainingData data, AsyncSettings settings, ProgressListener progress) {
+    this.objective = objective;
     this.data = data;
     this.settings = settings;
     this.run = settings.run();
+    this.isSparse = Objects.requireNonNull(settings.traffic().sparseMessages());
     this.progress = progress;
-    this.format = format;
-    this.parameters = parameters;
     tallies = IntStream.range(0, run.numWorkers()).mapToObj(WorkerTally::new).toList();
     line =
         new ProgressLine(
             PROGRESS_INTERVAL.toNanos(), data.numRows(), run.epochs(), System.nanoTime());
   }
 
+  /**
+   * Opens the weights, or lets a run go on whose workers have stopped.
+   *
+   * @param budget examples whose gradients are applied before the workers stop again
+   * @param snapshotInterval in updates
+   */
+  abstract void extend(long budget, long snapshotInterval) throws InterruptedException;
+
+  /** Runs the workers until the budget is used up. Returns nothing if they must start again. */
+  abstract List<WorkerTally> runWorkers() throws InterruptedException;
+
+  /** How the shards stand; shared memory is one. */
+  abstract List<ShardStatus> status() throws InterruptedException;
+
+  /** Evaluates the snapshots of more updates than given, and the weights as they are now. */
+  abstract List<TracePoint> evaluateAfter(long updates) throws InterruptedException;
+
+  /**
+   * The final weights, or null if the run's {@link AsyncSettings.WeightsSink} has taken them.
+   *
+   * @param updates of a point of the last {@link #evaluateAfter}
+   */
+  abstract double @Nullable [] takeWeights(long updates) throws InterruptedException;
+
+  /** Adds where the weights were, and what became of them, to the settings of a finished run. */
+  abstract void describe(Map<String, String> words) throws InterruptedException;
+
+  /** Examples that a saved run had done before it was opened here. */
+  long examplesBefore() {
+    return 0;
+  }
+
+  /** Returns null if the rows stay with their workers. */
+  WorkScheduler.@Nullable Tally stolen() {
+    return null;
+  }
+
+  /** Requests that wait at all shards. */
+  int queueDepth() throws InterruptedException {
+    return 0;
+  }
+
+  /** Nobody waits for a worker any more until a newer attempt of it comes. */
+  void removeWorker(int worker) throws InterruptedException {}
+
+  /** What each server had to do; empty without servers. */
+  List<ShardLoad> loads() throws InterruptedException {
+    return List.of();
+  }
+
+  /** Validates a point of the last {@link #evaluateAfter}; returns true if the run should stop. */
+  boolean validate(Validator validator, TracePoint point) throws InterruptedException {
+    return validator.check(point.progress(), Objects.requireNonNull(takeWeights(point.updates())));
+  }
+
+  /** Returns the updates of the weights that the run ends with, if it ends after these. */
+  long select(Validator validator, long updates) throws InterruptedException {
+    return updates;
+  }
+
   /** Trains until the epochs are done or there is a reason to stop earlier. */
-  AsyncTrainer.Outcome train() throws InterruptedException {
+  final AsyncTrainer.Outcome train() throws InterruptedException {
     // A clock is one gradient of every worker.
     long examplesPerClock = 0;
     for (long rows : data.rowsPerWorker()) {
@@ -101,7 +166,7 @@ final class AsyncRun {
     while (clocks < numClocks) {
       clocks = run.nextStop(clocks, numClocks);
       long budget = clocks * examplesPerClock;
-      if (budget <= parameters.examplesBefore() && clocks < numClocks) {
+      if (budget <= examplesBefore() && clocks < numClocks) {
         continue; // done before the checkpoint
       }
       // When the first round of a clock arrives, the other replicas' rounds are in flight. Servers
@@ -113,9 +178,8 @@ final class AsyncRun {
       }
       int numKnown = trace.size();
       boolean reached = evaluate();
-      boolean isOver = validate(numKnown);
-      boolean diverged =
-          parameters.status().stream().anyMatch(s -> s.progress() == RunPhase.DIVERGED);
+      boolean isOver = validateFrom(numKnown);
+      boolean diverged = status().stream().anyMatch(s -> s.progress() == RunPhase.DIVERGED);
       boolean isOutOfTime = clocks < numClocks && run.isOutOfTime(clockNanos / 1e9);
       StopReason reason = TargetRule.stopReason(diverged, reached, () -> isOutOfTime);
       if (reason != null) {
@@ -124,9 +188,9 @@ final class AsyncRun {
         break;
       }
     }
-    List<Integer> behind = underrepresented(parameters.status().get(0));
+    List<Integer> behind = underrepresented(status().get(0));
     // With pinned rows, a worker that Spark has replaced may simply be slow, and would be again.
-    if (!behind.isEmpty() && parameters.stolen() != null) {
+    if (!behind.isEmpty() && stolen() != null) {
       throw new MissedRowsException(behind);
     }
     return outcome(StopReason.COMPLETED);
@@ -138,25 +202,29 @@ final class AsyncRun {
   }
 
   private boolean isShortOf(long budget) throws InterruptedException {
-    List<ShardStatus> shards = parameters.status();
+    List<ShardStatus> shards = status();
     return shards.get(0).numExamples() < budget
         && shards.stream().noneMatch(shard -> shard.progress() == RunPhase.DIVERGED);
   }
 
-  /** Waits for a job of the workers; fails when nothing moves for longer than the bound. */
-  private List<List<WorkerTally>> supervise(
-      Future<List<List<WorkerTally>>> job, @Nullable GangLaunch launch)
+  /**
+   * Waits for a job of the workers, and fails when nothing moves for longer than the bound. Returns
+   * nothing if it has cancelled the job to leave an executor.
+   */
+  final List<WorkerTally> supervise(Future<List<List<WorkerTally>>> job, GangLaunch launch)
       throws InterruptedException {
     SilentWorkers silent = new SilentWorkers(System.nanoTime());
     try {
       while (true) {
         try {
-          return job.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
+          return job.get(POLL_MILLIS, TimeUnit.MILLISECONDS).stream()
+              .flatMap(List::stream)
+              .toList();
         } catch (TimeoutException e) {
-          if (launch != null && launch.isQueued()) {
+          if (launch.isQueued()) {
             silent = new SilentWorkers(System.nanoTime());
           }
-          List<String> leaving = launch == null ? List.of() : launch.executorsToLeave();
+          List<String> leaving = launch.executorsToLeave();
           look(silent, e);
           if (!leaving.isEmpty()) {
             LOG.warn("restarting the workers to leave the decommissioning executors {}", leaving);
@@ -166,7 +234,7 @@ final class AsyncRun {
         }
       }
     } catch (ExecutionException e) {
-      parameters.requireNoLoss();
+
       throw failed(e);
     } finally {
       job.cancel(true);
@@ -174,14 +242,13 @@ final class AsyncRun {
   }
 
   private void trainUntil(long numExamples, long numUpdates) throws InterruptedException {
-    parameters.extend(numExamples, run.snapshotInterval(0, numUpdates));
-    List<List<WorkerTally>> byTask = parameters.runWorkers(this::supervise);
-    while (byTask.isEmpty()) {
+    extend(numExamples, run.snapshotInterval(0, numUpdates));
+    List<WorkerTally> done = runWorkers();
+    while (done.isEmpty()) {
       // The shards know where each worker continues, and fence its cancelled task.
-      clockNanos = parameters.status().get(0).nanos();
-      byTask = parameters.runWorkers(this::supervise);
+      clockNanos = status().get(0).nanos();
+      done = runWorkers();
     }
-    List<WorkerTally> done = byTask.stream().flatMap(List::stream).toList();
     done.stream().filter(tally -> tally.again).forEach(tally -> interrupted.add(tally.worker));
     long began = done.stream().mapToLong(tally -> tally.beganNanos).min().orElse(0);
     for (WorkerTally tally : done) {
@@ -199,7 +266,7 @@ final class AsyncRun {
     ShardStatus first = shards.get(0);
     long now = System.nanoTime();
     if (line.isDue(now)) {
-      LOG.info("{}", line.next(shards, parameters.queueDepth(), now));
+      LOG.info("{}", line.next(shards, queueDepth(), now));
     }
     long stillFor = silent.stillFor(shards, now);
     if (stillFor > run.maxWait().toNanos()) {
@@ -209,7 +276,7 @@ final class AsyncRun {
                   run.maxWait().toSeconds(),
                   first.version(),
                   silent.missing(first),
-                  SilentWorkers.unreachedShard(shards, parameters.loads())),
+                  SilentWorkers.unreachedShard(shards, loads())),
           stillRunning);
     }
     if (stillFor > run.maxWait().toNanos() / 2) {
@@ -218,7 +285,7 @@ final class AsyncRun {
             "timed out after {} s waiting for worker {}; continuing without it",
             run.maxWait().toSeconds() / 2,
             worker);
-        parameters.removeWorker(worker);
+        removeWorker(worker);
         interrupted.add(worker);
       }
     }
@@ -226,7 +293,7 @@ final class AsyncRun {
 
   /** Tells the listener how the shards stand now, and returns that. */
   private List<ShardStatus> report() throws InterruptedException {
-    List<ShardStatus> shards = parameters.status();
+    List<ShardStatus> shards = status();
     List<LiveStatus.Load> loads = new ArrayList<>();
     for (ShardStatus shard : shards) {
       loads.add(
@@ -251,7 +318,7 @@ final class AsyncRun {
 
   /** Adds what is new to the trace; true if the target was reached, where the trace then ends. */
   private boolean evaluate() throws InterruptedException {
-    trace.addAll(parameters.evaluateAfter(trace.isEmpty() ? -1 : last().updates()));
+    trace.addAll(evaluateAfter(trace.isEmpty() ? -1 : last().updates()));
     progress.evaluated(last());
     int reached = TargetRule.firstAtOrBelow(run.target(), trace);
     if (reached < 0) {
@@ -266,7 +333,7 @@ final class AsyncRun {
    * Validates the points from this one on, and returns true if the run should stop. After a resume
    * they include the best snapshot before the checkpoint.
    */
-  private boolean validate(int first) throws InterruptedException {
+  private boolean validateFrom(int first) throws InterruptedException {
     Validator validator = progress.validator();
     selected = last().updates();
     if (validator == null) {
@@ -274,9 +341,9 @@ final class AsyncRun {
     }
     boolean isOver = false;
     for (TracePoint point : trace.subList(first, trace.size())) {
-      isOver = point.updates() > 0 && parameters.validate(validator, point);
+      isOver = point.updates() > 0 && validate(validator, point);
     }
-    selected = parameters.select(validator, selected);
+    selected = select(validator, selected);
     return isOver;
   }
 
@@ -285,8 +352,8 @@ final class AsyncRun {
   }
 
   private AsyncTrainer.Outcome outcome(StopReason reason) throws InterruptedException {
-    double[] weights = parameters.takeWeights(selected);
-    List<ShardStatus> shards = parameters.status();
+    double[] weights = takeWeights(selected);
+    List<ShardStatus> shards = status();
     ShardStatus first = shards.get(0);
     long bytes = shards.stream().mapToLong(s -> s.bytesReceived() + s.bytesSent()).sum();
     OptionalLong divergedAt =
@@ -315,7 +382,7 @@ final class AsyncRun {
                 first.staleness(),
                 served ? counters(first) : Map.of()),
             new TrainingRun.Participants(
-                activities(first), whole ? timeline(first.nanos()) : null, parameters.loads()));
+                activities(first), whole ? timeline(first.nanos()) : null, loads()));
     long[] acknowledged = tallies.stream().mapToLong(tally -> tally.numPushes).toArray();
     return new AsyncTrainer.Outcome(result, shards, acknowledged);
   }
@@ -351,10 +418,9 @@ final class AsyncRun {
   private Map<String, String> words(ShardStatus first) throws InterruptedException {
     Map<String, String> words = new LinkedHashMap<>(run.inWords());
     words.put("transport", settings.transport().optionName());
-    words.put(
-        "gradients",
-        run.steps().local().sendsChanges() ? "changes of local steps" : format.words());
-    parameters.describe(words);
+    String format = isSparse ? "sparse" : "dense";
+    words.put("gradients", run.steps().local().sendsChanges() ? "changes of local steps" : format);
+    describe(words);
     if (!executorsLeft.isEmpty()) {
       words.put("decommissioned-executors", executorsLeft.toString());
     }
@@ -369,7 +435,7 @@ final class AsyncRun {
   }
 
   private List<Integer> underrepresented(ShardStatus first) {
-    WorkScheduler.Tally stolen = parameters.stolen();
+    WorkScheduler.Tally stolen = stolen();
     return SilentWorkers.underrepresented(
         interrupted, stolen == null ? first.clocks() : stolen.stepsByOwner());
   }
@@ -381,7 +447,7 @@ final class AsyncRun {
     counters.put("duplicatePushes", first.numDuplicates());
     counters.put("fencedRequests", first.numFenced());
     counters.put("inFlightDelay", first.inFlightDelay());
-    WorkScheduler.Tally stolen = parameters.stolen();
+    WorkScheduler.Tally stolen = stolen();
     if (stolen != null) {
       counters.putAll(stolen.counters());
     }

@@ -16,7 +16,6 @@ import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.training.RunSettings;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,15 +46,21 @@ public record AsyncSettings(
     transport.check(consistency, delayRule, run.optimizer().name());
     require(
         traffic.pushEvery() == 1 || transport == Transport.SOCKET,
-        "--push-every: nothing is pushed in shared memory; expected --transport socket");
+        "%s: nothing is pushed in shared memory; expected %s socket",
+        Setting.PUSH_EVERY,
+        Setting.TRANSPORT);
     require(
         traffic.pushEvery() == 1 || run.batchSize() > 0,
-        "--push-every: a worker that uses all its examples for each gradient (--batch 0) has only"
-            + " one mini-batch in an epoch");
+        "%s: a worker that uses all its examples for each gradient (%s 0) has only"
+            + " one mini-batch in an epoch",
+        Setting.PUSH_EVERY,
+        Setting.BATCH);
     require(
         !traffic.kktFilter() || (run.optimizer() instanceof Ftrl ftrl && ftrl.l1() > 0),
-        "--kkt-filter: only weights that an L1 penalty keeps at zero can be filtered; needs"
-            + " --optimizer ftrl with an L1 threshold above 0");
+        "%s: only weights that an L1 penalty keeps at zero can be filtered; needs"
+            + " %s ftrl with an L1 threshold above 0",
+        Setting.KKT_FILTER,
+        Setting.OPTIMIZER);
   }
 
   /**
@@ -66,7 +71,9 @@ public record AsyncSettings(
   public static void check(Optimizer optimizer, DelayRule delayRule) {
     require(
         !optimizer.ownsWeights() || !delayRule.changesStepSize(),
-        "--delay-rule: --optimizer %s needs a constant step size",
+        "%s: %s %s needs a constant step size",
+        Setting.DELAY_RULE,
+        Setting.OPTIMIZER,
         optimizer.name());
   }
 
@@ -142,16 +149,6 @@ public record AsyncSettings(
     return run.optimizer().averages()
         && !consistency.averagesClocks()
         && !run.steps().local().sendsChanges();
-  }
-
-  /** Adds what the servers do with gradients, under its names on the command line. */
-  void describe(Map<String, String> words) {
-    words.put("consistency", consistency.kind().optionName());
-    if (consistency.kind() == Consistency.Kind.SSP) {
-      words.put("staleness", String.valueOf(consistency.bound()));
-    }
-    words.put("delay-rule", delayRule.toString());
-    words.put("servers", String.valueOf(placement.shards()));
   }
 
   /** The same settings with another delay rule. */

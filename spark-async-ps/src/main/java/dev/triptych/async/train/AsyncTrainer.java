@@ -4,14 +4,21 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.train.AsyncRun.MissedRowsException;
+import dev.triptych.async.worker.Traffic;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
+import dev.triptych.core.model.Interleaving;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.plan.Messages;
+import dev.triptych.core.plan.Workload;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.core.virtual.Costs;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.cluster.TaskSlots;
+import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.Validator;
 import java.util.List;
@@ -63,18 +70,63 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
     SparkContext spark = data.blocks().context();
     try {
       TaskSlots.await(spark, run.numWorkers(), run.maxWait());
-      PushFormat format = PushFormat.choose(objective, data, settings);
-      if (settings.transport() != Transport.SOCKET) {
-        settings.transport().checkMaster(spark.isLocal(), spark.master());
-        try (SharedParameters memory = new SharedParameters(objective, data, settings, format)) {
-          return new AsyncRun(data, settings, progress, format, memory).train();
-        }
+      AsyncSettings complete = withFormat(objective, data, settings);
+      if (settings.transport() == Transport.SOCKET) {
+        return onServers(objective, data, complete, progress);
       }
-      return onServers(objective, data, settings, progress, format);
+      settings.transport().checkMaster(spark.isLocal(), spark.master());
+      try (SharedRun shared = new SharedRun(objective, data, complete, progress)) {
+        return shared.train();
+      }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while training", e);
+      throw interrupted(e);
     }
+  }
+
+  /**
+   * Returns a trainer on a simulated cluster: the same servers and workers in virtual time, in this
+   * process. Every worker has memory for the whole model.
+   */
+  public static Trainer<AsyncSettings> simulated(Costs costs) {
+    return (objective, data, settings, progress) -> {
+      check(objective, data, settings);
+      require(
+          settings.transport() == Transport.SOCKET,
+          "%s %s: shared memory cannot be simulated; expected socket",
+          Setting.TRANSPORT,
+          settings.transport().optionName());
+      VirtualRun run =
+          new VirtualRun(objective, data, withFormat(objective, data, settings), progress, costs);
+      try {
+        return run.train().run().withCounters(run.traffic());
+      } catch (InterruptedException e) {
+        throw interrupted(e);
+      }
+    };
+  }
+
+  private static IllegalStateException interrupted(InterruptedException e) {
+    Thread.currentThread().interrupt();
+    return new IllegalStateException("interrupted while training", e);
+  }
+
+  /** Without a plan, asks the planner whether messages are sparse, which may take a Spark job. */
+  private static AsyncSettings withFormat(
+      Objective objective, TrainingData data, AsyncSettings settings) {
+    Traffic traffic = settings.traffic();
+    if (traffic.sparseMessages() != null) {
+      return settings;
+    }
+    Steps steps = settings.run().steps();
+    SummarizedData rows = SummarizedData.of(data, "");
+    boolean isSparse =
+        Messages.obstacleToSparse(objective.model(), rows.summary(), steps) == null
+            && Messages.areSparse(
+                    new Workload(objective, rows.sampled().summary(), 0, data::maxInverseFrequency),
+                    steps,
+                    traffic.pushEvery())
+                .value();
+    return settings.withTraffic(traffic.withSparseMessages(isSparse));
   }
 
   /**
@@ -82,26 +134,17 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
    * that has missed the rows of lost workers starts from the beginning.
    */
   private static Outcome onServers(
-      Objective objective,
-      TrainingData data,
-      AsyncSettings first,
-      ProgressListener progress,
-      PushFormat format)
+      Objective objective, TrainingData data, AsyncSettings first, ProgressListener progress)
       throws InterruptedException {
     SparkContext spark = data.blocks().context();
     AsyncSettings settings = first;
     for (int attempt = 1; ; attempt++) {
-      RunServers servers =
-          new RunServers(
-              spark,
-              settings,
-              objective.model().numParameters(),
-              ServedParameters.order(objective.model(), settings, spark));
-      try (servers;
-          ServedParameters served =
-              new ServedParameters(objective, data, settings, format, servers)) {
+      Interleaving order = Checkpointer.order(objective.model(), settings, spark);
+      try (RunServers servers =
+              new RunServers(spark, settings, objective.model().numParameters(), order);
+          ServedRun served = new ServedRun(objective, data, settings, progress, servers)) {
         try {
-          Outcome outcome = new AsyncRun(data, settings, progress, format, served).train();
+          Outcome outcome = served.train();
           return attempt == 1
               ? outcome
               : new Outcome(
@@ -114,7 +157,8 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
             throw e;
           }
           LOG.warn("opening the run again: {}", e.getMessage());
-          settings = hasMissedRows ? fromStart(settings) : served.settingsOfRestart();
+          String from = hasMissedRows ? null : served.latestCheckpoint();
+          settings = settings.withDurability(settings.durability().resuming(from));
         }
       }
       Validator validator = progress.validator();
@@ -124,13 +168,7 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
     }
   }
 
-  private static AsyncSettings fromStart(AsyncSettings settings) {
-    Durability given = settings.durability();
-    return settings.withDurability(
-        new Durability(given.replicas(), given.checkpoints(), null, given.automaticBackups()));
-  }
-
-  static void check(Objective objective, TrainingData data, AsyncSettings settings) {
+  private static void check(Objective objective, TrainingData data, AsyncSettings settings) {
     RunSettings run = settings.run();
     run.checkStart(objective);
     require(
@@ -147,7 +185,8 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
       long batches = Math.max(1, data.rowsPerWorker()[worker] / run.batchSize());
       require(
           pushEvery <= batches,
-          "--push-every %d: worker %d has %d mini-batches in an epoch; expected at most as many",
+          "%s %d: worker %d has %d mini-batches in an epoch; expected at most as many",
+          Setting.PUSH_EVERY,
           pushEvery,
           worker,
           batches);

@@ -1,11 +1,24 @@
 package dev.triptych.async.train;
 
 import dev.triptych.async.client.DriverClient;
+import dev.triptych.async.protocol.Answer;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Answer.ShardCut;
-import dev.triptych.async.protocol.RunPhase;
+import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.ShardStatus;
+import dev.triptych.core.Setting;
+import dev.triptych.core.model.Interleaving;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.model.Objective;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
+import dev.triptych.spark.checkpoint.Fingerprint;
+import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.files.HadoopConf;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -13,61 +26,146 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.spark.SparkContext;
 import org.apache.spark.util.ThreadUtils;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves a run again and again while it goes on, on a thread of its own. Workers stand still only
- * until they have all come to the gate and the shards have copied their state; writing goes on
- * beside them. A checkpoint that fails is told and left out: the run goes on.
+ * Resumes a run from a checkpoint, and saves it again and again, on a thread of its own. Workers
+ * stand still only until they have all come to the gate and the shards have copied their state;
+ * writing goes on beside them. A checkpoint that fails is told and left out: the run goes on.
  */
 final class Checkpointer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Checkpointer.class);
   private static final long POLL_MILLIS = 5;
   private static final long LOOK_MILLIS = 100;
 
-  private final CheckpointDirectory directory;
-  private final Checkpoints settings;
+  private static final int PART_BYTES = 1 << 20;
+
+  /** The key of a checkpoint whose shards hold an {@link Interleaving} of the weights. */
+  private static final String INTERLEAVED = "interleaved";
+
+  private final SparkContext spark;
   private final DriverClient client;
+  private final int numShards;
   private final long numRows;
-  private final Map<String, String> fingerprint;
   private final Duration maxWait;
+  private final Durability durability;
+  private final Map<String, String> fingerprint;
+  private final CheckpointDirectory.@Nullable Saved saved;
   private final ScheduledExecutorService timer =
       ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-checkpoints");
+  private @Nullable Target target;
   private volatile int numWritten;
-  // These belong to the timer's thread.
-  private long lastSave = System.nanoTime();
+
+  // These belong to the timer's thread, once it has started.
+  private long lastSave;
   private long lastExamples;
   private long number;
 
-  /**
-   * @param numRows n, for epochs
-   * @param maxWait how long workers may take to come to the gate
-   * @param examplesBefore that the run had done when it was opened
-   */
-  Checkpointer(
-      CheckpointDirectory directory,
-      Checkpoints settings,
-      DriverClient client,
-      long numRows,
-      Map<String, String> fingerprint,
-      Duration maxWait,
-      long examplesBefore) {
-    this.directory = directory;
-    this.settings = settings;
-    this.client = client;
-    this.numRows = numRows;
-    this.fingerprint = settings.manifest(fingerprint);
-    this.maxWait = maxWait;
-    lastExamples = examplesBefore;
-    timer.scheduleWithFixedDelay(
-        () -> saveIfDue(false), LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+  private record Target(Checkpoints settings, CheckpointDirectory directory) {}
+
+  /** Finds the checkpoint to resume from. Reads all data once if the run is saved or resumed. */
+  Checkpointer(Objective objective, TrainingData data, AsyncSettings settings, RunServers servers) {
+    spark = data.blocks().context();
+    client = servers.client();
+    numShards = settings.placement().shards();
+    numRows = data.numRows();
+    maxWait = settings.run().maxWait();
+    durability = settings.durability();
+    String from = durability.resumeFrom();
+    fingerprint =
+        durability.checkpoints() == null && from == null
+            ? Map.of()
+            : fingerprint(objective, data, settings, servers.location().order() != null);
+    saved = from == null ? null : directory(Setting.RESUME, from, spark).newest(fingerprint);
   }
 
-  /** Checkpoints written so far. */
-  int numWritten() {
-    return numWritten;
+  /** Returns the order of the weights on the shards, which a checkpoint fixes. */
+  static @Nullable Interleaving order(Model model, AsyncSettings settings, SparkContext spark) {
+    String from = settings.durability().resumeFrom();
+    ShardPlacement placement = settings.placement();
+    boolean interleaves =
+        from != null
+            ? CheckpointDirectory.newestFingerprint(from, HadoopConf.of(spark))
+                .containsKey(INTERLEAVED)
+            : placement.deployment() == Deployment.EXECUTORS && placement.shards() > 1;
+    return interleaves ? Interleaving.of(model, placement.shards()) : null;
+  }
+
+  /** What has to be the same when a saved run goes on. */
+  private static Map<String, String> fingerprint(
+      Objective objective, TrainingData data, AsyncSettings settings, boolean isInterleaved) {
+    Map<String, String> words = Fingerprint.of(objective, data, settings.run());
+    words.put("push-every", String.valueOf(settings.traffic().pushEvery()));
+    words.put("consistency", settings.consistency().toString());
+    words.put("delay-rule", settings.delayRule().toString());
+    words.put("shards", String.valueOf(settings.placement().shards()));
+    if (isInterleaved) {
+      words.put(INTERLEAVED, "true");
+    }
+    return words;
+  }
+
+  private static CheckpointDirectory directory(Setting option, String path, SparkContext spark) {
+    return CheckpointDirectory.at(option, path, "shard", HadoopConf.of(spark));
+  }
+
+  long examplesBefore() {
+    return saved == null ? 0 : saved.manifest().examples();
+  }
+
+  /** Returns the directory with this run's latest state, or null if there is none. */
+  @Nullable String latest() {
+    return target != null && numWritten > 0 ? target.settings.directory() : durability.resumeFrom();
+  }
+
+  /** Opens the shards with their saved states, in term 1. Returns false if there are none. */
+  boolean resume(long budget) throws InterruptedException {
+    if (saved == null) {
+      return false;
+    }
+    for (int shard = 0; shard < numShards; shard++) {
+      try (InputStream state = saved.open(shard)) {
+        install(shard, saved.manifest().parts().get(shard).bytes(), state);
+      } catch (IOException e) {
+        throw saved.unreadable(e);
+      }
+    }
+    client.askAll(shard -> new Request.Promote(1), Answer.ReplicaState.class, "resuming the run");
+    client.tell(new Request.ResumeRun(budget), "resuming the run");
+    LOG.info("resuming from {} after {} examples", saved, examplesBefore());
+    return true;
+  }
+
+  private void install(int shard, long total, InputStream state)
+      throws InterruptedException, IOException {
+    for (long offset = 0; offset < total; ) {
+      byte[] part = state.readNBytes((int) Math.min(PART_BYTES, total - offset));
+      if (part.length == 0) {
+        throw new EOFException("the state of shard " + shard + " ends too early");
+      }
+      Request request = new Request.Install(0, offset, total, part);
+      client.ask(shard, request, Answer.Done.class, "installing a saved state");
+      offset += part.length;
+    }
+  }
+
+  /** Begins to save the open shards, if the settings ask for checkpoints. */
+  void start() {
+    Checkpoints settings = durability.checkpoints();
+    if (settings != null) {
+      Target to =
+          new Target(settings, directory(Setting.CHECKPOINT_DIR, settings.directory(), spark));
+      target = to;
+      lastSave = System.nanoTime();
+      lastExamples = examplesBefore();
+      var unused =
+          timer.scheduleWithFixedDelay(
+              () -> saveIfDue(to, false), LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    }
   }
 
   /**
@@ -75,21 +173,32 @@ final class Checkpointer implements AutoCloseable {
    * looks.
    */
   void catchUp() throws InterruptedException {
+    Target to = target;
     try {
-      if (numWritten == 0) {
-        timer.submit(() -> saveIfDue(true)).get(maxWait.toNanos(), TimeUnit.NANOSECONDS);
+      if (to != null && numWritten == 0) {
+        timer.submit(() -> saveIfDue(to, true)).get(maxWait.toNanos(), TimeUnit.NANOSECONDS);
       }
     } catch (ExecutionException | TimeoutException e) {
       LOG.warn("a checkpoint could not be written: {}", e.toString());
     }
   }
 
-  private void saveIfDue(boolean haveWorkersEnded) {
+  /** Adds the checkpoints to the settings of a finished run. */
+  void describe(Map<String, String> words) {
+    if (target != null) {
+      words.put("checkpoints", String.valueOf(numWritten));
+    }
+    if (saved != null) {
+      words.put("resumed", "yes");
+    }
+  }
+
+  private void saveIfDue(Target to, boolean haveWorkersEnded) {
     try {
-      if (isDue()) {
+      if (isDue(to.settings)) {
         lastSave = System.nanoTime();
         number++;
-        save(haveWorkersEnded);
+        save(to, haveWorkersEnded);
       }
     } catch (RuntimeException e) { // a file system's too: the next checkpoint is tried again
       if (!timer.isShutdown()) {
@@ -100,7 +209,7 @@ final class Checkpointer implements AutoCloseable {
     }
   }
 
-  private boolean isDue() throws InterruptedException {
+  private boolean isDue(Checkpoints settings) throws InterruptedException {
     Duration every = settings.every();
     if (every != null) {
       return System.nanoTime() - lastSave >= every.toNanos();
@@ -110,27 +219,29 @@ final class Checkpointer implements AutoCloseable {
         >= settings.everyEpochs();
   }
 
-  private void save(boolean haveWorkersEnded) throws InterruptedException {
+  private void save(Target to, boolean haveWorkersEnded) throws InterruptedException {
     long start = System.nanoTime();
     long examples;
-    List<Long> bytes;
-    client.hold();
+    List<Answer.Frozen> frozen;
+    client.tell(new Request.Hold(), "holding the run");
     try {
       if (haveWorkersEnded ? !isDone() : !awaitCut()) {
         return;
       }
       examples = client.status().get(0).numExamples();
-      bytes = client.freeze(number);
+      frozen =
+          client.askAll(
+              shard -> new Request.Freeze(number), Answer.Frozen.class, "copying the state");
     } finally {
-      client.release();
+      client.tell(new Request.Release(), "continuing");
     }
     lastExamples = examples;
     long stoodStill = System.nanoTime() - start;
-    if (directory.write(
+    if (to.directory.write(
         examples,
-        fingerprint,
-        bytes.size(),
-        (shard, out) -> client.fetchState(shard, number, bytes.get(shard), out))) {
+        to.settings.manifest(fingerprint),
+        numShards,
+        (shard, out) -> fetch(shard, frozen.get(shard).total(), out))) {
       numWritten++;
       LOG.info(
           "checkpoint {} after {} epochs; workers paused for {} ms",
@@ -140,15 +251,34 @@ final class Checkpointer implements AutoCloseable {
     }
   }
 
+  private void fetch(int shard, long total, OutputStream out)
+      throws InterruptedException, IOException {
+    for (long offset = 0; offset < total; ) {
+      Request request = new Request.FetchState(number, offset);
+      byte[] part = client.ask(shard, request, Answer.StatePart.class, "fetching the state").part();
+      out.write(part);
+      offset += part.length;
+    }
+  }
+
+  /** How far every worker is at every shard. */
+  private List<ShardCut> cut() throws InterruptedException {
+    return client
+        .askAll(shard -> new Request.Cut(), Answer.Cut.class, "looking at the cut")
+        .stream()
+        .map(Answer.Cut::cut)
+        .toList();
+  }
+
   private boolean isDone() throws InterruptedException {
-    return client.cut().stream().allMatch(shard -> shard.progress() == RunPhase.DONE);
+    return cut().stream().allMatch(shard -> shard.progress() == RunPhase.DONE);
   }
 
   /** Whether everybody waits at the same place; false if the run is over or it takes too long. */
   private boolean awaitCut() throws InterruptedException {
     long deadline = System.nanoTime() + maxWait.toNanos();
     while (System.nanoTime() < deadline) {
-      List<ShardCut> shards = client.cut();
+      List<ShardCut> shards = cut();
       if (shards.stream().anyMatch(shard -> shard.progress() != RunPhase.RUNNING)) {
         return false;
       }

@@ -37,4 +37,11 @@ public record Durability(
   public Durability withoutCheckpoints() {
     return new Durability(replicas, null, null, automaticBackups);
   }
+
+  /**
+   * Returns the same for a run that continues from another directory, or with null from the start.
+   */
+  Durability resuming(@Nullable String directory) {
+    return new Durability(replicas, checkpoints, directory, automaticBackups);
+  }
 }

@@ -15,7 +15,12 @@ final class InterleavedBatches implements LongFunction<MiniBatch> {
   // Shared by all dense mini-batches.
   private @Nullable Buffers dense;
 
-  InterleavedBatches(LongFunction<MiniBatch> source, Interleaving interleaving) {
+  /** Returns the source itself if the weights are in their own order. */
+  static LongFunction<MiniBatch> of(LongFunction<MiniBatch> source, @Nullable Interleaving order) {
+    return order == null ? source : new InterleavedBatches(source, order);
+  }
+
+  private InterleavedBatches(LongFunction<MiniBatch> source, Interleaving interleaving) {
     this.source = source;
     this.interleaving = interleaving;
   }

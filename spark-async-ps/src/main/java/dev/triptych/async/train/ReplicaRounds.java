@@ -8,10 +8,8 @@ import dev.triptych.core.stealing.LeasedSteps;
 import dev.triptych.core.training.LocalTrainer;
 import dev.triptych.core.training.LocalWork;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.spark.worker.LentCores;
 import dev.triptych.spark.worker.Worker;
-import java.io.Serializable;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -36,16 +34,6 @@ final class ReplicaRounds implements WorkerRounds {
   private long numRounds;
   // Receives the pulls of all dense rounds.
   private double[] allPulled = {};
-
-  /**
-   * Where replicas leave their state from one job to the next. Only the servers' state is durable:
-   * a replica that finds none warms its optimizer up again.
-   */
-  record Stores(@Nullable BlockStore previous, BlockStore next) implements Serializable {
-    double @Nullable [][] saved(int worker) {
-      return previous == null ? null : previous.get(worker, double[][].class);
-    }
-  }
 
   ReplicaRounds(Objective objective, RunSettings run, Worker worker, double @Nullable [][] saved) {
     this.local = run.steps().local();

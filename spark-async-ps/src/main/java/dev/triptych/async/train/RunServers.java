@@ -4,14 +4,19 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.ParameterServerException;
-import dev.triptych.async.client.RunCoordinator;
 import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.plugin.ServerDirectory;
+import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.Rejected;
 import dev.triptych.async.protocol.Message;
-import dev.triptych.async.replica.Timeouts;
+import dev.triptych.async.protocol.Message.ShardId;
+import dev.triptych.async.protocol.Message.ShardRequest;
+import dev.triptych.async.protocol.Request;
+import dev.triptych.async.replica.Coordinator.Timeouts;
 import dev.triptych.async.server.ParameterServer;
+import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.model.Interleaving;
 import dev.triptych.spark.rdd.Decommissioning;
 import dev.triptych.spark.transport.Address;
@@ -19,8 +24,12 @@ import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.RequestHandler.Reply;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
@@ -34,7 +43,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class RunServers implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RunServers.class);
-  private static final int SERVER_EVENT_LOOPS = 2;
+
+  private static final Duration MAX_REACH = Duration.ofSeconds(10);
   private static final Duration MAX_CLOSE = Duration.ofSeconds(3);
 
   private final SparkContext spark;
@@ -59,13 +69,9 @@ public final class RunServers implements AutoCloseable {
    * Finds the servers, or starts one here; no shard is opened yet.
    *
    * @param numParameters d
+   * @param order of the weights on the shards; null if position j holds parameter j
    */
-  public RunServers(SparkContext spark, AsyncSettings settings, int numParameters)
-      throws InterruptedException {
-    this(spark, settings, numParameters, null);
-  }
-
-  RunServers(
+  public RunServers(
       SparkContext spark, AsyncSettings settings, int numParameters, @Nullable Interleaving order)
       throws InterruptedException {
     this.spark = spark;
@@ -82,8 +88,10 @@ public final class RunServers implements AutoCloseable {
     int numServers = here ? 1 : others.size();
     require(
         numServers >= durability.replicas(),
-        "--replicas %d: needs as many parameter server processes, --deployment %s has %d here",
+        "%s %d: needs as many parameter server processes, %s %s has %d here",
+        Setting.REPLICAS,
         durability.replicas(),
+        Setting.DEPLOYMENT,
         placement.deployment().optionName(),
         numServers);
     boolean backsUp =
@@ -96,7 +104,7 @@ public final class RunServers implements AutoCloseable {
               + " executor can end the run; raise spark.executor.memory or request replicas");
     }
     replicas = backsUp ? 2 : durability.replicas();
-    ownServer = here ? ParameterServer.start("parameter server", SERVER_EVENT_LOOPS) : null;
+    ownServer = here ? ParameterServer.startInSpark() : null;
     servers = ownServer == null ? others : List.of(ownServer.address());
     String role = "driver of an asynchronous run";
     // Shards in this process never move, so nobody asks where they are and no port is needed.
@@ -141,7 +149,7 @@ public final class RunServers implements AutoCloseable {
   /** The servers outside this process, once as many have come as the run needs. */
   private List<Address> others(SparkContext spark) throws InterruptedException {
     if (directory == null) {
-      StandaloneServers.reach(placement.addresses());
+      reach(placement.addresses());
       return placement.addresses();
     }
     int wanted = Math.max(placement.shards(), wantsBackups(spark) ? 2 : 1);
@@ -149,10 +157,43 @@ public final class RunServers implements AutoCloseable {
     return directory.await(spark, wanted, required, maxWait);
   }
 
-  private void locate(ByteBuffer question, Reply reply) {
+  /**
+   * Makes sure that a parameter server answers at each address; from a running Spark driver.
+   *
+   * @throws InvalidInputException naming those that do not
+   */
+  public static void reach(List<Address> servers) throws InterruptedException {
+    List<String> failures = new ArrayList<>();
+    try (Endpoint endpoint = Endpoint.open("driver")) {
+      ShardRequest question = new Request.Status().to(new ShardId(0, 0));
+      List<CompletableFuture<Answer>> answers =
+          servers.stream()
+              .map(server -> ParameterServer.askOnce(endpoint, server, question, MAX_REACH))
+              .toList();
+      for (int k = 0; k < servers.size(); k++) {
+        try {
+          Answer unused = answers.get(k).get();
+        } catch (ExecutionException e) {
+          Throwable cause = e.getCause() == null ? e : e.getCause();
+          failures.add(servers.get(k) + " (" + InvalidInputException.firstLine(cause) + ")");
+        }
+      }
+    }
+    require(
+        failures.isEmpty(),
+        "%s: no parameter server answers at %s",
+        Setting.SERVERS,
+        String.join(", ", failures));
+  }
+
+  /** Tells a worker where the shards are. */
+  private void locate(ByteBuffer bytes, Reply reply) {
+    ShardRequest asked = ShardRequest.decode(bytes);
     RunCoordinator started = coordinator;
-    if (started != null) {
-      started.handle(question, reply);
+    if (!(asked.request() instanceof Request.Locate) || asked.to().run() != location.run()) {
+      reply.failure("the driver only serves shard location requests");
+    } else if (started != null) {
+      reply.success(Message.encode(started.located()));
     } else if (hasLostExecutor()) {
       String why = "an executor with a shard was lost while the run was being opened";
       reply.success(Message.encode(new Rejected(Reason.UNKNOWN_RUN, why)));
@@ -162,11 +203,8 @@ public final class RunServers implements AutoCloseable {
   }
 
   private boolean hasLostExecutor() {
-    RunCoordinator started = coordinator;
     return directory != null
-        && (started == null
-            ? !present().containsAll(location.servers())
-            : started.failure() != null);
+        && (coordinator == null ? !present().containsAll(location.servers()) : failure() != null);
   }
 
   /** Returns true if an executor was lost with a shard, and the run should be opened anew. */
@@ -221,9 +259,28 @@ public final class RunServers implements AutoCloseable {
     isTraining = true;
   }
 
-  /** What has become of the servers; null where shards never move. */
-  @Nullable RunCoordinator coordinator() {
-    return coordinator;
+  /** One line that says which server was lost for good, or null. */
+  @Nullable String failure() {
+    RunCoordinator started = coordinator;
+    return started == null ? null : started.failure();
+  }
+
+  /** Returns where a shard has been all the time, or null if shards have moved. */
+  @Nullable String serverOf(int shard) {
+    RunCoordinator started = coordinator;
+    return started != null && started.haveMoved() ? null : location.servers().get(shard).toString();
+  }
+
+  /** Adds the servers, and what has become of them, to the settings of a finished run. */
+  void describe(Map<String, String> words) {
+    words.put("deployment", placement.deployment().optionName());
+    if (durability.replicas() > 1) {
+      words.put("replicas", String.valueOf(durability.replicas()));
+    }
+    RunCoordinator started = coordinator;
+    if (started != null) {
+      started.describe(words);
+    }
   }
 
   @Override

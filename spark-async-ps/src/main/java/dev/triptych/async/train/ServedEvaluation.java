@@ -88,13 +88,13 @@ final class ServedEvaluation {
       SnapshotSummary s = snapshots.get(i);
       trace.add(
           new TracePoint(
-              ServedParameters.progress(s, data),
+              s.progress(data.numRows()),
               objective.isOfScaledFeatures()
                   ? objective.value(losses[i], data.numRows(), driver.weights(s.version()))
                   : objective.valueAt(losses[i], data.numRows(), s.squaredNorm(), s.absoluteNorm()),
               test == null ? null : (Double) metric.value(metrics[i], numTestRows),
               null,
-              ServedParameters.maxStaleness(s),
+              s.staleness(),
               List.of()));
     }
     return trace;

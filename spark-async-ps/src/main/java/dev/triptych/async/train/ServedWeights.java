@@ -2,10 +2,12 @@ package dev.triptych.async.train;
 
 import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.RunLocation;
+import dev.triptych.core.model.SparseWeights;
 import dev.triptych.spark.evaluate.ValidationRows.WeightSource;
 import dev.triptych.spark.transport.Endpoint;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
 
 /**
  * The final weights of a run that are still on its servers. May travel to a task and be read there,
@@ -16,7 +18,6 @@ import java.util.Arrays;
  */
 public record ServedWeights(RunLocation location, long version, Duration maxWait)
     implements WeightSource {
-  private static final int AT_ONCE = 1 << 18;
 
   /** Length of the weight vector. */
   public int numParameters() {
@@ -34,38 +35,23 @@ public record ServedWeights(RunLocation location, long version, Duration maxWait
    * Asks the servers for all weights, part by part, and keeps those that are not zero. Blocks
    * within the run's bounds.
    */
-  public NonZeros read() throws InterruptedException {
-    int[] indices = new int[1024];
-    double[] values = new double[1024];
-    int count = 0;
+  public SparseWeights read() throws InterruptedException {
+    IntStream.Builder indices = IntStream.builder();
+    DoubleStream.Builder values = DoubleStream.builder();
     try (Endpoint endpoint = Endpoint.open("reader of weights")) {
       DriverClient client = new DriverClient(endpoint, location, maxWait);
-      for (long from = 0; from < numParameters(); from += AT_ONCE) {
-        int first = (int) from;
-        int[] keys = new int[(int) Math.min(AT_ONCE, numParameters() - from)];
-        Arrays.setAll(keys, k -> first + k);
+      for (long from = 0; from < numParameters(); from += DriverClient.MAX_KEYS) {
+        int end = (int) Math.min(numParameters(), from + DriverClient.MAX_KEYS);
+        int[] keys = IntStream.range((int) from, end).toArray();
         double[] part = client.weights(version, keys);
         for (int k = 0; k < part.length; k++) {
           if (part[k] != 0) {
-            if (count == indices.length) {
-              int capacity = (int) Math.min(Integer.MAX_VALUE - 8L, 2L * count);
-              indices = Arrays.copyOf(indices, capacity);
-              values = Arrays.copyOf(values, capacity);
-            }
-            indices[count] = keys[k];
-            values[count++] = part[k];
+            indices.add(keys[k]);
+            values.add(part[k]);
           }
         }
       }
     }
-    return new NonZeros(Arrays.copyOf(indices, count), Arrays.copyOf(values, count));
+    return new SparseWeights(indices.build().toArray(), values.build().toArray());
   }
-
-  /**
-   * Weights that are not zero.
-   *
-   * @param indices ascending parameter numbers; not copied
-   * @param values in the order of the indices; not copied
-   */
-  public record NonZeros(int[] indices, double[] values) {}
 }

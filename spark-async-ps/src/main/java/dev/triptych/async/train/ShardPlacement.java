@@ -2,7 +2,9 @@ package dev.triptych.async.train;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.InvalidInputException;
 import dev.triptych.spark.transport.Address;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -54,5 +56,26 @@ public record ShardPlacement(
   /** Returns the same placement for shards that need the memory of this many servers. */
   public ShardPlacement withMinServers(int count) {
     return new ShardPlacement(shards, deployment, addresses, spares, isPlanned, count);
+  }
+
+  /**
+   * Reads {@code host:port,host:port}.
+   *
+   * @throws InvalidInputException naming the address that is none, or is named twice
+   */
+  public static List<Address> parseAddresses(String option, String list) {
+    List<Address> addresses = new ArrayList<>();
+    for (String text : list.split(",", -1)) {
+      Address address;
+      try {
+        address = Address.parse(text.strip());
+      } catch (IllegalArgumentException e) {
+        throw InvalidInputException.at(
+            option, "expected host:port, such as 127.0.0.1:7171", text.strip());
+      }
+      require(!addresses.contains(address), "%s: %s is named twice", option, address);
+      addresses.add(address);
+    }
+    return addresses;
   }
 }

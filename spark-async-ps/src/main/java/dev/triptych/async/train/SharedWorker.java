@@ -2,7 +2,7 @@ package dev.triptych.async.train;
 
 import dev.triptych.async.worker.LocalData;
 import dev.triptych.async.worker.MiniBatch;
-import dev.triptych.async.worker.SingleExamples;
+import dev.triptych.async.worker.SharedWeights.SingleExamples;
 import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.FeatureFrequency;
@@ -28,7 +28,7 @@ final class SharedWorker {
   private static final long MAX_COURTESY_NANOS = 50_000_000;
 
   private final Worker worker;
-  private final SharedParameters shared;
+  private final SharedRun shared;
   private final @Nullable ReentrantLock lock;
   private final RunSettings run;
   private final BatchStream sampler;
@@ -43,7 +43,7 @@ final class SharedWorker {
   private long updatesOfOthers;
   private long courtesyNanos;
 
-  SharedWorker(Worker worker, SharedParameters shared) {
+  SharedWorker(Worker worker, SharedRun shared) {
     this.worker = worker;
     this.shared = shared;
     lock = shared.lock;
@@ -54,7 +54,7 @@ final class SharedWorker {
             ? null
             : new Pacer(run.stragglers(), worker.index(), sampler.shareOfEpoch());
     tally = new WorkerTally(worker.index());
-    numSteps = shared.progress.stepsOf(worker.index());
+    numSteps = shared.stepsOf(worker.index());
     claimedUntil = numSteps;
   }
 
@@ -163,9 +163,9 @@ final class SharedWorker {
   }
 
   private void countStep() {
-    shared.progress.setRelease(worker.index(), ++numSteps);
+    shared.setSteps(worker.index(), ++numSteps);
     if (updatesOfOthers >= 0) {
-      long delay = shared.progress.total() - numSteps - updatesOfOthers;
+      long delay = shared.totalSteps() - numSteps - updatesOfOthers;
       shared.countStaleness(worker.index(), Math.max(0, delay));
       updatesOfOthers = -1;
     }
@@ -184,7 +184,7 @@ final class SharedWorker {
     claimed = shared.claim(worker.index(), Math.max(1, EXAMPLES_PER_CLAIM / sampler.batchSize()));
     claimedUntil = numSteps + claimed;
     examplesOfOthers = shared.numExamples() - numSteps * sampler.batchSize();
-    updatesOfOthers = shared.progress.total() - numSteps;
+    updatesOfOthers = shared.totalSteps() - numSteps;
     return claimed > 0;
   }
 
@@ -198,7 +198,7 @@ final class SharedWorker {
     long start = HostClock.nanos();
     long now = start;
     int looks = 0;
-    while (numSteps - shared.progress.least() >= claimed
+    while (numSteps - shared.leastSteps() >= claimed
         && courtesyNanos + now - start < MAX_COURTESY_NANOS + (now - tally.beganNanos) / 100) {
       if (++looks < 32) {
         Thread.yield();

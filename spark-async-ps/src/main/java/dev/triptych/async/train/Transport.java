@@ -8,6 +8,8 @@ import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.worker.SharedWeights;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.OptionName;
+import dev.triptych.core.Setting;
+import dev.triptych.core.SettingMessage;
 
 /** How gradients of an asynchronous run reach the weights. */
 public enum Transport implements OptionName {
@@ -36,11 +38,12 @@ public enum Transport implements OptionName {
     if (this == SOCKET) {
       return;
     }
-    String transport = "--transport " + optionName();
+    SettingMessage transport = new SettingMessage("%s %s", Setting.TRANSPORT, optionName());
     require(
         consistency.kind() == Consistency.Kind.ASP,
-        "%s: shared memory has no synchronization; expected --consistency asp, got %s",
+        "%s: shared memory has no synchronization; expected %s asp, got %s",
         transport,
+        Setting.CONSISTENCY,
         consistency.kind().optionName());
     require(
         delayRule.equals(DelayRules.none()),
@@ -48,8 +51,9 @@ public enum Transport implements OptionName {
         transport);
     require(
         SharedWeights.OPTIMIZERS.contains(optimizer),
-        "%s: expected --optimizer %s, got %s",
+        "%s: expected %s %s, got %s",
         transport,
+        Setting.OPTIMIZER,
         String.join(" or ", SharedWeights.OPTIMIZERS),
         optimizer);
   }
@@ -63,7 +67,8 @@ public enum Transport implements OptionName {
   public void checkMaster(boolean local, String master) {
     require(
         this == SOCKET || local,
-        "--transport %s: all workers have to share one process, as with --master local[N]; got %s",
+        "%s %s: all workers have to share one process, as with --master local[N]; got %s",
+        Setting.TRANSPORT,
         optionName(),
         master);
   }

@@ -2,10 +2,9 @@ package dev.triptych.async.train;
 
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Message;
+import dev.triptych.async.protocol.Message.ShardId;
+import dev.triptych.async.protocol.Message.ShardRequest;
 import dev.triptych.async.protocol.Request;
-import dev.triptych.async.protocol.ShardId;
-import dev.triptych.async.protocol.ShardRequest;
-import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.shard.ShardMachine;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.core.virtual.VirtualCluster;
@@ -69,11 +68,6 @@ final class VirtualShards {
                         reply,
                         () -> future.complete((Answer) Message.decode(reply)))));
     return future;
-  }
-
-  /** Returns nothing until the run is opened. */
-  List<ShardStatus> status() {
-    return shards.stream().map(ShardMachine::status).toList();
   }
 
   private int place(int shard) {

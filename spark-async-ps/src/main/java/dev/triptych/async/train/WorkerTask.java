@@ -6,17 +6,17 @@ import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.client.ShardCalls;
 import dev.triptych.async.protocol.Answer.Reason;
-import dev.triptych.async.protocol.RunPhase;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.worker.GradientCompressor;
 import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.async.worker.Traffic;
 import dev.triptych.async.worker.WorkerLoop;
 import dev.triptych.core.data.BatchStream;
-import dev.triptych.core.model.Interleaving;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.spark.stealing.StealingClient;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.worker.Pacer;
@@ -39,6 +39,8 @@ import org.slf4j.LoggerFactory;
  * @param numRows n
  * @param balanced whether gradients of slow workers count more
  * @param stealing null if the rows stay with their workers
+ * @param previousStates what the last job's workers have left. Only the servers' state is durable:
+ *     a replica that finds none warms its optimizer up again
  */
 record WorkerTask(
     Objective objective,
@@ -48,7 +50,8 @@ record WorkerTask(
     long numRows,
     boolean balanced,
     @Nullable StealingClient stealing,
-    ReplicaRounds.Stores stores)
+    @Nullable BlockStore previousStates,
+    BlockStore nextStates)
     implements TaskBody<List<WorkerTally>> {
   // bin/network-faults audits pushes from the trace level, which outlives a lost task.
   private static final Logger LOG = LoggerFactory.getLogger(WorkerTask.class);
@@ -90,16 +93,15 @@ record WorkerTask(
     long firstStep = await(servers.hello(), tally);
     LOG.trace("worker {}, attempt {}: starting at step {}", worker.index(), attempt, firstStep);
     WorkerRounds rounds =
-        WorkerRounds.of(
-            objective, run, traffic, numRows, worker, () -> stores.saved(worker.index()));
+        WorkerRounds.of(objective, run, traffic, numRows, worker, () -> savedState(worker));
     LongFunction<MiniBatch> batches =
         stealing != null
             ? stealing.steps(worker, task, endpoint, rounds::on)
             : rounds.pinned(worker, run);
-    Interleaving order = location.order();
+
     WorkerLoop loop =
         new WorkerLoop(
-            order == null ? batches : new InterleavedBatches(batches, order),
+            InterleavedBatches.of(batches, location.order()),
             firstStep,
             servers,
             balanced ? worker.numWorkers() : 0);
@@ -131,8 +133,12 @@ record WorkerTask(
     }
     LOG.trace("worker {}, attempt {}: finished", worker.index(), attempt);
     tally.end();
-    rounds.save(state -> stores.next().put(worker.index(), state));
+    rounds.save(state -> nextStates.put(worker.index(), state));
     return tally;
+  }
+
+  private double @Nullable [][] savedState(Worker worker) {
+    return previousStates == null ? null : previousStates.get(worker.index(), double[][].class);
   }
 
   private static <A> A await(CompletableFuture<A> answer, WorkerTally tally)

@@ -1,5 +1,10 @@
 package dev.triptych.async.worker;
 
+import dev.triptych.core.data.BatchSampler;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureFrequency;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.OptimizerState;
 import java.util.List;
@@ -14,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>What the memory model leaves: each element is one of the values that were written to it (a
  * {@code double} may be torn by the letter of JLS 17.7, but is not on a 64-bit machine), and what a
- * worker wrote is seen by whoever reads its {@link WorkerProgress} afterwards. Whoever wants no
- * races holds a lock around each call.
+ * worker wrote is seen by whoever reads its count of steps afterwards. Whoever wants no races holds
+ * a lock around each call.
  */
 public final class SharedWeights {
   /** Names of the optimizers whose state bears races as weights do. */
@@ -61,6 +66,51 @@ public final class SharedWeights {
       optimizer.apply(weights, gradient, stepSize, state);
     } else {
       optimizer.applySparse(weights, keys, gradient, stepSize, state);
+    }
+  }
+
+  /**
+   * Hogwild as in the paper: one example at a time, straight on the shared weights, nothing copied.
+   * For linear models on rows of ones and plain SGD, where it takes half the time of mini-batches
+   * of one, with the same bits.
+   *
+   * @param sampler of mini-batches of one
+   * @param weights {@link SharedWeights#live}
+   */
+  @SuppressWarnings("ArrayRecordComponent")
+  public record SingleExamples(
+      LinearModel model,
+      Regularizer regularizer,
+      ExampleBlock block,
+      BatchSampler sampler,
+      double[] weights,
+      FeatureFrequency frequency) {
+    /** The example of a worker's step. */
+    public int row(long step) {
+      return sampler.rows()[sampler.seek(step)];
+    }
+
+    /** The derivative of an example's loss: the gradient of every weight that its row touches. */
+    public double derivative(int row) {
+      double score = model.score(block, row, weights);
+      return block.weight(row) * model.loss().derivative(score, block.label(row));
+    }
+
+    /** Changes the weights by an example's gradient. */
+    public void apply(int row, double derivative, double stepSize) {
+      if (regularizer.isNone()) {
+        block.addRow(row, -(stepSize * derivative), weights);
+      } else {
+        int length = block.rowLength(row);
+        for (int k = 0; k < length; k++) {
+          int column = block.columnAt(row, k);
+          double penalty = regularizer.slope(weights[column]) * frequency.inverse(column);
+          weights[column] -= stepSize * (derivative + penalty);
+        }
+      }
+      if (model.hasIntercepts()) {
+        weights[model.numFeatures()] -= stepSize * derivative;
+      }
     }
   }
 }

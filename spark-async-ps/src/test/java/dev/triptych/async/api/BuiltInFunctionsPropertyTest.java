@@ -4,13 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.async.api.ServerFunctions.L2Norm;
-import dev.triptych.async.api.ServerFunctions.Largest;
 import dev.triptych.async.shard.Shard;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Sgd;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 import net.jqwik.api.ForAll;
@@ -30,28 +28,8 @@ class BuiltInFunctionsPropertyTest {
 
     double norm = Math.sqrt(Arrays.stream(w).map(v -> v * v).sum());
     assertThat(call(slices, L2Norm.class)).containsExactly(new double[] {norm}, within(1e-12));
-    int k = 1 + (int) Math.floorMod(seed, 6);
-    assertThat(call(slices, Largest.class, k)).isEqualTo(topK(w, k));
   }
 
-  private static double[] topK(double[] w, int k) {
-    List<Integer> order = new ArrayList<>();
-    for (int j = 0; j < w.length; j++) {
-      if (w[j] != 0) {
-        order.add(j);
-      }
-    }
-    order.sort(Comparator.<Integer>comparingDouble(j -> -Math.abs(w[j])).thenComparing(j -> j));
-    int size = Math.min(k, order.size());
-    double[] pairs = new double[2 * size];
-    for (int i = 0; i < size; i++) {
-      pairs[2 * i] = order.get(i);
-      pairs[2 * i + 1] = w[order.get(i)];
-    }
-    return pairs;
-  }
-
-  /** Few distinct values, so that magnitudes tie. */
   private static double[] values(SplittableRandom random, int length) {
     double[] w = new double[length];
     for (int j = 0; j < length; j++) {
@@ -74,9 +52,9 @@ class BuiltInFunctionsPropertyTest {
   private static double[] call(
       List<Slice> slices, Class<? extends ServerFunction> function, double... numbers)
       throws Exception {
-    double[] combined = ServerFunctions.run(function.getName(), slices.get(0), numbers);
+    double[] combined = function.getConstructor().newInstance().apply(slices.get(0), numbers);
     for (Slice slice : slices.subList(1, slices.size())) {
-      double[] part = ServerFunctions.run(function.getName(), slice, numbers);
+      double[] part = function.getConstructor().newInstance().apply(slice, numbers);
       combined = function.getConstructor().newInstance().combine(combined, part, numbers);
     }
     return combined;

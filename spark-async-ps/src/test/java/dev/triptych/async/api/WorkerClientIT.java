@@ -23,9 +23,7 @@ import dev.triptych.testing.SparkSessions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.apache.spark.SparkConf;
 import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -64,22 +62,18 @@ class WorkerClientIT {
   }
 
   @Test
-  void callsAreCarriedOutInOrderWithoutWaitingForTheirFutures() {
+  void aWorkerMayPullAndPushSomeOfTheKeys() {
     AsyncSettings one =
         AsyncSettings.of(run(1, 1, new Sgd(), Duration.ofMinutes(1)), IN_DRIVER, Consistency.asp());
     try (ParameterRun run = ParameterRun.open(spark().sc(), PARAMETERS, one);
         WorkerClient client = run.handle().connect(0)) {
-      List<CompletableFuture<double[]>> pulls = new ArrayList<>();
       for (int step = 0; step < 30; step++) {
-        pulls.add(client.pullAsync(new int[] {1, 4}));
-        CompletableFuture<Void> unused = client.pushAsync(new int[] {0, 4}, new double[] {1, -0.5});
+        assertThat(client.pull(new int[] {1, 4})).containsExactly(0, 0.5 * step);
+        client.push(new int[] {0, 4}, new double[] {1, -0.5});
       }
-      for (int step = 0; step < 30; step++) {
-        assertThat(pulls.get(step).join()).containsExactly(0, 0.5 * step);
-      }
-      // Calls are ordered per client, so only the pull waits for the last push.
+
       assertThat(client.pull()).containsExactly(-30, 0, 0, 0, 15);
-      assertThat(run.call(ServerFunctions.Largest.class, 1)).containsExactly(0, -30);
+      assertThat(run.call(ServerFunctions.L2Norm.class)).containsExactly(Math.hypot(30, 15));
       assertThat(client.clock()).isEqualTo(30);
     }
   }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.async.protocol.Answer;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.RangePartition;
 import dev.triptych.async.protocol.Request;
-import dev.triptych.async.protocol.RunPhase;
 import dev.triptych.async.protocol.ValueFormat;
 import java.nio.DoubleBuffer;
 import java.util.ArrayList;

@@ -66,7 +66,7 @@ class BusyExecutorIT {
                   Duration.ofSeconds(1)),
               ShardPlacement.planned(2, Deployment.EXECUTORS).withMinServers(2),
               Consistency.asp());
-      assertThatThrownBy(() -> new RunServers(spark, needsBoth, 10).close())
+      assertThatThrownBy(() -> new RunServers(spark, needsBoth, 10, null).close())
           .hasMessageContaining("2 executors with a parameter server, only 1 registered");
 
       other.cancel(true);

@@ -2,8 +2,11 @@ package dev.triptych.async.protocol;
 
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Answer.ShardCut;
 import dev.triptych.async.protocol.Answer.SnapshotSummary;
+import dev.triptych.async.protocol.Message.ShardId;
+import dev.triptych.async.protocol.Message.ShardRequest;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Sgd;
 import dev.triptych.core.optimizer.StepSize;
@@ -44,11 +47,13 @@ public final class Samples {
     return Stream.<Request>of(
             new Request.OpenRun(settings),
             new Request.OpenRun(
-                settings.withInitialWeights(
+                settings.with(
+                    settings.length(),
                     new InitialWeights.Drawn(
                         5, 6, 3, 1, List.of(new InitialWeights.Range(1L << 33, 0.25))))),
             new Request.OpenRun(
-                settings.withInitialWeights(new InitialWeights.Given(new double[] {1, -2, 0.5}))),
+                settings.with(
+                    settings.length(), new InitialWeights.Given(new double[] {1, -2, 0.5}))),
             new Request.ExtendRun(10_000),
             new Request.RemoveWorker(2),
             new Request.Status(),

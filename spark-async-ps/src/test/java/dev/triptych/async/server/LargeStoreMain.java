@@ -48,7 +48,7 @@ final class LargeStoreMain {
 
   private static void train(Endpoint endpoint, RunLocation run) throws InterruptedException {
     DriverClient driver = new DriverClient(endpoint, run, MAX_WAIT);
-    driver.open(LargeStoreMain::settings);
+    driver.open(settings(NUM_PARAMETERS));
     ParameterClient worker = new ParameterClient(endpoint, run, 0, 0, MAX_WAIT);
     int[] keys = new int[NUM_KEYS];
     double[] gradient = new double[NUM_KEYS];
@@ -85,7 +85,7 @@ final class LargeStoreMain {
   /** A run that grows beyond what its server gives is refused by name, and the server lives on. */
   private static void overflow(Endpoint endpoint, RunLocation run) throws InterruptedException {
     DriverClient driver = new DriverClient(endpoint, run, MAX_WAIT);
-    driver.open(LargeStoreMain::settings);
+    driver.open(settings(NUM_PARAMETERS));
     ParameterClient worker = new ParameterClient(endpoint, run, 0, 0, MAX_WAIT);
     int[] keys = new int[NUM_KEYS];
     double[] gradient = new double[NUM_KEYS];

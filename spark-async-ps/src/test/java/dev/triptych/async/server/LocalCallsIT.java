@@ -42,24 +42,23 @@ class LocalCallsIT {
   @BeforeEach
   void open() throws InterruptedException {
     SparkSessions.local();
-    server = ParameterServer.start("server", 1);
+    server = ParameterServer.startInSpark();
     endpoint = Endpoint.open("workers");
     run = new RunLocation(1, 2, List.of(server.address()), null, null);
     new DriverClient(endpoint, run, MAX_WAIT)
         .open(
-            length ->
-                new ShardSettings(
-                    2,
-                    length,
-                    new Sgd(),
-                    StepSize.constant(1),
-                    Consistency.bsp(),
-                    100,
-                    1 << 20,
-                    1 << 20,
-                    4,
-                    DelayRules.none(),
-                    new InitialWeights.Given(new double[] {10, 20})));
+            new ShardSettings(
+                2,
+                run.numParameters(),
+                new Sgd(),
+                StepSize.constant(1),
+                Consistency.bsp(),
+                100,
+                1 << 20,
+                1 << 20,
+                4,
+                DelayRules.none(),
+                new InitialWeights.Given(new double[] {10, 20})));
   }
 
   @AfterEach

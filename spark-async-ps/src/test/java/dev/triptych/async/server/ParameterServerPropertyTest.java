@@ -8,11 +8,11 @@ import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Message;
+import dev.triptych.async.protocol.Message.ShardId;
+import dev.triptych.async.protocol.Message.ShardRequest;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.Samples;
 import dev.triptych.async.protocol.Selection;
-import dev.triptych.async.protocol.ShardId;
-import dev.triptych.async.protocol.ShardRequest;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Sgd;
@@ -53,8 +53,7 @@ class ParameterServerPropertyTest {
     List<ShardRequest> requests = new ArrayList<>(Samples.requests());
     requests.removeIf(asked -> asked.request() instanceof Request.Retire);
     ShardRequest open = requests.get(0);
-    try (ParameterServer host =
-        new ParameterServer(64L << 20, new ServerMetrics(new MetricRegistry()))) {
+    try (ParameterServer host = new ParameterServer(64L << 20, new MetricRegistry())) {
       assertThat(ask(host, Message.encode(open))).isInstanceOf(Answer.Done.class);
       openBystander(host);
       train(host, 0);
@@ -113,8 +112,7 @@ class ParameterServerPropertyTest {
   @Property(tries = 1, seed = "1")
   void onlyServerFunctionsAreRunByName() throws Exception {
     ShardRequest open = Samples.requests().get(0);
-    try (ParameterServer host =
-        new ParameterServer(64L << 20, new ServerMetrics(new MetricRegistry()))) {
+    try (ParameterServer host = new ParameterServer(64L << 20, new MetricRegistry())) {
       ask(host, Message.encode(open));
       for (String name : List.of("java.lang.Runtime", "com.acme.Nowhere", "", "[I")) {
         Message answer =
@@ -130,7 +128,7 @@ class ParameterServerPropertyTest {
   @Property(tries = 1, seed = "1")
   void aShardThatDoesNotFitIntoMemoryIsRefused() throws Exception {
     ShardRequest open = Samples.requests().get(0);
-    try (ParameterServer host = new ParameterServer(100, new ServerMetrics(new MetricRegistry()))) {
+    try (ParameterServer host = new ParameterServer(100, new MetricRegistry())) {
       assertThat(ask(host, Message.encode(open))).isInstanceOf(Answer.Rejected.class);
     }
   }
@@ -154,12 +152,10 @@ class ParameterServerPropertyTest {
             DelayRules.none(),
             InitialWeights.zero());
     ByteBuffer request = Message.encode(new Request.OpenRun(huge).to(open.to()));
-    try (ParameterServer host =
-        new ParameterServer(64L << 20, new ServerMetrics(new MetricRegistry()))) {
+    try (ParameterServer host = new ParameterServer(64L << 20, new MetricRegistry())) {
       assertThat(ask(host, request.duplicate())).isInstanceOf(Answer.Done.class);
     }
-    try (ParameterServer host =
-        new ParameterServer(4L << 20, new ServerMetrics(new MetricRegistry()))) {
+    try (ParameterServer host = new ParameterServer(4L << 20, new MetricRegistry())) {
       Message answer = ask(host, request);
       assertThat(answer).isInstanceOf(Answer.Rejected.class);
       assertThat(((Answer.Rejected) answer).message()).contains("memory");

@@ -9,10 +9,10 @@ import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Message;
+import dev.triptych.async.protocol.Message.ShardId;
+import dev.triptych.async.protocol.Message.ShardRequest;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.Samples;
-import dev.triptych.async.protocol.ShardId;
-import dev.triptych.async.protocol.ShardRequest;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Sgd;
@@ -27,10 +27,9 @@ import org.junit.jupiter.api.Timeout;
 
 /** What a server keeps, and for how long. */
 class ParameterServerTest {
-  private static final int ROUNDS = (int) Lease.LENGTH.dividedBy(Lease.ROUND);
+  private static final int ROUNDS = (int) ShardOwner.LEASE.dividedBy(ShardOwner.LEASE_ROUND);
   private static final ShardRequest OPEN = Samples.requests().get(0);
-  private final ParameterServer host =
-      new ParameterServer(1 << 20, new ServerMetrics(new MetricRegistry()));
+  private final ParameterServer host = new ParameterServer(1 << 20, new MetricRegistry());
 
   @AfterEach
   void close() {
@@ -71,7 +70,7 @@ class ParameterServerTest {
     InitialWeights drawn =
         new InitialWeights.Drawn(1, 0, 1, 0, List.of(new InitialWeights.Range(1 << 20, 0.1)));
     ShardSettings settings = ((Request.OpenRun) OPEN.request()).settings();
-    ShardRequest open = new Request.OpenRun(settings.withInitialWeights(drawn)).to(OPEN.to());
+    ShardRequest open = new Request.OpenRun(settings.with(settings.length(), drawn)).to(OPEN.to());
     ParameterServerPropertyTest.Answered first = new ParameterServerPropertyTest.Answered();
     Thread[] answering = new Thread[1];
     var seen = first.answer.thenRun(() -> answering[0] = Thread.currentThread());
@@ -123,19 +122,17 @@ class ParameterServerTest {
 
   private static ShardSettings settings(int length) {
     return new ShardSettings(
-            1,
-            length,
-            new Sgd(),
-            StepSize.constant(1),
-            Consistency.asp(),
-            10,
-            100,
-            1,
-            4,
-            DelayRules.none(),
-            InitialWeights.zero())
-        .withInitialWeights(
-            new InitialWeights.Drawn(1, 0, 1, 0, List.of(new InitialWeights.Range(length, 0.1))));
+        1,
+        length,
+        new Sgd(),
+        StepSize.constant(1),
+        Consistency.asp(),
+        10,
+        100,
+        1,
+        4,
+        DelayRules.none(),
+        new InitialWeights.Drawn(1, 0, 1, 0, List.of(new InitialWeights.Range(length, 0.1))));
   }
 
   private void closeAbandoned(int rounds) {

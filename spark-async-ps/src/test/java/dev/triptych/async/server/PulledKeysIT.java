@@ -42,26 +42,24 @@ class PulledKeysIT {
   /** Bytes of a run whose weights were checked. */
   private static long bytesSent(boolean pullsTwice) throws Exception {
     double[] expected = new double[NUM_PARAMETERS];
-    try (ParameterServer host =
-            new ParameterServer(64L << 20, new ServerMetrics(new MetricRegistry()));
+    try (ParameterServer host = new ParameterServer(64L << 20, new MetricRegistry());
         Endpoint server = endpoint("server", host);
         Endpoint endpoint = endpoint("worker", (request, reply) -> reply.failure("nobody"))) {
       RunLocation run = new RunLocation(1, NUM_PARAMETERS, List.of(server.address()), null, null);
       DriverClient driver = new DriverClient(endpoint, run, MAX_WAIT);
       driver.open(
-          length ->
-              new ShardSettings(
-                  1,
-                  length,
-                  new Sgd(),
-                  StepSize.constant(0.5),
-                  Consistency.asp(),
-                  100,
-                  1 << 20,
-                  1 << 20,
-                  4,
-                  DelayRules.none(),
-                  InitialWeights.zero()));
+          new ShardSettings(
+              1,
+              run.numParameters(),
+              new Sgd(),
+              StepSize.constant(0.5),
+              Consistency.asp(),
+              100,
+              1 << 20,
+              1 << 20,
+              4,
+              DelayRules.none(),
+              InitialWeights.zero()));
       long before = endpoint.bytesSent();
       ParameterClient client = new ParameterClient(endpoint, run, 0, 0, MAX_WAIT);
       SplittableRandom random = new SplittableRandom(7);

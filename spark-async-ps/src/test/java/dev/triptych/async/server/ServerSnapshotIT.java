@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Message;
+import dev.triptych.async.protocol.Message.ShardRequest;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.Samples;
-import dev.triptych.async.protocol.ShardRequest;
 import dev.triptych.core.InvalidInputException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,7 +45,7 @@ class ServerSnapshotIT {
       ask(server, Message.encode(OPEN));
       assertThat(server.stop(folder, LONG)).isTrue();
       ServerSettings taken = onPort(server.address().port());
-      assertThatThrownBy(() -> ParameterServer.start(taken, folder, numShards -> {}))
+      assertThatThrownBy(() -> ParameterServer.start(taken, folder))
           .isInstanceOf(InvalidInputException.class)
           .hasMessageContaining("cannot listen");
     }
@@ -53,7 +53,7 @@ class ServerSnapshotIT {
   }
 
   private void assertRestoresOneShard() {
-    try (ParameterServer next = ParameterServer.start(onPort(0), folder, numShards -> {})) {
+    try (ParameterServer next = ParameterServer.start(onPort(0), folder)) {
       assertThat(next.numShards()).isOne();
       assertThat(folder).isEmptyDirectory();
     }

@@ -49,7 +49,7 @@ class ShardStateFuzzTest extends FuzzTarget {
             new Request.Pull(0, 1, 0, Selection.all()),
             new Request.Pull(1, 1, 0, Selection.all()),
             new Request.Push(0, 1, 0, 0, 8, gradient, Selection.all()))) {
-      state.machine().take(event, 0, NoReply.INSTANCE, 0);
+      state.machine().take(event, 0, Caller.NOBODY, 0);
     }
     return bytes(state);
   }

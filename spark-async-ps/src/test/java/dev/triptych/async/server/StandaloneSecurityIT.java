@@ -12,8 +12,8 @@ import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Message;
-import dev.triptych.async.protocol.RunPhase;
 import dev.triptych.async.protocol.Samples;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.protocol.ShardStatus;
@@ -213,7 +213,7 @@ class StandaloneSecurityIT {
     try (Endpoint endpoint = endpoint(conf)) {
       RunLocation run = new RunLocation(SEED, PARAMETERS, List.of(server.address()), null, null);
       DriverClient driver = new DriverClient(endpoint, run, LONG);
-      driver.open(StandaloneSecurityIT::settings);
+      driver.open(settings(PARAMETERS));
       List<ParameterClient> workers = new ArrayList<>();
       List<CompletableFuture<RunPhase>> pulls = new ArrayList<>();
       for (int worker = 0; worker < WORKERS; worker++) {
@@ -264,8 +264,7 @@ class StandaloneSecurityIT {
   private static void assertRefused(ParameterServer server, SparkConf conf) {
     try (Endpoint stranger = endpoint(conf)) {
       RunLocation run = new RunLocation(13, PARAMETERS, List.of(server.address()), null, null);
-      assertThatThrownBy(
-              () -> new DriverClient(stranger, run, SHORT).open(StandaloneSecurityIT::settings))
+      assertThatThrownBy(() -> new DriverClient(stranger, run, SHORT).open(settings(PARAMETERS)))
           .isInstanceOf(ParameterServerException.class);
     }
     assertThat(server.metricsInWords()).contains("triptych_server_shards 0");

@@ -13,7 +13,8 @@ class StoredEnumsTest {
     "core.optimizer.StepSize$Schedule, CONSTANT INVERSE INVERSE_SQRT",
     "async.consistency.Consistency$Kind, BSP SSP ASP",
     "async.protocol.ValueFormat, FLOAT64 FLOAT32 INT8",
-    "async.shard.Counter, BYTES_RECEIVED BYTES_SENT BYTES_PLAIN CLOCK_GAP DUPLICATES FENCED DISCARDED"
+    "async.shard.TrainingRecord$Counter, BYTES_RECEIVED BYTES_SENT BYTES_PLAIN CLOCK_GAP"
+        + " DUPLICATES FENCED DISCARDED"
   })
   void constantsKeepTheirPositions(String type, String stored) throws ClassNotFoundException {
     assertThat(

@@ -69,12 +69,12 @@ class ServedEvaluationIT {
                 spark.parallelize(Problems.sparseLogistic(2, 30, FEATURES, 20).subList(1, 2), 1));
     Objective objective = new Objective(model, 0.01);
     int numParameters = objective.model().numParameters();
-    try (ParameterServer server = ParameterServer.start("server of a test", 1);
+    try (ParameterServer server = ParameterServer.startInSpark();
         Endpoint endpoint = Endpoint.open("test", 1, (request, reply) -> reply.failure("no"))) {
       List<Address> servers = List.of(server.address(), server.address(), server.address());
       RunLocation location = new RunLocation(Problems.SEED, numParameters, servers, null, null);
       DriverClient control = new DriverClient(endpoint, location, MAX_WAIT);
-      control.open(ServedEvaluationIT::shardSettings);
+      control.open(shardSettings(numParameters));
       push(new ParameterClient(endpoint, location, 0, 0, MAX_WAIT), numParameters);
 
       List<SnapshotSummary> kept = control.keepAndList(0, objective.model().numPenalized());

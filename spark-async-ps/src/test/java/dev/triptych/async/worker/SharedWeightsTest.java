@@ -2,6 +2,7 @@ package dev.triptych.async.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.async.worker.SharedWeights.SingleExamples;
 import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.BlockSource;

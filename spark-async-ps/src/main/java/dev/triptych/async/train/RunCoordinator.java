@@ -1,22 +1,21 @@
-package dev.triptych.async.client;
+package dev.triptych.async.train;
 
+import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.Rejected;
-import dev.triptych.async.protocol.Message;
+import dev.triptych.async.protocol.Message.ShardId;
+import dev.triptych.async.protocol.Message.ShardRequest;
 import dev.triptych.async.protocol.Request;
-import dev.triptych.async.protocol.ShardId;
-import dev.triptych.async.protocol.ShardRequest;
-import dev.triptych.async.replica.Command;
 import dev.triptych.async.replica.Coordinator;
-import dev.triptych.async.replica.Timeouts;
+import dev.triptych.async.replica.Coordinator.Command;
+import dev.triptych.async.replica.Coordinator.Timeouts;
+import dev.triptych.async.server.ParameterServer;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Endpoint;
-import dev.triptych.spark.transport.RequestHandler;
-import dev.triptych.spark.transport.RequestHandler.Reply;
 import dev.triptych.spark.transport.TransportException.ConnectionLostException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -38,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * Drives a run's {@link Coordinator}: asks all servers several times a second how they are, carries
  * out what it decides, and tells workers where the shards are. On the driver; thread-safe.
  */
-public final class RunCoordinator implements RequestHandler {
+final class RunCoordinator {
   private static final Logger LOG = LoggerFactory.getLogger(RunCoordinator.class);
   private static final long TICK_MILLIS = 100;
 
@@ -72,7 +71,7 @@ public final class RunCoordinator implements RequestHandler {
    * @param servers those that are there now, asked several times a second; new ones join
    * @param decommissioning those among them that their shards should leave
    */
-  public RunCoordinator(
+  RunCoordinator(
       Endpoint endpoint,
       RunLocation run,
       int replicas,
@@ -94,18 +93,18 @@ public final class RunCoordinator implements RequestHandler {
   }
 
   /** One line that says which server was lost for good, or null. */
-  public synchronized @Nullable String failure() {
+  synchronized @Nullable String failure() {
     List<String> failures = coordinator.failures();
     return failures.isEmpty() ? null : failures.get(0);
   }
 
   /** Whether shards are elsewhere than at the beginning, or were meanwhile. */
-  public synchronized boolean haveMoved() {
+  synchronized boolean haveMoved() {
     return coordinator.numMoves() > 0 || !coordinator.failovers().isEmpty();
   }
 
   /** Adds the replicas, lost servers and moved shards to the settings of a finished run. */
-  public synchronized void describe(Map<String, String> words) {
+  synchronized void describe(Map<String, String> words) {
     if (wasReplicated) {
       words.put("replicas", String.valueOf(replicas));
     }
@@ -129,7 +128,7 @@ public final class RunCoordinator implements RequestHandler {
    * @throws InvalidInputException if it is, and one does not
    * @throws IllegalStateException if a shard is lost meanwhile
    */
-  public synchronized void awaitSettled(Duration maxWait, boolean requireBackups)
+  synchronized void awaitSettled(Duration maxWait, boolean requireBackups)
       throws InterruptedException {
     long deadline = System.nanoTime() + maxWait.toNanos();
     while (!coordinator.isSettled() && coordinator.failures().isEmpty()) {
@@ -149,22 +148,13 @@ public final class RunCoordinator implements RequestHandler {
     if (requireBackups
         && !refusals.isEmpty()
         && coordinator.places().stream().anyMatch(place -> place.backup() == null)) {
-      throw new InvalidInputException("--replicas " + replicas + ": " + refusals.get(0));
+      throw InvalidInputException.of(
+          null, "%s %d: %s", Setting.REPLICAS, replicas, refusals.get(0));
     }
   }
 
-  @Override
-  public void handle(ByteBuffer bytes, Reply reply) {
-    if (Message.decode(bytes) instanceof ShardRequest asked
-        && asked.request() instanceof Request.Locate
-        && asked.to().run() == run) {
-      reply.success(Message.encode(located()));
-    } else {
-      reply.failure("the driver only serves shard location requests");
-    }
-  }
-
-  private synchronized Answer located() {
+  /** Where the shards are, or why the run is lost. */
+  synchronized Answer located() {
     String failure = failure();
     return failure == null
         ? new Answer.Places(coordinator.places().stream().map(Coordinator.Place::primary).toList())
@@ -307,7 +297,7 @@ public final class RunCoordinator implements RequestHandler {
   }
 
   private CompletableFuture<Answer> call(String server, int shard, Request request) {
-    return ShardCalls.askOnce(
+    return ParameterServer.askOnce(
         endpoint, Address.parse(server), request.to(new ShardId(run, shard)), CALL_WAIT);
   }
 
@@ -317,14 +307,14 @@ public final class RunCoordinator implements RequestHandler {
   }
 
   /** Watches no more, and forgets the run on every server that has a replica. */
-  public void close(Duration maxWait) throws InterruptedException {
+  void close(Duration maxWait) throws InterruptedException {
     ticks.shutdownNow();
     List<CompletableFuture<Answer>> answers = new ArrayList<>();
     synchronized (this) {
       for (String server : coordinator.liveServers()) {
         for (int shard = 0; shard < coordinator.places().size(); shard++) {
           ShardRequest close = new Request.CloseRun().to(new ShardId(run, shard));
-          answers.add(ShardCalls.askOnce(endpoint, Address.parse(server), close, maxWait));
+          answers.add(ParameterServer.askOnce(endpoint, Address.parse(server), close, maxWait));
         }
       }
     }

@@ -2,9 +2,7 @@ package dev.triptych.async.train;
 
 import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.ParameterClient;
-import dev.triptych.async.protocol.RangePartition;
-import dev.triptych.async.protocol.RunPhase;
-import dev.triptych.async.protocol.ShardStatus;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.shard.ShardMachine;
 import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.async.worker.WorkerLoop;
@@ -15,14 +13,12 @@ import dev.triptych.core.model.Interleaving;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.timeline.Activity;
-import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.TracePoint;
-import dev.triptych.core.training.TrainingRun.ShardLoad;
 import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.core.virtual.VirtualCluster;
 import dev.triptych.core.virtual.VirtualStealing;
 import dev.triptych.core.virtual.VirtualTime;
+import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.worker.Worker;
 import java.util.ArrayList;
@@ -31,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -41,14 +36,10 @@ import org.jspecify.annotations.Nullable;
  * {@link WorkerLoop}s and messages of a real run, on one thread. The {@link VirtualCluster} says
  * when messages arrive and gradients are done.
  */
-final class VirtualParameters implements Parameters {
-  private final Objective objective;
-  private final TrainingData data;
-  private final AsyncSettings settings;
-  private final RunSettings run;
+final class VirtualRun extends ShardedRun {
   private final VirtualCluster cluster;
   private final VirtualTime time = new VirtualTime();
-  private final RangePartition partition;
+
   private final DriverClient client;
   private final List<Worker> workers = new ArrayList<>();
   private final VirtualShards shards;
@@ -59,26 +50,23 @@ final class VirtualParameters implements Parameters {
   private long numJobs;
   private int numWorking;
 
-  VirtualParameters(
+  VirtualRun(
       Objective objective,
       TrainingData data,
       AsyncSettings settings,
-      PushFormat format,
+      ProgressListener progress,
       Costs costs) {
-    this.objective = objective;
-    this.data = data;
-    this.settings = settings;
-    this.run = settings.run();
-    int numShards = settings.placement().shards();
-    this.cluster = VirtualCluster.of(costs, Calibration.ASYNC, run, numShards);
-    this.partition = new RangePartition(objective.model().numParameters(), numShards);
+    super(objective, data, settings, progress);
+
+    this.cluster = VirtualCluster.of(costs, Calibration.ASYNC, run, partition.numShards());
+
     this.shards = new VirtualShards(settings, cluster, time);
-    this.order = ServedParameters.order(objective.model(), settings, data.blocks().context());
+    this.order = Checkpointer.order(objective.model(), settings, data.blocks().context());
     this.client =
         new DriverClient(
             (shard, request, what) -> shards.askAtOnce(shard, request), partition, order);
     int numWorkers = run.numWorkers();
-    if (format == PushFormat.SPARSE) {
+    if (isSparse) {
       for (CompactBlock compact :
           (data.isStreamed() ? data.gathered(numWorkers) : data).compact().collect()) {
         workers.add(new Worker(workers.size(), numWorkers, 0, compact.rows(), compact));
@@ -89,7 +77,7 @@ final class VirtualParameters implements Parameters {
       }
     }
     stealing =
-        settings.consistency().averagesClocks()
+        !maySteal()
             ? null
             : VirtualStealing.of(
                 run,
@@ -100,20 +88,26 @@ final class VirtualParameters implements Parameters {
   }
 
   @Override
-  public void extend(long budget, long snapshotInterval) throws InterruptedException {
-    if (!status().isEmpty()) {
-      client.extend(budget);
-      return;
-    }
-    ServedParameters.open(client, objective, data, settings, budget, snapshotInterval);
+  DriverClient client() {
+    return client;
   }
 
   @Override
-  public List<List<WorkerTally>> runWorkers(Supervisor supervisor) throws InterruptedException {
-    return supervisor.await(startWorkers(), null);
+  @Nullable String serverOf(int shard) {
+    return null;
   }
 
-  private Future<List<List<WorkerTally>>> startWorkers() {
+  @Override
+  WorkScheduler.@Nullable Tally stolen() {
+    return stealing == null ? null : stealing.tally();
+  }
+
+  Map<String, Long> traffic() {
+    return cluster.counters();
+  }
+
+  @Override
+  List<WorkerTally> runWorkers() throws InterruptedException {
     numWorking = workers.size();
     List<VirtualWorker> started =
         workers.stream().map(worker -> new VirtualWorker(worker, numJobs)).toList();
@@ -122,8 +116,7 @@ final class VirtualParameters implements Parameters {
     if (!time.runUntil(() -> numWorking == 0, Long.MAX_VALUE)) {
       throw new IllegalStateException("all workers wait: " + status());
     }
-    return CompletableFuture.completedFuture(
-        List.of(started.stream().map(worker -> worker.tally).toList()));
+    return started.stream().map(worker -> worker.tally).toList();
   }
 
   /** One worker, as {@link WorkerTask} runs it. */
@@ -159,7 +152,7 @@ final class VirtualParameters implements Parameters {
           firstStep -> {
             loop =
                 new WorkerLoop(
-                    order == null ? batches() : new InterleavedBatches(batches(), order),
+                    InterleavedBatches.of(batches(), order),
                     firstStep,
                     servers,
                     stealing == null && settings.balances() ? workers.size() : 0);
@@ -226,43 +219,4 @@ final class VirtualParameters implements Parameters {
       await(servers.answer(), this::pulled);
     }
   }
-
-  @Override
-  public WorkScheduler.@Nullable Tally stolen() {
-    return stealing == null ? null : stealing.tally();
-  }
-
-  @Override
-  public List<ShardStatus> status() {
-    return shards.status();
-  }
-
-  @Override
-  public List<TracePoint> evaluateAfter(long updates) throws InterruptedException {
-    return ServedParameters.evaluate(
-        client, client.keepAndList(updates + 1, objective.model().numPenalized()), objective, data);
-  }
-
-  @Override
-  public double[] takeWeights(long updates) throws InterruptedException {
-    return client.weights(updates);
-  }
-
-  @Override
-  public void describe(Map<String, String> words) {
-    settings.describe(words);
-    settings.traffic().describe(words);
-  }
-
-  @Override
-  public List<ShardLoad> loads() {
-    return ServedParameters.loads(status(), partition, shard -> null);
-  }
-
-  Map<String, Long> traffic() {
-    return cluster.counters();
-  }
-
-  @Override
-  public void close() {}
 }

@@ -1,17 +1,16 @@
 package dev.triptych.async.train;
 
-import dev.triptych.async.protocol.RunPhase;
+import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.worker.SharedWeights;
-import dev.triptych.async.worker.WorkerProgress;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Progress;
-import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.SnapshotSchedule;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.TracePoint;
+import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.worker.Gang;
@@ -30,34 +29,39 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The weights of a run with {@code --transport memory} or {@code locked}: one array in the driver's
- * process that all workers change, and what else they have in common: counts, the start gate, the
- * training clock and the snapshots. Thread-safe, except that the weights are as racy as {@link
- * SharedWeights} says, unless the run is {@link Transport#LOCKED}.
+ * A run with {@code --transport memory} or {@code locked}. It has the weights, one array in the
+ * driver's process that all workers change, and what else they have in common: counts, the start
+ * gate, the training clock and the snapshots. Thread-safe, except that the weights are as racy as
+ * {@link SharedWeights} says, unless the run is {@link Transport#LOCKED}.
  */
-final class SharedParameters implements Parameters {
-  private static final ConcurrentHashMap<Long, SharedParameters> RUNS = new ConcurrentHashMap<>();
+final class SharedRun extends AsyncRun implements AutoCloseable {
+  private static final ConcurrentHashMap<Long, SharedRun> RUNS = new ConcurrentHashMap<>();
   private static final AtomicLong LAST_ID = new AtomicLong();
 
-  final Objective objective;
-  final TrainingData data;
-  final RunSettings run;
+  /** Between two workers' counts: two cache lines, because processors fetch lines in pairs. */
+  private static final int STRIDE = 128 / Long.BYTES;
+
   // For sparse gradients; null for dense ones.
   final @Nullable FeatureFrequency frequency;
   final SharedWeights weights;
-  final WorkerProgress progress;
+
   // Around every read and every write, or null for none.
   final @Nullable ReentrantLock lock;
 
   private final long id = LAST_ID.incrementAndGet();
   private final Gang gang;
   private final int[] batchSizes;
+
+  // Mini-batches by worker. Each count has one writer and its own cache line, so that counting is
+  // free while nobody looks. Whoever sees a count sees what its worker wrote before it.
+  private final AtomicLongArray stepCounts;
   // Opens when all workers have come; who has not.
   private volatile CountDownLatch gate = new CountDownLatch(0);
   private final Set<Integer> missing = new ConcurrentSkipListSet<>();
@@ -76,19 +80,16 @@ final class SharedParameters implements Parameters {
   // What the driver has evaluated last.
   private List<Snapshot> evaluated = List.of();
 
-  SharedParameters(
-      Objective objective, TrainingData data, AsyncSettings settings, PushFormat format)
-      throws InterruptedException {
-    this.objective = objective;
-    this.data = data;
-    run = settings.run();
+  SharedRun(
+      Objective objective, TrainingData data, AsyncSettings settings, ProgressListener progress) {
+    super(objective, data, settings, progress);
     gang =
         new Gang(
             data.blocks().context(),
             run.numWorkers(),
             run.maxWait(),
             slots -> WorkerGroup.of(data, slots));
-    frequency = format == PushFormat.SPARSE ? data.collectedFrequency() : null;
+    frequency = isSparse ? data.collectedFrequency() : null;
     batchSizes = new int[run.numWorkers()];
     for (int worker = 0; worker < batchSizes.length; worker++) {
       int rows = Math.toIntExact(data.rowsPerWorker()[worker]);
@@ -99,7 +100,8 @@ final class SharedParameters implements Parameters {
     weights =
         new SharedWeights(
             objective.initialWeights(run.seed()).toArray(numParameters), run.optimizer());
-    progress = new WorkerProgress(run.numWorkers());
+    // One stride before the first, so that none shares a line with the array's header.
+    stepCounts = new AtomicLongArray((run.numWorkers() + 2) * STRIDE);
     lock = settings.transport() == Transport.LOCKED ? new ReentrantLock() : null;
     snapshots = new SnapshotSchedule<>(1, run.maxSnapshots(numParameters));
     RUNS.put(id, this);
@@ -107,7 +109,7 @@ final class SharedParameters implements Parameters {
 
   /** Lets the workers work up to a larger budget. */
   @Override
-  public void extend(long newBudget, long interval) {
+  void extend(long newBudget, long interval) {
     budget = newBudget;
     snapshotInterval = interval;
     if (lastTick < 0) {
@@ -117,13 +119,13 @@ final class SharedParameters implements Parameters {
 
   /** Each job has a new gate, which opens when all workers have come. */
   @Override
-  public List<List<WorkerTally>> runWorkers(Supervisor supervisor) throws InterruptedException {
+  List<WorkerTally> runWorkers() throws InterruptedException {
     return gang.run(
         (workers, launch) -> {
           working.set(run.numWorkers());
           IntStream.range(0, run.numWorkers()).forEach(missing::add);
           gate = new CountDownLatch(run.numWorkers());
-          return supervisor.await(workers.results(new SharedTask(id)).collectAsync(), launch);
+          return supervise(workers.results(new SharedTask(id)).collectAsync(), launch);
         });
   }
 
@@ -135,7 +137,7 @@ final class SharedParameters implements Parameters {
   private record SharedTask(long run) implements TaskBody<List<WorkerTally>> {
     @Override
     public List<WorkerTally> run(List<Worker> workers) throws Exception {
-      SharedParameters shared = RUNS.get(run);
+      SharedRun shared = RUNS.get(run);
       if (shared == null) {
         throw new IllegalStateException("run " + run + " does not share this process's memory");
       }
@@ -173,11 +175,38 @@ final class SharedParameters implements Parameters {
     return began == 0 ? nanosBefore : nanosBefore + Math.max(0, System.nanoTime() - began);
   }
 
+  long stepsOf(int worker) {
+    return stepCounts.getAcquire((worker + 1) * STRIDE);
+  }
+
+  /** Sets a worker's count; only ever called by that worker. */
+  void setSteps(int worker, long steps) {
+    stepCounts.setRelease((worker + 1) * STRIDE, steps);
+  }
+
+  /** Of the worker that has done the fewest. */
+  long leastSteps() {
+    long least = Long.MAX_VALUE;
+    for (int worker = 0; worker < batchSizes.length; worker++) {
+      least = Math.min(least, stepsOf(worker));
+    }
+    return least;
+  }
+
+  /** Of all workers, one after the other while they may go on. */
+  long totalSteps() {
+    long total = 0;
+    for (int worker = 0; worker < batchSizes.length; worker++) {
+      total += stepsOf(worker);
+    }
+    return total;
+  }
+
   /** Done so far by all workers. */
   long numExamples() {
     long examples = 0;
     for (int worker = 0; worker < batchSizes.length; worker++) {
-      examples += progress.stepsOf(worker) * batchSizes[worker];
+      examples += stepsOf(worker) * batchSizes[worker];
     }
     return examples;
   }
@@ -196,14 +225,13 @@ final class SharedParameters implements Parameters {
       return 0;
     }
     long share = left / ((long) batchSizes[worker] * batchSizes.length);
-    long untilSnapshot =
-        (snapshotInterval - progress.total() % snapshotInterval) / batchSizes.length;
+    long untilSnapshot = (snapshotInterval - totalSteps() % snapshotInterval) / batchSizes.length;
     return Math.max(1, Math.min(most, Math.min(share, untilSnapshot)));
   }
 
   /** A number was not finite: the run is over. */
   void diverged() {
-    divergedAtUpdate = Math.max(1, progress.total());
+    divergedAtUpdate = Math.max(1, totalSteps());
   }
 
   void countStaleness(int worker, long delay) {
@@ -215,7 +243,7 @@ final class SharedParameters implements Parameters {
 
   /** Keeps a snapshot if it is time for one and nobody else is at it. */
   void keepSnapshotIfDue() {
-    long tick = progress.total() / snapshotInterval;
+    long tick = totalSteps() / snapshotInterval;
     if (tick > lastTick && keeping.tryLock()) {
       try {
         lastTick = tick;
@@ -250,9 +278,9 @@ final class SharedParameters implements Parameters {
   }
 
   @Override
-  public List<ShardStatus> status() {
-    long[] steps = IntStream.range(0, run.numWorkers()).mapToLong(progress::stepsOf).toArray();
-    long least = progress.least();
+  List<ShardStatus> status() {
+    long[] steps = IntStream.range(0, run.numWorkers()).mapToLong(this::stepsOf).toArray();
+    long least = leastSteps();
     StalenessHistogram all = new StalenessHistogram();
     List<StalenessHistogram> byWorker = new ArrayList<>();
     for (StalenessHistogram counted : staleness) {
@@ -286,7 +314,7 @@ final class SharedParameters implements Parameters {
   }
 
   @Override
-  public List<TracePoint> evaluateAfter(long updates) {
+  List<TracePoint> evaluateAfter(long updates) {
     Snapshot now = snapshot();
     keeping.lock();
     try {
@@ -305,7 +333,7 @@ final class SharedParameters implements Parameters {
   }
 
   @Override
-  public double[] takeWeights(long updates) {
+  double[] takeWeights(long updates) {
     return evaluated.stream()
         .filter(snapshot -> snapshot.progress().updates() == updates)
         .findFirst()
@@ -314,7 +342,7 @@ final class SharedParameters implements Parameters {
   }
 
   @Override
-  public void describe(Map<String, String> words) {
+  void describe(Map<String, String> words) {
     words.put(
         "updates",
         lock != null
