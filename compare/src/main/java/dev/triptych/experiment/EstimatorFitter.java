@@ -1,9 +1,9 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.training.Decision;
-import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.core.training.TrainingRun.ExecutedPlan;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RunSummary;
 import dev.triptych.ml.training.FitClock;

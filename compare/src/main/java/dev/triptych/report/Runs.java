@@ -2,10 +2,10 @@ package dev.triptych.report;
 
 import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.timeline.Timeline;
-import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.core.training.TrainingRun.ExecutedPlan;
 import dev.triptych.core.training.TrainingRun.WorkerActivity;
 import dev.triptych.report.RunsFile.Graph;
 import dev.triptych.report.RunsFile.Point;

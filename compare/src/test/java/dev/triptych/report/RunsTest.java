@@ -4,13 +4,13 @@ import static dev.triptych.report.HandMade.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.training.Decision;
-import dev.triptych.core.training.ExecutedPlan;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.core.training.TrainingRun.ExecutedPlan;
 import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.triptych.datasets;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.kernel.Fma;
-import dev.triptych.core.minimizer.Evaluation;
+import dev.triptych.core.minimizer.Lbfgs.Evaluation;
 import dev.triptych.core.minimizer.NewtonCoordinates;
 import java.util.Arrays;
 import java.util.stream.LongStream;

@@ -1,13 +1,12 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.minimizer.Coordinates;
-import dev.triptych.core.minimizer.Evaluation;
 import dev.triptych.core.minimizer.Lbfgs;
-import dev.triptych.core.minimizer.Minimum;
+import dev.triptych.core.minimizer.Lbfgs.Evaluation;
+import dev.triptych.core.minimizer.Lbfgs.Minimum;
+import dev.triptych.core.minimizer.Lbfgs.Watcher;
 import dev.triptych.core.minimizer.NewtonCoordinates;
-import dev.triptych.core.minimizer.OwlQn;
 import dev.triptych.core.minimizer.StopRule;
-import dev.triptych.core.minimizer.Watcher;
 import dev.triptych.core.model.Curvature;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
@@ -157,12 +156,11 @@ final class QuasiNewton implements Algorithm {
     SyncSettings settings = plan.settings();
     StopRule rule =
         new StopRule(
-                iterations,
-                settings.stop().tolerance(),
-                settings.stop().extrapolates(),
-                isRestart,
-                0)
-            .withGradientShare(settings.stop().gradientShare());
+            iterations,
+            settings.stop().tolerance(),
+            settings.stop().extrapolates(),
+            isRestart,
+            settings.stop().gradientShare());
     Watcher watcher =
         (iteration, point, value) -> {
           stopped =
@@ -176,12 +174,8 @@ final class QuasiNewton implements Algorithm {
         };
     boolean remembers = settings.algorithm() == SyncSettings.Algorithm.LBFGS;
     int memory = remembers ? Lbfgs.memoryFor(workers.numParameters(start)) : 0;
-    if (objective.regularizer().l1() == 0) {
-      return new Lbfgs(memory, coordinates.firstStep())
-          .minimize(smooth, start, rule, watcher, workers.slices());
-    }
-    double[] l1 = coordinates.l1(objective.l1Factors());
-    return new OwlQn(memory).minimize(smooth, l1, start, rule, watcher, workers.slices());
+    return Lbfgs.of(objective, coordinates, memory)
+        .minimize(smooth, start, rule, watcher, workers.slices());
   }
 
   /** The smooth part of F. */

@@ -3,7 +3,7 @@ package dev.triptych.sync;
 import dev.triptych.core.data.FeatureMoments;
 import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.minimizer.Coordinates;
-import dev.triptych.core.minimizer.Evaluation;
+import dev.triptych.core.minimizer.Lbfgs.Evaluation;
 import dev.triptych.core.minimizer.Reduction;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;

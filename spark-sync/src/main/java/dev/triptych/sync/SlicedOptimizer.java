@@ -1,10 +1,10 @@
 package dev.triptych.sync;
 
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.optimizer.Derivatives;
 import dev.triptych.core.optimizer.Optimizer;
+import dev.triptych.core.optimizer.Optimizer.Derivatives;
+import dev.triptych.core.optimizer.Optimizer.Slice;
 import dev.triptych.core.optimizer.OptimizerState;
-import dev.triptych.core.optimizer.Slice;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
-import dev.triptych.core.loss.SquaredHingeLoss;
+import dev.triptych.core.loss.Losses;
 import dev.triptych.core.loss.SquaredLoss;
 import java.util.List;
 import java.util.Random;
@@ -55,7 +55,7 @@ class ReferenceOptimumTest {
     long seed = 4;
     Random random = new Random(seed);
     for (List<ExampleBlock> blocks : List.of(dense, sparse)) {
-      for (var loss : List.of(new LogisticLoss(), new SquaredHingeLoss())) {
+      for (var loss : List.of(new LogisticLoss(), Losses.byName("squared-hinge").orElseThrow())) {
         ReferenceOptimum optimum = ReferenceOptimum.minimize(loss, 1e-2, true, blocks);
         int numFeatures = blocks.get(0).numFeatures();
         for (int i = 0; i < 50; i++) {

@@ -4,8 +4,8 @@ package dev.triptych.core.loss;
  * With z = ys: ½ − z for z ≤ 0, ½(1 − z)² for 0 ≤ z ≤ 1, 0 beyond; y ∈ {−1, +1}. The hinge with its
  * kink rounded off (Rennie, Srebro, Loss functions for preference levels, 2005, section 3.2).
  */
-public final class SmoothHingeLoss extends NamedLoss {
-  public SmoothHingeLoss() {
+final class SmoothHingeLoss extends NamedLoss {
+  SmoothHingeLoss() {
     super("smooth-hinge", LabelKind.BINARY, 1);
   }
 

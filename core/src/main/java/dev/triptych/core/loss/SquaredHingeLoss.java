@@ -1,8 +1,8 @@
 package dev.triptych.core.loss;
 
 /** max(0, 1 − ys)², y ∈ {−1, +1}. */
-public final class SquaredHingeLoss extends NamedLoss {
-  public SquaredHingeLoss() {
+final class SquaredHingeLoss extends NamedLoss {
+  SquaredHingeLoss() {
     super("squared-hinge", LabelKind.BINARY, 2);
   }
 

@@ -1,6 +1,9 @@
 package dev.triptych.core.minimizer;
 
-import dev.triptych.core.minimizer.Minimum.Ending;
+import dev.triptych.core.minimizer.Lbfgs.Evaluation;
+import dev.triptych.core.minimizer.Lbfgs.Minimum;
+import dev.triptych.core.minimizer.Lbfgs.Minimum.Ending;
+import dev.triptych.core.minimizer.Lbfgs.Watcher;
 import dev.triptych.core.training.DivergenceRule;
 import java.util.function.DoubleSupplier;
 

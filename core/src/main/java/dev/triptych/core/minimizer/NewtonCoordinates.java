@@ -1,5 +1,6 @@
 package dev.triptych.core.minimizer;
 
+import dev.triptych.core.minimizer.Lbfgs.Evaluation;
 import org.jspecify.annotations.Nullable;
 
 /**

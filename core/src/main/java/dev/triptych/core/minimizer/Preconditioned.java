@@ -1,6 +1,7 @@
 package dev.triptych.core.minimizer;
 
 import dev.triptych.core.data.FeatureMoments;
+import dev.triptych.core.minimizer.Lbfgs.Evaluation;
 import java.util.Arrays;
 import java.util.function.IntToDoubleFunction;
 

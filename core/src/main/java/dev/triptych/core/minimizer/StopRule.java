@@ -2,6 +2,7 @@ package dev.triptych.core.minimizer;
 
 import static dev.triptych.core.Arguments.check;
 
+import dev.triptych.core.minimizer.Lbfgs.Minimum;
 import java.io.Serializable;
 import org.jspecify.annotations.Nullable;
 
@@ -49,11 +50,6 @@ public record StopRule(
   public StopRule {
     check(maxIterations >= 0, "maxIterations must not be negative");
     check(tolerance >= 0, "tolerance must not be negative, got %s", tolerance);
-  }
-
-  /** Returns the same rule with a {@link #gradientShare}. */
-  public StopRule withGradientShare(double share) {
-    return new StopRule(maxIterations, tolerance, extrapolates, isRestart, share);
   }
 
   /**

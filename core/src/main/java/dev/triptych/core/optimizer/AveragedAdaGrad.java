@@ -4,21 +4,12 @@ import dev.triptych.core.kernel.AdaGradKernel;
 import java.util.List;
 
 /**
- * AdaGrad (Duchi, Hazan, Singer 2011) that returns an average of its weights, which is far closer
- * to the optimum than the last ones at a constant step size. With G ← G + g² and w ← w − α_t g/(√G
- * + ε), training returns
- *
- * <pre>
- *   w̄_t = w̄_{t−1} + 5/(t+4) (w_t − w̄_{t−1})
- * </pre>
- *
- * (polynomial-decay averaging with η = 4; Shamir, Zhang, ICML 2013). Sparse updates stay sparse: w̄
- * = w − u/S_t with u ← u + S_{t−1} Δw and S_t = t(t+1)(t+2)(t+3)(t+4)/120. The step size grows
- * linearly to α over the first updates, while G says little yet.
+ * AdaGrad (Duchi, Hazan, Singer 2011) with {@link Averaging}: G ← G + g², w ← w − α_t g/(√G + ε).
+ * The step size grows linearly to α over the first updates, while G says little yet.
  *
  * @param warmUp the update that is the first with the full step size, at least 1
  */
-public record AveragedAdaGrad(double warmUp) implements Optimizer {
+public record AveragedAdaGrad(double warmUp) implements Averaging {
   private static final double EPSILON = 1e-10;
 
   /** Updates before the step size is α, for each gradient that may be on its way. */
@@ -51,11 +42,6 @@ public record AveragedAdaGrad(double warmUp) implements Optimizer {
   }
 
   @Override
-  public List<String> stateNames() {
-    return List.of("squared-sums", "weighted-steps");
-  }
-
-  @Override
   public void apply(Slice slice, Derivatives gradient, double stepSize, long update) {
     apply(slice, gradient, stepSize, update, 0, 1);
   }
@@ -77,7 +63,7 @@ public record AveragedAdaGrad(double warmUp) implements Optimizer {
             // Damping follows the scale of the gradients, which can lie far below ε.
             (damping > 0 ? Math.min(EPSILON, damping) : EPSILON) + damping,
             memory,
-            totalWeight(update - 1));
+            Averaging.totalWeight((double) (update - 1)));
     int[] keys = gradient.keys();
     if (keys == null) {
       kernel.apply(
@@ -85,24 +71,5 @@ public record AveragedAdaGrad(double warmUp) implements Optimizer {
     } else {
       kernel.apply(keys, gradient.values(), gradient.from(), gradient.to(), gradient.shift());
     }
-  }
-
-  @Override
-  public void average(double[] weights, double[] steps, long updates) {
-    double total = totalWeight(updates);
-    for (int j = 0; total > 0 && j < weights.length; j++) {
-      weights[j] -= steps[j] / total;
-    }
-  }
-
-  /** 5/(t+4). */
-  @Override
-  public double shareOfLatest(long update) {
-    return 5.0 / (update + 4);
-  }
-
-  /** S_t. */
-  static double totalWeight(double t) {
-    return t * (t + 1) * (t + 2) * (t + 3) * (t + 4) / 120;
   }
 }

@@ -21,7 +21,7 @@ import java.util.List;
  */
 public record DampedAdaGrad(
     AveragedAdaGrad undamped, double lambda, double updatesPerEpoch, int batchSize)
-    implements Optimizer {
+    implements Averaging {
   /** Validates the constants, which may come from a message. */
   public DampedAdaGrad {
     if (!(lambda >= 0
@@ -45,26 +45,11 @@ public record DampedAdaGrad(
   }
 
   @Override
-  public List<String> stateNames() {
-    return undamped.stateNames();
-  }
-
-  @Override
   public void apply(Slice slice, Derivatives gradient, double stepSize, long update) {
     double t = (double) update;
     double damping =
         Math.min(
             0.6 * stepSize * lambda * (t + updatesPerEpoch / 3), 0.1 * Math.sqrt(t / batchSize));
     undamped.apply(slice, gradient, stepSize, update, damping, 1);
-  }
-
-  @Override
-  public void average(double[] weights, double[] steps, long updates) {
-    undamped.average(weights, steps, updates);
-  }
-
-  @Override
-  public double shareOfLatest(long update) {
-    return undamped.shareOfLatest(update);
   }
 }

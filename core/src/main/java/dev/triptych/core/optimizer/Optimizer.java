@@ -2,6 +2,7 @@ package dev.triptych.core.optimizer;
 
 import java.io.Serializable;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A coordinate-wise first-order rule: w ← w − (step along the gradient ∂F/∂w). Because it is
@@ -116,6 +117,36 @@ public interface Optimizer extends Serializable {
     } else {
       Derivatives gradient = new Derivatives(indices, values, 0, indices.length, 0);
       apply(state.slice(weights), gradient, stepSize, state.countUpdate());
+    }
+  }
+
+  /**
+   * Consecutive weights and what the optimizer remembers about them, live: an update changes all
+   * three in place. Without copies, so whoever has it may change it.
+   *
+   * @param weights of the slice
+   * @param first vector of the optimizer's state, as long as the weights; empty if it needs none
+   * @param second vector of the optimizer's state, as long as the weights; empty if it needs none
+   */
+  @SuppressWarnings("ArrayRecordComponent")
+  record Slice(double[] weights, double[] first, double[] second) {}
+
+  /**
+   * ∂F/∂w for some coordinates of a slice: {@code values[k]} is the derivative by coordinate {@link
+   * #coordinate coordinate(k)}, {@code from ≤ k < to}. Read only; the arrays are not copied.
+   *
+   * @param keys by k, without the shift; null where coordinates follow one another
+   * @param shift is added to every key, or to k where there are none
+   */
+  @SuppressWarnings("ArrayRecordComponent")
+  record Derivatives(int @Nullable [] keys, double[] values, int from, int to, int shift) {
+    /** By all coordinates of a slice. */
+    public static Derivatives ofAll(double[] values) {
+      return new Derivatives(null, values, 0, values.length, 0);
+    }
+
+    int coordinate(int k) {
+      return (keys == null ? k : keys[k]) + shift;
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.triptych.core.optimizer;
 
+import dev.triptych.core.optimizer.Optimizer.Slice;
 import java.io.Serializable;
 
 /**

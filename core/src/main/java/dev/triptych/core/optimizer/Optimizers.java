@@ -38,8 +38,8 @@ public final class Optimizers {
       case "averaged-adagrad/1" -> new AveragedAdaGrad(c[0]);
       case "damped-adagrad/4" ->
           new DampedAdaGrad(new AveragedAdaGrad(c[0]), c[1], c[2], (int) c[3]);
-      case "smoothed-adagrad/2" -> new SmoothedAdaGrad(new AveragedAdaGrad(c[0]), c[1]);
-      case "averaged-rmsprop/2" -> new AveragedRmsProp(new AveragedAdaGrad(c[0]), c[1]);
+      case "smoothed-adagrad/2" -> new SmoothedAdaGrad(new AveragedAdaGrad(c[0]), c[1], false);
+      case "averaged-rmsprop/2" -> new SmoothedAdaGrad(new AveragedAdaGrad(c[0]), c[1], true);
       case "outer-step/0" -> new OuterStep();
       default -> throw new IllegalArgumentException("unknown optimizer " + name + constants);
     };

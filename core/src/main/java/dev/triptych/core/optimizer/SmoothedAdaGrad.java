@@ -7,8 +7,15 @@ import java.util.List;
  * moves by the full α when its feature first occurs, however small its gradient, which fills the
  * embeddings of rare features with noise. With it, a weight takes plain gradient steps of size α/ε
  * until its gradients have added up to ε.
+ *
+ * @param forgets whether G ← 0.99 G + g², wherever g is not 0 (RMSProp; Tieleman, Hinton 2012). The
+ *     gradients of a network shrink by orders of magnitude as it learns, and AdaGrad's steps would
+ *     stay as short as its first gradients made them
  */
-public record SmoothedAdaGrad(AveragedAdaGrad unsmoothed, double epsilon) implements Optimizer {
+public record SmoothedAdaGrad(AveragedAdaGrad unsmoothed, double epsilon, boolean forgets)
+    implements Averaging {
+  private static final double MEMORY = 0.99;
+
   /** Validates the constant, which may come from a message. */
   public SmoothedAdaGrad {
     if (!(epsilon >= 0 && Double.isFinite(epsilon))) {
@@ -18,7 +25,7 @@ public record SmoothedAdaGrad(AveragedAdaGrad unsmoothed, double epsilon) implem
 
   @Override
   public String name() {
-    return "smoothed-adagrad";
+    return forgets ? "averaged-rmsprop" : "smoothed-adagrad";
   }
 
   @Override
@@ -27,22 +34,7 @@ public record SmoothedAdaGrad(AveragedAdaGrad unsmoothed, double epsilon) implem
   }
 
   @Override
-  public List<String> stateNames() {
-    return unsmoothed.stateNames();
-  }
-
-  @Override
   public void apply(Slice slice, Derivatives gradient, double stepSize, long update) {
-    unsmoothed.apply(slice, gradient, stepSize, update, epsilon, 1);
-  }
-
-  @Override
-  public void average(double[] weights, double[] steps, long updates) {
-    unsmoothed.average(weights, steps, updates);
-  }
-
-  @Override
-  public double shareOfLatest(long update) {
-    return unsmoothed.shareOfLatest(update);
+    unsmoothed.apply(slice, gradient, stepSize, update, epsilon, forgets ? MEMORY : 1);
   }
 }

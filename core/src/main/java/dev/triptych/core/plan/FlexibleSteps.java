@@ -146,7 +146,7 @@ public class FlexibleSteps {
       Workload work, double stepSize, double rowsPerUpdate, int numInFlight) {
     return new Choice<>(
         new SmoothedAdaGrad(
-            AveragedAdaGrad.of(numInFlight), rowGradient(work, stepSize) / rowsPerUpdate),
+            AveragedAdaGrad.of(numInFlight), rowGradient(work, stepSize) / rowsPerUpdate, false),
         "weights with little evidence take short steps");
   }
 

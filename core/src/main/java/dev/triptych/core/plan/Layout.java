@@ -1,5 +1,6 @@
 package dev.triptych.core.plan;
 
+import dev.triptych.core.plan.ReplicaCosts.TouchedFeatures;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -4,6 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Setting;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.ReplicaCosts.TouchedFeatures;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.stream.IntStream;

@@ -3,6 +3,7 @@ package dev.triptych.core.training;
 import dev.triptych.core.timeline.Timeline;
 import java.io.Serializable;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -288,6 +289,23 @@ public record TrainingRun(
     /** A worker whose gradients' staleness was not counted. */
     public WorkerActivity(int worker, long batches, double computeSeconds, double waitSeconds) {
       this(worker, batches, computeSeconds, waitSeconds, null);
+    }
+  }
+
+  /**
+   * The plan of a finished run, and which of its updates each phase made.
+   *
+   * @param phases by the first update of each; a phase that never began is absent
+   */
+  public record ExecutedPlan(List<Decision> decisions, NavigableMap<Long, Phase> phases) {
+    /** For a run that a trainer made without the planner. */
+    public static final ExecutedPlan NONE =
+        new ExecutedPlan(List.of(), Collections.emptyNavigableMap());
+
+    /** Returns the phase that led to a trace point. */
+    public Phase phaseOf(TracePoint point) {
+      Map.Entry<Long, Phase> phase = phases.floorEntry(point.updates());
+      return phase == null ? Phase.MAIN : phase.getValue();
     }
   }
 }

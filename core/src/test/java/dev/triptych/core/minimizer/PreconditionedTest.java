@@ -7,6 +7,9 @@ import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.family.linear.Softmax;
+import dev.triptych.core.minimizer.Lbfgs.Evaluation;
+import dev.triptych.core.minimizer.Lbfgs.Minimum;
+import dev.triptych.core.minimizer.Lbfgs.Watcher;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -53,7 +56,7 @@ class PreconditionedTest {
           }
           return value;
         };
-    return new Lbfgs(5, coordinates.firstStep())
+    return new Lbfgs(5, coordinates.firstStep(), null)
         .minimize(
             coordinates.of(objective),
             new double[model.numParameters()],

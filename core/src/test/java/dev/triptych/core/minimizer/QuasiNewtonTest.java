@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.minimizer.Lbfgs.Evaluation;
+import dev.triptych.core.minimizer.Lbfgs.Minimum;
+import dev.triptych.core.minimizer.Lbfgs.Watcher;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -55,7 +58,7 @@ class QuasiNewtonTest {
     assertThat(coordinates.weights(coordinates.coordinates(start)))
         .containsExactly(start, within(1e-9));
     Minimum found =
-        new Lbfgs(10, coordinates.firstStep())
+        new Lbfgs(10, coordinates.firstStep(), null)
             .minimize(
                 coordinates.of(f),
                 coordinates.coordinates(start),
@@ -138,8 +141,7 @@ class QuasiNewtonTest {
           }
           return value;
         };
-    Minimum found =
-        new OwlQn(10).minimize(f, c, new double[6], TIGHT, Watcher.NOBODY, Reduction.NONE);
+    Minimum found = new Lbfgs(10, 0, c).minimize(f, new double[6], TIGHT, Watcher.NOBODY);
     assertThat(found.weights()).containsExactly(new double[] {2, -1, 0, 0, 0, 1}, within(1e-8));
     assertThat(found.value()).isCloseTo(2.5 + 1.5 + 0.125 + 0.125, within(1e-12));
   }
@@ -150,8 +152,7 @@ class QuasiNewtonTest {
     double[] c = new double[30];
     Arrays.fill(c, 30);
     c[29] = 0;
-    Minimum found =
-        new OwlQn(10).minimize(f, c, new double[30], TIGHT, Watcher.NOBODY, Reduction.NONE);
+    Minimum found = new Lbfgs(10, 0, c).minimize(f, new double[30], TIGHT, Watcher.NOBODY);
     double[] gradient = new double[30];
     f.at(found.weights(), gradient);
 

@@ -40,7 +40,7 @@ class StopRuleTest {
   @ParameterizedTest
   @CsvSource({"0.001, 1, 7", "0.1, 1, 7", "1, 0.0001, 14"})
   void aShareOfTheGradientIsRelativeToTheStartAndToTheLoss(double first, double loss, int last) {
-    StopRule.History history = new StopRule.History(new StopRule(100, 0).withGradientShare(0.01));
+    StopRule.History history = new StopRule.History(new StopRule(100, 0, false, false, 0.01));
     int k = 0;
     while (history.ending(k, loss * (1 - 1e-6 * k), first * Math.pow(0.5, k)) == null) {
       k++;

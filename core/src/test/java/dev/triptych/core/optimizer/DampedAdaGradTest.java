@@ -3,6 +3,8 @@ package dev.triptych.core.optimizer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import dev.triptych.core.optimizer.Optimizer.Derivatives;
+import dev.triptych.core.optimizer.Optimizer.Slice;
 import org.junit.jupiter.api.Test;
 
 class DampedAdaGradTest {

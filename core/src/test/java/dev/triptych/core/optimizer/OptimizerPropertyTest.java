@@ -122,8 +122,8 @@ class OptimizerPropertyTest {
                 AveragedAdaGrad.of(1),
                 new OuterStep(),
                 new DampedAdaGrad(AveragedAdaGrad.of(1), 0.01, 10, 4),
-                new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.1),
-                new AveragedRmsProp(AveragedAdaGrad.of(1), 0.1)));
+                new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.1, false),
+                new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.1, true)));
     Optimizers.names().forEach(name -> all.add(Optimizers.byName(name).orElseThrow()));
     return Arbitraries.of(all);
   }

@@ -174,8 +174,8 @@ class OptimizerTest {
             "ftrl[1.0, 2.0, 3.0]", new Ftrl(1, 2, 3),
             "averaged-adagrad[16.0]", averaged,
             "damped-adagrad[16.0, 1.0E-4, 2.5, 128.0]", new DampedAdaGrad(averaged, 1e-4, 2.5, 128),
-            "smoothed-adagrad[16.0, 0.125]", new SmoothedAdaGrad(averaged, 0.125),
-            "averaged-rmsprop[16.0, 0.125]", new AveragedRmsProp(averaged, 0.125));
+            "smoothed-adagrad[16.0, 0.125]", new SmoothedAdaGrad(averaged, 0.125, false),
+            "averaged-rmsprop[16.0, 0.125]", new SmoothedAdaGrad(averaged, 0.125, true));
 
     stored.forEach(
         (text, optimizer) -> {

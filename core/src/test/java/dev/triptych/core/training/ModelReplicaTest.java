@@ -35,7 +35,8 @@ class ModelReplicaTest {
   private static final int FEATURES = 300;
   private static final int BATCH = 7;
   private static final Steps STEPS =
-      new Steps(BATCH, StepSize.constant(0.1), new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.05));
+      new Steps(
+          BATCH, StepSize.constant(0.1), new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.05, false));
 
   /** Runs the parts backward, as threads might. */
   private static final Cores REVERSED =

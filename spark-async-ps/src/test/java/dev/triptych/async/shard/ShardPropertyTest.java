@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Selection;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
-import dev.triptych.core.optimizer.AveragedRmsProp;
 import dev.triptych.core.optimizer.DampedAdaGrad;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.OptimizerState;
@@ -31,8 +30,8 @@ class ShardPropertyTest {
             List.of(
                 AveragedAdaGrad.of(1),
                 new DampedAdaGrad(AveragedAdaGrad.of(1), 0.01, 10, 4),
-                new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.1),
-                new AveragedRmsProp(AveragedAdaGrad.of(1), 0.1)));
+                new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.1, false),
+                new SmoothedAdaGrad(AveragedAdaGrad.of(1), 0.1, true)));
     Optimizers.names().forEach(name -> all.add(Optimizers.byName(name).orElseThrow()));
     return Arbitraries.of(all);
   }

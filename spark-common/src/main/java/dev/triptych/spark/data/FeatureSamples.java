@@ -1,7 +1,7 @@
 package dev.triptych.spark.data;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.plan.TouchedFeatures;
+import dev.triptych.core.plan.ReplicaCosts.TouchedFeatures;
 import dev.triptych.spark.read.ReadFailure;
 import java.util.Arrays;
 import org.roaringbitmap.RoaringBitmap;

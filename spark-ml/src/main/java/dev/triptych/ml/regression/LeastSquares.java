@@ -7,10 +7,9 @@ import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.family.linear.LeastSquaresSums;
 import dev.triptych.core.kernel.Fma;
 import dev.triptych.core.kernel.Kernels;
-import dev.triptych.core.minimizer.Evaluation;
-import dev.triptych.core.minimizer.Minimum;
-import dev.triptych.core.minimizer.OwlQn;
-import dev.triptych.core.minimizer.Reduction;
+import dev.triptych.core.minimizer.Lbfgs;
+import dev.triptych.core.minimizer.Lbfgs.Evaluation;
+import dev.triptych.core.minimizer.Lbfgs.Minimum;
 import dev.triptych.core.minimizer.StopRule;
 import java.util.Arrays;
 import java.util.stream.DoubleStream;
@@ -77,17 +76,15 @@ record LeastSquares(
     Arrays.setAll(penalties, j -> l1 / unit * (standardizes ? 1 : factors[j]));
     DoubleStream.Builder objectives = DoubleStream.builder();
     Minimum minimum =
-        new OwlQn(MEMORY)
+        new Lbfgs(MEMORY, 0, penalties)
             .minimize(
                 standardized(basis, sums, means, factors, unit),
-                penalties,
                 new double[size],
                 stop,
                 (iteration, weights, value) -> {
                   objectives.add(value);
                   return true;
-                },
-                Reduction.NONE);
+                });
     double[] point = sums.point().clone();
     for (int j = 0; j < size; j++) {
       point[j] = minimum.weights()[j] * factors[j] * unit;

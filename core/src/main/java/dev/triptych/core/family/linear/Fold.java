@@ -5,13 +5,11 @@ import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.LabelSums;
 import dev.triptych.core.minimizer.Coordinates;
-import dev.triptych.core.minimizer.Evaluation;
 import dev.triptych.core.minimizer.Lbfgs;
-import dev.triptych.core.minimizer.OwlQn;
+import dev.triptych.core.minimizer.Lbfgs.Evaluation;
+import dev.triptych.core.minimizer.Lbfgs.Watcher;
 import dev.triptych.core.minimizer.Preconditioned;
-import dev.triptych.core.minimizer.Reduction;
 import dev.triptych.core.minimizer.StopRule;
-import dev.triptych.core.minimizer.Watcher;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.ModelFamily;
@@ -89,21 +87,8 @@ final class Fold {
               return loss + objective.smoothPenalty(point);
             });
     double[] start = round.coordinates(weights);
-    int memory = Lbfgs.memoryFor(start.length);
-    weights =
-        round.weights(
-            (objective.regularizer().l1() == 0
-                    ? new Lbfgs(memory, round.firstStep())
-                        .minimize(smooth, start, RULE, Watcher.NOBODY)
-                    : new OwlQn(memory)
-                        .minimize(
-                            smooth,
-                            round.l1(objective.l1Factors()),
-                            start,
-                            RULE,
-                            Watcher.NOBODY,
-                            Reduction.NONE))
-                .weights());
+    Lbfgs method = Lbfgs.of(objective, round, Lbfgs.memoryFor(start.length));
+    weights = round.weights(method.minimize(smooth, start, RULE, Watcher.NOBODY).weights());
     return given.lossSum(validation, weights);
   }
 

@@ -2,8 +2,8 @@ package dev.triptych.core.family.mlp;
 
 import dev.triptych.core.metrics.LabelSums;
 import dev.triptych.core.optimizer.AveragedAdaGrad;
-import dev.triptych.core.optimizer.AveragedRmsProp;
 import dev.triptych.core.optimizer.Optimizer;
+import dev.triptych.core.optimizer.SmoothedAdaGrad;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.DataSummary;
@@ -132,7 +132,7 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
     protected Choice<Optimizer> optimizer(
         Workload work, double stepSize, double rowsPerUpdate, int numInFlight) {
       return new Choice<>(
-          new AveragedRmsProp(AveragedAdaGrad.of(numInFlight), SMOOTHING / rowsPerUpdate),
+          new SmoothedAdaGrad(AveragedAdaGrad.of(numInFlight), SMOOTHING / rowsPerUpdate, true),
           "a network's gradients shrink as it learns");
     }
 

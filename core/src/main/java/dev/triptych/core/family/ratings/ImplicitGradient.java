@@ -2,7 +2,7 @@ package dev.triptych.core.family.ratings;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.kernel.NormalEquations;
-import dev.triptych.core.training.SharedGradient;
+import dev.triptych.core.training.ModelReplica.SharedGradient;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;

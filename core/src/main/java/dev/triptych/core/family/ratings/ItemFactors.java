@@ -12,7 +12,7 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.ModelFamily;
-import dev.triptych.core.training.SharedGradient;
+import dev.triptych.core.training.ModelReplica.SharedGradient;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -1,7 +1,6 @@
 package dev.triptych.core.family.ratings;
 
 import dev.triptych.core.optimizer.AveragedAdaGrad;
-import dev.triptych.core.optimizer.AveragedRmsProp;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.SmoothedAdaGrad;
 import dev.triptych.core.plan.Choice;
@@ -131,11 +130,12 @@ final class ItemSteps extends FlexibleSteps {
     AveragedAdaGrad averaging = new AveragedAdaGrad(WARM_UP * numInFlight);
     if (model.startsAtOne()) {
       return new Choice<>(
-          new AveragedRmsProp(averaging, CONFIDENT_SMOOTHING * model.lossScale() / usersPerUpdate),
+          new SmoothedAdaGrad(
+              averaging, CONFIDENT_SMOOTHING * model.lossScale() / usersPerUpdate, true),
           "confidences are high; without an initial model, the first factor starts at 1");
     }
     return new Choice<>(
-        new SmoothedAdaGrad(averaging, SMOOTHING * model.lossScale() / usersPerUpdate),
+        new SmoothedAdaGrad(averaging, SMOOTHING * model.lossScale() / usersPerUpdate, false),
         "weights with little evidence take short steps");
   }
 }

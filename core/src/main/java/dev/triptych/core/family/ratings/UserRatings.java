@@ -7,12 +7,12 @@ import dev.triptych.core.plan.DataSummary;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.ReplicaCosts;
+import dev.triptych.core.plan.ReplicaCosts.TouchedFeatures;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.RowKind;
 import dev.triptych.core.plan.Safeguards;
-import dev.triptych.core.plan.TouchedFeatures;
 import org.jspecify.annotations.Nullable;
 
 /**

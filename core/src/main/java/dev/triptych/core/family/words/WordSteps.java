@@ -1,10 +1,10 @@
 package dev.triptych.core.family.words;
 
-import dev.triptych.core.optimizer.Derivatives;
 import dev.triptych.core.optimizer.Optimizer;
+import dev.triptych.core.optimizer.Optimizer.Derivatives;
+import dev.triptych.core.optimizer.Optimizer.Slice;
 import dev.triptych.core.optimizer.OuterStep;
 import dev.triptych.core.optimizer.Sgd;
-import dev.triptych.core.optimizer.Slice;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.FlexibleSteps;
 import dev.triptych.core.plan.Method;
