@@ -247,7 +247,7 @@ final class NodeProcess implements Process<Packet> {
 
     Opened(Epoch epoch, MixingSequence ofAll, int node) {
       this.epoch = epoch;
-      this.neighbours = Neighbourhood.of(epoch, ofAll);
+      this.neighbours = new Neighbourhood(epoch, ofAll);
       this.inbox = neighbours.inbox(node);
     }
   }

@@ -31,9 +31,9 @@ public record Scenario(
         algorithm,
         mixing,
         round -> stepSize,
-        (round, weights, gradient) -> {
+        (round, state, gradient) -> {
           for (int p = 0; p < gradient.length; p++) {
-            gradient[p] = curvature * (weights[p] - starts[node][p]);
+            gradient[p] = curvature * (state.weights()[p] - starts[node][p]);
           }
         });
   }

@@ -163,7 +163,7 @@ public final class PairingSimulation {
     }
 
     private void send(int to, PairMessage message) {
-      numVectors += message.numValues() > 0 ? 1 : 0;
+      numVectors += message.values().length > 0 ? 1 : 0;
       network.send(machine.node(), to, message);
     }
   }

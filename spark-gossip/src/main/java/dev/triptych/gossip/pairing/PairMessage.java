@@ -3,62 +3,42 @@ package dev.triptych.gossip.pairing;
 /**
  * What nodes say to each other. Vectors belong to the message and do not change once it was sent.
  */
+@SuppressWarnings("ArrayRecordComponent")
 public sealed interface PairMessage {
-
   /** Of the average that it is about; 0 if it is about none. */
-  long number();
+  default long number() {
+    return 0;
+  }
 
-  /** How many weights it carries: 0 or numParameters. */
-  int numValues();
+  /** The vector that it carries, of numParameters values or none. */
+  default double[] values() {
+    return new double[0];
+  }
+
+  /** Bytes of the values, without headers. */
+  default long payloadBytes() {
+    return (long) values().length * Double.BYTES;
+  }
 
   /**
    * "Average with me."
    *
    * @param number of the average, ascending over all that its starter starts
-   * @param weights x_i of the starter
+   * @param values x_i of the starter
    */
-  record Request(long number, double[] weights) implements PairMessage {
-    @Override
-    public int numValues() {
-      return weights.length;
-    }
-  }
+  record Request(long number, double[] values) implements PairMessage {}
 
   /**
    * "I have added (x_i − x_j)/2; add this."
    *
    * @param number of the request
-   * @param difference (x_j − x_i)/2
+   * @param values (x_j − x_i)/2
    */
-  record Answer(long number, double[] difference) implements PairMessage {
-    @Override
-    public int numValues() {
-      return difference.length;
-    }
-  }
+  record Answer(long number, double[] values) implements PairMessage {}
 
   /** "I have your answer; forget it." */
-  record Settled(long number) implements PairMessage {
-    @Override
-    public int numValues() {
-      return 0;
-    }
-  }
+  record Settled(long number) implements PairMessage {}
 
-  /**
-   * "You are new here; begin with these."
-   *
-   * @param weights of the sender
-   */
-  record Weights(double[] weights) implements PairMessage {
-    @Override
-    public long number() {
-      return 0;
-    }
-
-    @Override
-    public int numValues() {
-      return weights.length;
-    }
-  }
+  /** "You are new here; begin with my weights." */
+  record Weights(double[] values) implements PairMessage {}
 }

@@ -1,7 +1,8 @@
 package dev.triptych.gossip.pairing;
 
 import dev.triptych.gossip.topology.Topology;
-import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
 import java.util.stream.IntStream;
 
 /**
@@ -14,9 +15,9 @@ import java.util.stream.IntStream;
  *
  * @param topology an average goes both ways, so an edge in either direction makes two nodes
  *     neighbours
- * @param members the nodes that are there
+ * @param members the nodes that are there, ascending
  */
-public record PairOrder(Topology topology, Collection<Integer> members) {
+public record PairOrder(Topology topology, List<Integer> members) {
   /** The order among all nodes of a graph. */
   public static PairOrder of(Topology topology) {
     return new PairOrder(topology, IntStream.range(0, topology.numNodes()).boxed().toList());
@@ -26,7 +27,7 @@ public record PairOrder(Topology topology, Collection<Integer> members) {
   public int[] neighbours(int node) {
     return IntStream.concat(
             IntStream.of(topology.senders(node)), IntStream.of(topology.receivers(node)))
-        .filter(members::contains)
+        .filter(other -> Collections.binarySearch(members, other) >= 0)
         .sorted()
         .distinct()
         .toArray();

@@ -142,11 +142,11 @@ public final class PairingNode {
    * @throws IllegalArgumentException if it cannot have come from that node, or is of another length
    */
   public void receive(int from, PairMessage message, Outbox out) {
-    if (message.numValues() != 0 && message.numValues() != weights.length) {
+    int length = message.values().length;
+    if (length != 0 && length != weights.length) {
       throw new IllegalArgumentException(
-          String.format(
-              "node %d has %d weights, a message of node %d has %d",
-              node, weights.length, from, message.numValues()));
+          "node %d has %d weights, a message of node %d has %d"
+              .formatted(node, weights.length, from, length));
     }
     if (message instanceof Request request) {
       requested(neighbour(from), request, out);
@@ -158,7 +158,7 @@ public final class PairingNode {
         sender.answer = null;
       }
     } else if (message instanceof Weights given && joining) {
-      System.arraycopy(given.weights(), 0, weights, 0, weights.length);
+      System.arraycopy(given.values(), 0, weights, 0, weights.length);
       joining = false;
       serveHeld(out);
     }
@@ -219,7 +219,7 @@ public final class PairingNode {
   }
 
   private void serve(Neighbour starter, Request request, Outbox out) {
-    double[] theirs = request.weights();
+    double[] theirs = request.values();
     double[] difference = new double[theirs.length];
     for (int p = 0; p < difference.length; p++) {
       double half = (theirs[p] - weights[p]) / 2;
@@ -237,7 +237,7 @@ public final class PairingNode {
       return;
     }
     partner.open = 0;
-    double[] difference = answer.difference();
+    double[] difference = answer.values();
     for (int p = 0; p < difference.length; p++) {
       weights[p] += difference[p];
     }

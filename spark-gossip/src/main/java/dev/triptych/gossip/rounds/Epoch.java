@@ -34,6 +34,11 @@ public record Epoch(int number, long firstRound, List<Integer> members, List<Han
     handovers = List.copyOf(handovers);
   }
 
+  /** Returns the first epoch of a run in which all nodes take part. */
+  public static Epoch ofAll(int numNodes, long firstRound) {
+    return new Epoch(1, firstRound, IntStream.range(0, numNodes).boxed().toList(), List.of());
+  }
+
   /**
    * The nearest of {@code candidates}, whichever way the edges point, whose weights a node takes;
    * among equally near ones the one that has done most rounds, then the first.
@@ -66,6 +71,16 @@ public record Epoch(int number, long firstRound, List<Integer> members, List<Han
         near.addAll(candidates); // none can be reached
       }
     }
+  }
+
+  /** Returns the member whose weights a node takes before the first round, if there is one. */
+  public int[] donorsOf(int node) {
+    return handovers.stream().filter(each -> each.node == node).mapToInt(Handover::donor).toArray();
+  }
+
+  /** Returns the members that take a node's weights before the first round, ascending. */
+  public int[] recipientsOf(int node) {
+    return handovers.stream().filter(each -> each.donor == node).mapToInt(Handover::node).toArray();
   }
 
   /** No node's state has survived, so training can only start again. */

@@ -23,9 +23,9 @@ import java.util.function.LongToDoubleFunction;
  * neighbours have sent in a {@link RoundInbox}, and call {@link #average}. Not thread-safe.
  */
 public final class GossipNode {
-  /** Fills {@code gradient} with g_i at {@code weights}, over the mini-batch of a round. */
+  /** Fills {@code gradient} with g_i at the node's weights, over the mini-batch of a round. */
   public interface Gradient {
-    void at(long round, double[] weights, double[] gradient);
+    void at(long round, NodeState node, double[] gradient);
   }
 
   /** Sends a message to all that hear this node in a round; nobody changes it from now on. */
@@ -80,7 +80,7 @@ public final class GossipNode {
     if (sendsFirst) {
       send(neighbours);
     }
-    gradientOf.at(round, state.weights(), gradient);
+    gradientOf.at(round, state, gradient);
     boolean finite = DivergenceRule.isFinite(gradient);
     if (finite && !sendsFirst) {
       send(neighbours);

@@ -5,76 +5,42 @@ import dev.triptych.gossip.mixing.MixingSequence;
 import dev.triptych.gossip.topology.Topology;
 import java.util.Arrays;
 import java.util.IdentityHashMap;
-import java.util.List;
-import java.util.Map;
 
 /**
  * Who hears whom in which round: node i hears j in round t when w_ij(t) ≠ 0 and j ≠ i. In the round
  * before an epoch's first one, nodes without weights hear their donor. Immutable and thread-safe.
  */
 public final class Neighbourhood {
+  private final Epoch epoch;
   private final Topology[] rounds;
-  private final Topology ever;
-  private final List<Epoch.Handover> handovers;
-  private final long firstRound;
 
-  private Neighbourhood(MixingSequence mixing, List<Epoch.Handover> handovers, long firstRound) {
+  /** Creates that of an epoch's members, from the weights of all nodes. */
+  public Neighbourhood(Epoch epoch, MixingSequence ofAll) {
+    MixingSequence mixing = ofAll.among(epoch.members());
+    this.epoch = epoch;
     this.rounds = new Topology[mixing.period()];
-    Map<MixingMatrix, Topology> known = new IdentityHashMap<>();
+    IdentityHashMap<MixingMatrix, Topology> known = new IdentityHashMap<>();
     for (int t = 0; t < rounds.length; t++) {
       rounds[t] =
           known.computeIfAbsent(
               mixing.at(t), weights -> MixingSequence.constant(weights).union("some round"));
     }
-    this.ever = rounds.length == 1 ? rounds[0] : mixing.union("all rounds");
-    this.handovers = handovers;
-    this.firstRound = firstRound;
-  }
-
-  /** Of all nodes, whose rounds begin with 0. */
-  public static Neighbourhood of(MixingSequence mixing) {
-    return new Neighbourhood(mixing, List.of(), 0);
-  }
-
-  /**
-   * Of an epoch's members.
-   *
-   * @param mixing of all nodes
-   */
-  public static Neighbourhood of(Epoch epoch, MixingSequence mixing) {
-    return new Neighbourhood(mixing.among(epoch.members()), epoch.handovers(), epoch.firstRound());
   }
 
   /** The inbox of a node for all that it will hear. */
   public RoundInbox inbox(int node) {
-    return new RoundInbox(
-        round -> senders(node, round), handovers.isEmpty() ? firstRound : firstRound - 1);
+    long first = epoch.firstRound() - (epoch.handovers().isEmpty() ? 0 : 1);
+    return new RoundInbox(round -> senders(node, round), first);
   }
 
   /** The nodes that {@code node} hears in a round, ascending, without itself; do not change. */
-  public int[] senders(int node, long round) {
-    if (round < firstRound) {
-      return handovers.stream()
-          .filter(handover -> handover.node() == node)
-          .mapToInt(Epoch.Handover::donor)
-          .toArray();
-    }
-    return at(round).senders(node);
+  int[] senders(int node, long round) {
+    return round < epoch.firstRound() ? epoch.donorsOf(node) : at(round).senders(node);
   }
 
   /** The nodes that hear {@code node} in a round, ascending, without itself; do not change. */
   public int[] receivers(int node, long round) {
-    return round < firstRound
-        ? handovers.stream()
-            .filter(handover -> handover.donor() == node)
-            .mapToInt(Epoch.Handover::node)
-            .toArray()
-        : at(round).receivers(node);
-  }
-
-  /** The nodes that hear {@code node} in some round, ascending; do not change. */
-  public int[] everReceivers(int node) {
-    return ever.receivers(node);
+    return round < epoch.firstRound() ? epoch.recipientsOf(node) : at(round).receivers(node);
   }
 
   /**
@@ -83,8 +49,9 @@ public final class Neighbourhood {
    */
   public boolean isMutual(int node, int other) {
     for (Topology round : rounds) {
-      if (Arrays.binarySearch(round.senders(node), other) < 0
-          != Arrays.binarySearch(round.receivers(node), other) < 0) {
+      boolean hears = Arrays.binarySearch(round.senders(node), other) >= 0;
+      boolean isHeard = Arrays.binarySearch(round.receivers(node), other) >= 0;
+      if (hears != isHeard) {
         return false;
       }
     }

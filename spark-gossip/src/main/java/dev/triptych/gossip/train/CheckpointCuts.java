@@ -20,9 +20,14 @@ final class CheckpointCuts {
   private long startRound = -1;
   private double startSeconds;
 
-  CheckpointCuts(Checkpoints checkpoints, double epochsPerRound, long totalRounds, long nowNanos) {
-    this.every = checkpoints.every();
-    this.everyRounds = Math.max(1, Math.round(checkpoints.everyEpochs() / epochsPerRound));
+  /** Without checkpoints there are no cuts. */
+  CheckpointCuts(
+      @Nullable Checkpoints checkpoints, double epochsPerRound, long totalRounds, long nowNanos) {
+    this.every = checkpoints == null ? null : checkpoints.every();
+    this.everyRounds =
+        checkpoints == null
+            ? Long.MAX_VALUE
+            : Math.max(1, Math.round(checkpoints.everyEpochs() / epochsPerRound));
     this.totalRounds = totalRounds;
     this.probeRounds = Math.max(1, Math.min(totalRounds / PROBES, Math.round(1 / epochsPerRound)));
     this.savedNanos = nowNanos;

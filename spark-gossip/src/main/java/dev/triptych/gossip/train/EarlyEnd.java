@@ -1,15 +1,7 @@
 package dev.triptych.gossip.train;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
-import dev.triptych.gossip.exchange.EpochControl;
-import dev.triptych.gossip.exchange.Ticker;
-import dev.triptych.gossip.pairing.StepBudget;
-import dev.triptych.gossip.rounds.MembershipEpochs;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.rdd.Decommissioning;
-import dev.triptych.spark.transport.Desk;
-import dev.triptych.spark.transport.Desk.Question;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -21,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Ends a segment early when an executor that runs one of its tasks is decommissioning, so that the
- * nodes move before it is killed. This is the driver's side; tasks poll through {@link SegmentEnd}.
+ * nodes move before it is killed. This is the driver's side; each task has a {@link SegmentEnd}.
  *
  * <p>All nodes must stop after the same round. Each task proposes the first round that none of its
  * nodes has begun, and pauses there. The largest proposal becomes the end. Without rounds, the
@@ -32,20 +24,18 @@ final class EarlyEnd implements AutoCloseable {
   private static final long LOOK_MILLIS = 200;
   private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
 
-  private final SparkContext spark;
   private final Segment segment;
-  private final EpochControl control;
   private final @Nullable StepBudget budget;
   private final Map<Integer, Long> proposals = new HashMap<>();
   private final Set<String> left = new TreeSet<>();
-  private final @Nullable Ticker ticker;
+  private @Nullable Ticker ticker;
   private Set<String> leaving = Set.of();
   private boolean hasOtherSlots;
   private long askedAt;
   private long end = NONE;
 
-  /** A task's regular question, with its proposal or {@link #NONE}. */
-  record Poll(String executor, List<Integer> nodes, long proposal) implements Question<Reply> {}
+  /** Accompanies all that a task tells the driver, with its proposal or {@link #NONE}. */
+  record Poll(String executor, List<Integer> nodes, long proposal) {}
 
   /**
    * The driver's answer.
@@ -54,28 +44,21 @@ final class EarlyEnd implements AutoCloseable {
    * @param end the update at which it ends, or {@link #NONE} while that is undecided
    * @param isLeaving whether the task's executor is decommissioning
    */
-  record Reply(boolean wantsProposal, long end, boolean isLeaving) {}
+  record Reply(boolean wantsProposal, long end, boolean isLeaving) {
+    static final Reply NO_NEWS = new Reply(false, NONE, false);
+  }
 
-  EarlyEnd(
-      SparkContext spark,
-      Segment segment,
-      Desk desk,
-      EpochControl control,
-      @Nullable StepBudget budget) {
-    this.spark = spark;
+  EarlyEnd(SparkContext spark, Segment segment, @Nullable StepBudget budget) {
     this.segment = segment;
-    this.control = control;
     this.budget = budget;
-    lookAtExecutors();
-    desk.answer(Poll.class, poll -> completedFuture(answer(poll)));
-    this.ticker =
-        Decommissioning.isEnabled(spark.conf())
-            ? new Ticker("triptych-gossip-executors", LOOK_MILLIS, this::lookAtExecutors)
-            : null;
+    if (Decommissioning.isEnabled(spark.conf())) {
+      lookAtExecutors(spark);
+      ticker = new Ticker("triptych-gossip-executors", LOOK_MILLIS, () -> lookAtExecutors(spark));
+    }
   }
 
   /** Takes the scheduler's locks, which the desk's event loop must not. */
-  private void lookAtExecutors() {
+  private void lookAtExecutors(SparkContext spark) {
     Set<String> executors = Decommissioning.executors(spark);
     boolean canMove = !executors.isEmpty() && TaskSlots.now(spark) > 0;
     synchronized (this) {
@@ -94,26 +77,22 @@ final class EarlyEnd implements AutoCloseable {
     return Set.copyOf(left);
   }
 
-  private synchronized Reply answer(Poll poll) {
+  /** Answers a task; {@code isOver} says that the segment has ended anyway. */
+  synchronized Reply answer(Poll poll, boolean isOver) {
     boolean isLeaving = leaving.contains(poll.executor());
     if (end == NONE && isLeaving && hasOtherSlots) {
       askedAt = left.isEmpty() ? System.nanoTime() : askedAt;
       left.add(poll.executor());
     }
     if (end == NONE && !left.isEmpty()) {
-      end = decide(poll);
+      end = isOver ? segment.end() : decide(poll);
     }
     return new Reply(!left.isEmpty(), end, isLeaving);
   }
 
   private long decide(Poll poll) {
-    if (control.read(MembershipEpochs::isOver)) {
-      return segment.end();
-    }
     if (budget != null) {
-      synchronized (budget) {
-        return budget.progress() > segment.first() ? budget.stop() : NONE;
-      }
+      return budget.progress() > segment.first() ? budget.stop() : NONE;
     }
     if (poll.proposal() != NONE) {
       poll.nodes().forEach(node -> proposals.merge(node, poll.proposal(), Math::max));

@@ -12,16 +12,16 @@ import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.gossip.mixing.TopologyReport;
-import dev.triptych.gossip.pairing.StepBudget;
+import dev.triptych.gossip.rounds.Epoch.StatesLostException;
+import dev.triptych.gossip.train.CheckpointFormat.Progress;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Versions;
 import dev.triptych.spark.checkpoint.Checkpoints;
+import dev.triptych.spark.cluster.Timeouts;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.rdd.BlockStore;
-import dev.triptych.spark.worker.WorkerGroup;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,7 +32,6 @@ import java.util.TreeMap;
 import java.util.function.IntToLongFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
-import org.apache.spark.api.java.JavaSparkContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,7 +52,6 @@ final class GossipRun {
   private final GossipSettings settings;
   private final RunSettings run;
   private final ProgressListener progress;
-  private final JavaSparkContext spark;
   private final Nodes nodes;
   private final @Nullable Validator validator;
   private final @Nullable StepBudget budget; // without rounds
@@ -62,10 +60,38 @@ final class GossipRun {
   private final GossipTrace trace;
   private final RunStates states;
   private final List<NodeTally> tallies = new ArrayList<>();
+  private long done;
   private double clockSeconds;
   private int numCheckpoints;
   private int numRestarts;
-  private boolean isResumed;
+
+  /** Who trains the nodes: Spark's tasks, or a simulation. */
+  interface Nodes {
+    /**
+     * Trains all nodes from one update to {@link SegmentResult#end}.
+     *
+     * @param budget hands out the steps where there are no rounds, else null
+     */
+    SegmentResult train(Segment segment, @Nullable StepBudget budget);
+
+    int numTasks();
+
+    /** Returns null if the rows stay with their nodes. */
+    WorkScheduler.@Nullable Tally stolen();
+
+    /** Returns the time spent in abandoned jobs since the previous call. */
+    default double takeLostSeconds() {
+      return 0;
+    }
+
+    /** Returns the nodes without which the latest segment ended. */
+    default List<Integer> absent() {
+      return List.of();
+    }
+
+    /** Adds to a run's settings who was lost, came back or moved. */
+    default void describeLosses(Map<String, String> words) {}
+  }
 
   GossipRun(
       Objective objective,
@@ -78,113 +104,172 @@ final class GossipRun {
     this.settings = settings;
     this.run = settings.run();
     this.progress = progress;
-    this.spark = JavaSparkContext.fromSparkContext(data.blocks().context());
     this.nodes = nodes;
     this.validator = progress.validator();
-    this.isResumed = settings.resumeFrom() != null;
-    boolean inRounds = settings.algorithm() instanceof RoundAlgorithm;
-    this.budget = inRounds ? null : new StepBudget(run.numWorkers());
-    this.epochsPerUpdate = data.epochsPerStep(run.batchSize()) / (inRounds ? 1 : run.numWorkers());
+    this.budget = settings.hasRounds() ? null : new StepBudget(run.numWorkers());
+    this.epochsPerUpdate =
+        data.epochsPerStep(run.batchSize()) / (budget == null ? 1 : run.numWorkers());
     this.totalUpdates = Math.max(1, Math.round(run.epochs() / epochsPerUpdate));
     this.trace = new GossipTrace(objective, data, run.target());
     this.states =
-        new RunStates(spark.sc(), settings.graph().mixing(), objective.initialWeights(run.seed()));
+        new RunStates(
+            data.blocks().context(),
+            settings.graph().mixing(),
+            objective.initialWeights(run.seed()),
+            objective.model().numParameters());
     for (int node = 0; node < run.numWorkers(); node++) {
       tallies.add(new NodeTally(node));
     }
   }
 
+  /**
+   * Trains, and starts again from the latest checkpoint or the beginning if all states are lost.
+   */
   TrainingRun run() {
     try (states) {
-      return resumeAndRun();
+      resume();
+      return result(train());
+    } catch (StatesLostException e) {
+      if (numRestarts + 1 >= Timeouts.maxFailures(data.blocks().context().conf())) {
+        throw e;
+      }
     }
-  }
-
-  /**
-   * Returns a run from the latest checkpoint or the beginning, whose clock continues this one's.
-   */
-  GossipRun restarted() {
-    Checkpoints saving = settings.checkpoints();
-    GossipSettings next =
-        saving != null && numCheckpoints > 0
-            ? settings.withDurability(saving, saving.directory())
-            : settings;
+    GossipRun next = new GossipRun(objective, data, settings, progress, nodes);
+    next.clockSeconds = clockSeconds + nodes.takeLostSeconds();
+    next.numCheckpoints = numCheckpoints;
+    next.numRestarts = numRestarts + 1;
     log.warn(
         "all node states are lost; restarting from the {}",
-        next.resumeFrom() == null ? "beginning" : "latest checkpoint");
-    GossipRun restarted = new GossipRun(objective, data, next, progress, nodes);
-    restarted.clockSeconds = clockSeconds + nodes.takeLostSeconds();
-    restarted.numCheckpoints = numCheckpoints;
-    restarted.numRestarts = numRestarts + 1;
-    restarted.isResumed = isResumed;
-    return restarted;
+        resumeFrom() == null ? "beginning" : "latest checkpoint");
+    return next.run();
   }
 
-  private TrainingRun resumeAndRun() {
-    long done = 0;
-    if (settings.resumeFrom() != null) {
-      RunCheckpoints.Progress saved = checkpoints(Setting.RESUME, settings.resumeFrom()).read();
+  private @Nullable String resumeFrom() {
+    Checkpoints saving = settings.checkpoints();
+    return saving != null && numCheckpoints > 0 ? saving.directory() : settings.resumeFrom();
+  }
+
+  private void resume() {
+    String from = resumeFrom();
+    if (from != null) {
+      Progress saved = checkpoints(Setting.RESUME, from).read(states, tallies);
       done = saved.round();
       clockSeconds = Math.max(clockSeconds, saved.seconds());
       trace.goOnFrom(saved.trace());
-      log.info("resuming from {} after {} rounds", settings.resumeFrom(), done);
+      log.info("resuming from {} after {} rounds", from, done);
     }
-    Checkpoints saving = settings.checkpoints();
-    if (saving == null) {
-      return run(done, null, null);
-    }
-    return run(
-        done,
-        checkpoints(Setting.CHECKPOINT_DIR, saving.directory()),
-        new CheckpointCuts(saving, epochsPerUpdate, totalUpdates, System.nanoTime()));
   }
 
   private RunCheckpoints checkpoints(Setting option, String path) {
-    NodeParts parts =
-        new NodeParts(
-            spark, WorkerGroup.of(data, nodes.numTasks()), new NodePartFormat(objective, run));
-    return RunCheckpoints.at(option, path, data, settings, parts, states, tallies);
+    return new RunCheckpoints(option, path, objective, data, settings, nodes.numTasks());
   }
 
-  private TrainingRun run(
-      long first, @Nullable RunCheckpoints checkpoints, @Nullable CheckpointCuts cuts) {
-    long done = first;
-
+  private StopReason train() {
+    Checkpoints saving = settings.checkpoints();
+    RunCheckpoints checkpoints =
+        saving == null ? null : checkpoints(Setting.CHECKPOINT_DIR, saving.directory());
+    CheckpointCuts cuts =
+        new CheckpointCuts(saving, epochsPerUpdate, totalUpdates, System.nanoTime());
+    long numValues = (long) objective.model().numParameters() * run.numWorkers();
     while (done < totalUpdates) {
       long stop = run.nextStop(done, totalUpdates);
-      long end = stop;
-      if (cuts != null) {
-        end = Math.min(end, cuts.after(done, clockSeconds, System.nanoTime()));
-      }
-      long numValues = (long) objective.model().numParameters() * run.numWorkers();
+      long end = Math.min(stop, cuts.after(done, clockSeconds, System.nanoTime()));
       SnapshotPlan plan = SnapshotPlan.of(run, done, end, totalUpdates, numValues);
       boolean reached = false;
       // More than once if a segment ends early to leave an executor.
       while (done < end && !reached && divergedAt() == null) {
-        SegmentResult result = train(done, end, plan);
-        done = Objects.requireNonNullElse(result.endedEarlyAt, end);
-        reached = evaluate(result);
+        reached = evaluate(trainSegment(end, plan));
       }
       boolean isOutOfTime = end < totalUpdates && run.isOutOfTime(clockSeconds);
       StopReason reason = TargetRule.stopReason(divergedAt() != null, reached, () -> isOutOfTime);
       if (reason != null) {
-        return result(reason, done);
+        return reason;
       } else if (end == stop && isOver()) {
         break;
-      } else if (end < totalUpdates
-          && checkpoints != null
-          && cuts != null
-          && cuts.isDue(done, System.nanoTime())) {
+      } else if (end < totalUpdates && checkpoints != null && cuts.isDue(done, System.nanoTime())) {
         if (validator != null) {
           validator.save();
         }
-        boolean written =
-            checkpoints.write(new RunCheckpoints.Progress(done, clockSeconds, trace.points()));
-        numCheckpoints += written ? 1 : 0;
+        Progress saved = new Progress(done, clockSeconds, trace.points());
+        numCheckpoints += checkpoints.write(saved, states.handles(), tallies) ? 1 : 0;
         cuts.saved(System.nanoTime());
       }
     }
-    return result(StopReason.COMPLETED, done);
+    return StopReason.COMPLETED;
+  }
+
+  /** Trains all nodes up to an update, unless the segment ends early. */
+  private SegmentResult trainSegment(long end, SnapshotPlan plan) {
+    if (budget != null) {
+      budget.extendTo(end);
+    }
+    IntToLongFunction roundOf = node -> budget == null ? done : budget.granted(node);
+    // Each repetition follows the loss of at least one more state.
+    for (int attempt = 0; attempt < run.numWorkers(); attempt++) {
+      BlockStore output = states.newStore();
+      Segment segment =
+          new Segment(
+              objective,
+              settings,
+              done,
+              end,
+              epochsPerUpdate,
+              plan,
+              states.handles(),
+              output,
+              end < totalUpdates);
+      SegmentResult result = nodes.train(segment, budget);
+      if (!result.mustRepeat) {
+        done = result.end;
+        if (done < totalUpdates) {
+          states.advance(result.stateHandles(output), roundOf);
+        }
+        return result;
+      }
+      states.replaceLost(result.lostStates, roundOf);
+    }
+    throw new IllegalStateException(
+        "executors repeatedly failed to read the node states of update " + done);
+  }
+
+  /** Counts and evaluates a segment; true if a snapshot reaches the target. */
+  private boolean evaluate(SegmentResult result) {
+    clockSeconds += nodes.takeLostSeconds();
+    List<Snapshot> means = means(result);
+    double secondsBefore = clockSeconds;
+    for (NodeTally node : result.nodes.values()) {
+      tallies.get(node.node).add(node, secondsBefore);
+      clockSeconds = Math.max(clockSeconds, secondsBefore + node.seconds);
+    }
+    result.sums.clear(); // frees memory for the evaluation
+    boolean reached = trace.add(means, this::validateTracePoint);
+    if (!means.isEmpty()) {
+      progress.evaluated(trace.points().get(trace.points().size() - 1));
+    }
+    return reached;
+  }
+
+  private List<Snapshot> means(SegmentResult result) {
+    long bytesBefore = sum(node -> node.bytesSent);
+    List<Snapshot> means = new ArrayList<>();
+    result.sums.forEach(
+        (due, sum) -> {
+          // Where nodes stopped at different rounds, the last snapshots are not everybody's.
+          long numThere = result.nodes.values().stream().filter(node -> node.since <= due).count();
+          if (budget != null || result.numSnapshots.getOrDefault(due, 0) == numThere) {
+            // Without rounds the steps of all nodes count, unless some of their snapshots were
+            // lost.
+            long update = budget != null && sum.numNodes() == run.numWorkers() ? sum.steps() : due;
+            means.add(sum.mean(update, update * epochsPerUpdate, clockSeconds, bytesBefore));
+          }
+        });
+    return means;
+  }
+
+  private void validateTracePoint(Snapshot mean) {
+    if (validator != null && run.budget().checksTrace() && mean.progress().updates() > 0) {
+      boolean unused = validator.check(mean.progress(), mean.weights());
+    }
   }
 
   /** Validates the latest mean, and returns true if more training would not help. */
@@ -197,96 +282,8 @@ final class GossipRun {
         || PlateauRule.hasConverged(trace.points(), run.budget().tolerance());
   }
 
-  private void validateTracePoint(Snapshot mean) {
-    if (validator != null && run.budget().checksTrace() && mean.progress().updates() > 0) {
-      boolean unused = validator.check(mean.progress(), mean.weights());
-    }
-  }
-
-  /** Counts and evaluates a segment; true if a snapshot reaches the target. */
-  private boolean evaluate(SegmentResult result) {
-    clockSeconds += nodes.takeLostSeconds();
-    List<Snapshot> snapshots = snapshots(result);
-    double secondsBefore = clockSeconds;
-    for (NodeTally node : result.nodes.values()) {
-      tallies.get(node.node).add(node, secondsBefore);
-      clockSeconds = Math.max(clockSeconds, secondsBefore + node.seconds);
-    }
-    result.sums.clear(); // frees memory for the evaluation
-    boolean reached = trace.add(snapshots, this::validateTracePoint);
-    if (!snapshots.isEmpty()) {
-      progress.evaluated(trace.points().get(trace.points().size() - 1));
-    }
-    return reached;
-  }
-
-  private List<Snapshot> snapshots(SegmentResult result) {
-    long bytesBefore = sum(node -> node.bytesSent);
-    List<Snapshot> snapshots = new ArrayList<>();
-    result.sums.forEach(
-        (due, sum) -> {
-          Long update = updateOf(due, sum, result);
-          if (update != null) {
-            snapshots.add(sum.mean(update, update * epochsPerUpdate, clockSeconds, bytesBefore));
-          }
-        });
-    return snapshots;
-  }
-
-  /** The update that a snapshot stands for; null if it cannot stand for all nodes. */
-  private @Nullable Long updateOf(long due, RoundSum sum, SegmentResult result) {
-    if (budget != null) {
-      // The steps of all nodes; where a task's snapshots were lost with it, those that were due.
-      return sum.numNodes() == run.numWorkers() ? sum.steps() : due;
-    }
-    // Where nodes stopped at different rounds, the last snapshots are not everybody's.
-    long numThere = result.nodes.values().stream().filter(node -> node.since <= due).count();
-    return result.numSnapshots.getOrDefault(due, 0) == numThere ? (Long) due : null;
-  }
-
-  /** Returns the round of each node after an update. */
-  private IntToLongFunction roundsAt(long update) {
-    return node -> budget == null ? update : budget.granted(node);
-  }
-
-  /** Trains all nodes from one update to another. */
-  private SegmentResult train(long first, long end, SnapshotPlan plan) {
-    if (budget != null) {
-      budget.extendTo(end);
-    }
-    boolean continues = end < totalUpdates;
-    // Each repetition follows the loss of at least one more state.
-    for (int attempt = 0; attempt < run.numWorkers(); attempt++) {
-      BlockStore output = states.newStore();
-      SegmentResult result =
-          nodes.train(
-              new Segment(
-                  objective,
-                  settings,
-                  first,
-                  end,
-                  epochsPerUpdate,
-                  plan,
-                  states.handles(),
-                  output,
-                  continues),
-              budget);
-      if (!result.mustRepeat) {
-        long done = Objects.requireNonNullElse(result.endedEarlyAt, end);
-        if (done < totalUpdates) {
-          states.advance(result.stateHandles(output), roundsAt(done));
-        }
-        return result;
-      }
-      states.replaceLost(result.lostStates, roundsAt(first));
-    }
-    throw new IllegalStateException(
-        "executors repeatedly failed to read the node states of update " + first);
-  }
-
-  private TrainingRun result(StopReason reason, long done) {
-    Long divergedAt = divergedAt();
-    long updates = divergedAt == null ? done : divergedAt;
+  private TrainingRun result(StopReason reason) {
+    long updates = Objects.requireNonNullElse(divergedAt(), done);
     Snapshot last = trace.latest();
     if (!nodes.absent().isEmpty()) {
       log.warn(
@@ -302,15 +299,16 @@ final class GossipRun {
     if (inPairs) {
       counters.put("averages", sum(node -> node.averages));
     }
+
     return new TrainingRun(
         new TrainingRun.Description(
             "gossip",
             settings.algorithm().name(),
             settingsInWords(),
             run.seed(),
-            Versions.here(spark.sc())),
+            Versions.here(data.blocks().context())),
         reason,
-        divergedAt,
+        divergedAt(),
         last.weights(),
         trace.points(),
         new TrainingRun.Totals(
@@ -322,7 +320,7 @@ final class GossipRun {
             counters),
         new TrainingRun.Participants(
             tallies.stream().map(NodeTally::activity).toList(),
-            !isResumed && numRestarts == 0 ? timeline() : null,
+            settings.resumeFrom() == null && numRestarts == 0 ? timeline() : null,
             List.of()));
   }
 
@@ -341,35 +339,22 @@ final class GossipRun {
       TopologyReport report =
           TopologyReport.of(settings.graph().topology(), settings.graph().mixing());
       words.put("spectral-gap", String.format(Locale.ROOT, "%.4g", report.spectralGap()));
-      putUnlessEmpty(words, "no-consensus", Objects.requireNonNullElse(report.reason(), ""));
+      words.put("no-consensus", Objects.requireNonNullElse(report.reason(), ""));
     }
-    if (settings.checkpoints() != null) {
-      words.put("checkpoints", String.valueOf(numCheckpoints));
-    }
-    putUnlessEmpty(words, "resumed", isResumed ? "yes" : "");
-    putUnlessEmpty(words, "restarts", numRestarts == 0 ? "" : String.valueOf(numRestarts));
-    putUnlessEmpty(words, "membership", String.join("; ", nodes.membership()));
-    if (!nodes.executorsLeft().isEmpty()) {
-      words.put("decommissioned-executors", nodes.executorsLeft().toString());
-    }
-    putUnlessEmpty(words, "underrepresented-workers", nodes(nodes.absent().stream()));
-    putUnlessEmpty(words, "missed-nodes", nodes(tallies.stream().flatMap(n -> n.missed.stream())));
-    putUnlessEmpty(
-        words,
-        "rejoined-nodes",
-        nodes(tallies.stream().filter(node -> node.rejoined).map(node -> node.node)));
+    words.put("checkpoints", settings.checkpoints() == null ? "" : String.valueOf(numCheckpoints));
+    words.put("resumed", settings.resumeFrom() == null ? "" : "yes");
+    words.put("restarts", numRestarts == 0 ? "" : String.valueOf(numRestarts));
+    nodes.describeLosses(words);
+    words.put("underrepresented-workers", list(nodes.absent().stream()));
+    words.put("missed-nodes", list(tallies.stream().flatMap(node -> node.missed.stream())));
+    words.put("rejoined-nodes", list(tallies.stream().filter(n -> n.rejoined).map(n -> n.node)));
+    words.values().removeIf(String::isEmpty);
     return words;
   }
 
-  private static String nodes(Stream<Integer> nodes) {
+  private static String list(Stream<Integer> nodes) {
     List<Integer> ascending = nodes.distinct().sorted().toList();
     return ascending.isEmpty() ? "" : ascending.toString();
-  }
-
-  private static void putUnlessEmpty(Map<String, String> words, String name, String value) {
-    if (!value.isEmpty()) {
-      words.put(name, value);
-    }
   }
 
   /** The earliest update at which a node saw divergence, or null. */

@@ -49,13 +49,18 @@ public record GossipSettings(
     return directory + "/gossip-" + algorithm.name();
   }
 
+  /** Returns false if the nodes average in pairs instead. */
+  boolean hasRounds() {
+    return algorithm instanceof RoundAlgorithm;
+  }
+
   /** Algorithm and graph under their names on the command line. */
   Map<String, String> graphInWords() {
     Map<String, String> words = new LinkedHashMap<>();
     words.put("gossip-algorithm", algorithm.name());
     words.putAll(algorithm.inWords());
     words.put("topology", graph.topology().name());
-    words.put("mixing", algorithm instanceof RoundAlgorithm ? graph.mixing().rule() : "pairwise");
+    words.put("mixing", hasRounds() ? graph.mixing().rule() : "pairwise");
     return words;
   }
 

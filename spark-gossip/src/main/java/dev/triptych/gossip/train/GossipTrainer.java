@@ -1,13 +1,11 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.InvalidInputException;
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.gossip.algorithm.RoundAlgorithm;
-import dev.triptych.gossip.rounds.Epoch.StatesLostException;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
-import dev.triptych.spark.cluster.Timeouts;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.stealing.WorkStealing;
 
@@ -29,38 +27,19 @@ public final class GossipTrainer implements Trainer<GossipSettings> {
   public TrainingRun train(
       Objective objective, TrainingData data, GossipSettings settings, ProgressListener progress) {
     check(data, settings);
-    int maxFailures = Timeouts.maxFailures(data.blocks().context().conf());
     try (WorkStealing stealing =
-        settings.algorithm() instanceof RoundAlgorithm
-            ? null
-            : WorkStealing.open(data, settings.run(), 1, false, 0)) {
-      GossipRun run =
-          new GossipRun(
-              objective,
-              data,
-              settings,
-              progress,
-              new TaskNodes(data, settings, progress, stealing));
-      for (int failures = 1; ; failures++) {
-        try {
-          return run.run();
-        } catch (StatesLostException e) {
-          if (failures >= maxFailures) {
-            throw e;
-          }
-          run = run.restarted();
-        }
-      }
+        settings.hasRounds() ? null : WorkStealing.open(data, settings.run(), 1, false, 0)) {
+      TaskNodes nodes = new TaskNodes(data, settings.run(), progress, stealing);
+      return new GossipRun(objective, data, settings, progress, nodes).run();
     }
   }
 
   static void check(TrainingData data, GossipSettings settings) {
-    if (data.numWorkers() != settings.run().numWorkers()) {
-      throw new InvalidInputException(
-          String.format(
-              "the data is partitioned for %d workers and the settings ask for %d",
-              data.numWorkers(), settings.run().numWorkers()));
-    }
+    require(
+        data.numWorkers() == settings.run().numWorkers(),
+        "the data is partitioned for %d workers and the settings ask for %d",
+        data.numWorkers(),
+        settings.run().numWorkers());
     settings.algorithm().checkOptimizer(settings.run().optimizer());
     settings.graph().check(settings.algorithm(), settings.allowDisconnected());
   }

@@ -1,12 +1,8 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
-import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.TrainingRun.WorkerActivity;
-import java.io.IOException;
 import java.io.Serializable;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -38,35 +34,14 @@ final class NodeTally implements Serializable {
   final StalenessHistogram staleness = new StalenessHistogram();
   final TreeSet<Integer> missed = new TreeSet<>();
   boolean rejoined;
-  private volatile long startNanos;
 
   NodeTally(int node) {
     this.node = node;
   }
 
-  /** The node computes from now on; the clock begins with that unless it runs already. */
-  void begin() {
-    startNanos = startNanos == 0 ? System.nanoTime() : startNanos;
-    now(Activity.COMPUTING);
-  }
-
-  /** On the segment's clock; 0 before it begins. For any thread. */
-  long elapsedNanos() {
-    return startNanos == 0 ? 0 : System.nanoTime() - startNanos;
-  }
-
-  /** The node does something else from now on. */
-  void now(Activity activity) {
-    long elapsed = elapsedNanos();
-    recorder.to(activity, elapsed);
-    seconds = elapsed / 1e9;
-  }
-
-  /** The segment is over for the node. */
-  void end(double secondsInGradients) {
-    recorder.end(Math.round(seconds * 1e9));
-    computeSeconds = secondsInGradients;
-    waitSeconds = recorder.total(Activity.WAITING) / 1e9;
+  /** Returns true if the node has had weights that belong to the run. */
+  boolean tookPart() {
+    return since != Long.MAX_VALUE;
   }
 
   /**
@@ -76,11 +51,7 @@ final class NodeTally implements Serializable {
    */
   void add(NodeTally segment, double secondsBefore) {
     recorder.append(segment.recorder, Math.round(secondsBefore * 1e9));
-    batches += segment.batches;
-    computeSeconds += segment.computeSeconds;
-    waitSeconds += segment.waitSeconds;
-    bytesSent += segment.bytesSent;
-    bytesReceived += segment.bytesReceived;
+    addCounters(segment);
     divergedAt = divergedAt == null ? segment.divergedAt : divergedAt;
     averages += segment.averages;
     staleness.addAll(segment.staleness);
@@ -91,29 +62,19 @@ final class NodeTally implements Serializable {
   /** Returns a copy with only the counters that a checkpoint saves. */
   NodeTally savedCounters() {
     NodeTally copy = new NodeTally(node);
-    copy.batches = batches;
-    copy.computeSeconds = computeSeconds;
-    copy.waitSeconds = waitSeconds;
-    copy.bytesSent = bytesSent;
-    copy.bytesReceived = bytesReceived;
+    copy.addCounters(this);
     return copy;
+  }
+
+  private void addCounters(NodeTally other) {
+    batches += other.batches;
+    computeSeconds += other.computeSeconds;
+    waitSeconds += other.waitSeconds;
+    bytesSent += other.bytesSent;
+    bytesReceived += other.bytesReceived;
   }
 
   WorkerActivity activity() {
     return new WorkerActivity(node, batches, computeSeconds, waitSeconds);
-  }
-
-  void writeTo(StateWriter out) throws IOException {
-    out.putLong(batches).putDouble(computeSeconds).putDouble(waitSeconds);
-    out.putLong(bytesSent).putLong(bytesReceived);
-  }
-
-  /** Takes over what {@link #writeTo} has written. */
-  void read(StateReader in) throws IOException {
-    batches = in.readLong();
-    computeSeconds = in.readDouble();
-    waitSeconds = in.readDouble();
-    bytesSent = in.readLong();
-    bytesReceived = in.readLong();
   }
 }

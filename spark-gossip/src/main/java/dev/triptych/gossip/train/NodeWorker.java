@@ -1,57 +1,35 @@
 package dev.triptych.gossip.train;
 
 import dev.triptych.core.timeline.Activity;
-import dev.triptych.core.training.SnapshotSchedule;
 import dev.triptych.gossip.algorithm.NodeState;
-import dev.triptych.gossip.exchange.NeighbourTimeoutException;
-import dev.triptych.gossip.exchange.NodeTransport;
 import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.EpochRequest.Complaint;
 import dev.triptych.gossip.rounds.Neighbourhood;
+import dev.triptych.gossip.train.NodeTransport.NeighbourTimeoutException;
+import dev.triptych.spark.worker.Pacer;
 import dev.triptych.spark.worker.Worker;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
- * Drives one node through the epochs of a segment, looks at the clock and keeps snapshots. Used by
- * one thread at a time, but for what says otherwise.
+ * Drives one node of a task through the epochs of a segment. Used by one thread at a time, but for
+ * what says otherwise.
  */
-abstract class NodeWorker {
-  final Segment segment;
+abstract class NodeWorker extends SegmentNode {
   final SegmentEnd end;
-  final int number;
-  final LocalGradient gradientOf;
-  final NodeTally tally;
-  final SnapshotSchedule<NodeSnapshot> snapshots;
-  private @Nullable Complaint complaint;
+  private final Pacer pacer;
   private boolean stateLost;
-
-  NodeWorker(Segment segment, SegmentEnd end, Worker worker) {
-    this.segment = segment;
-    this.end = end;
-    this.number = worker.index();
-    this.gradientOf = new LocalGradient(segment.run(), worker);
-    this.tally = new NodeTally(number);
-    this.snapshots = segment.snapshots().schedule();
-  }
-
-  /** Loads the starting state. If it is lost, returns a placeholder for a neighbor's weights. */
-  final NodeState loadState() {
-    NodeState state = segment.findState(number);
-    stateLost = state == null;
-    return state != null
-        ? state
-        : new NodeState(
-            number, segment.objective().model().numParameters(), segment.run().optimizer());
-  }
-
-  /** Returns true if the starting state was lost and no neighbor has replaced it yet. */
-  final boolean lacksState() {
-    return stateLost && round() == Epoch.NO_ROUND;
-  }
+  private volatile long startNanos;
 
   /** What a node does in an epoch, until all is done or its transport is halted. */
   interface EpochWork {
     void run() throws InterruptedException;
+  }
+
+  NodeWorker(Segment segment, SegmentEnd end, Worker worker) {
+    super(segment, worker.index());
+    this.end = end;
+    this.pacer =
+        new Pacer(segment.run().stragglers(), number, worker.batches(segment.run()).shareOfEpoch());
   }
 
   /** Updates done, or {@link Epoch#NO_ROUND} before its weights belong to the run. */
@@ -63,31 +41,8 @@ abstract class NodeWorker {
   /** Can be reached by others from now on; what is returned is run when all members can. */
   abstract EpochWork open(Epoch epoch, NodeTransport transport, Neighbourhood neighbourhood);
 
-  /** Runs what {@link #open} has returned. */
-  final void run(EpochWork work, NodeTransport transport) throws InterruptedException {
-    tally.begin();
-    complaint = null;
-    try {
-      work.run();
-    } catch (NeighbourTimeoutException e) {
-      complaint = e.complaint();
-      transport.halt(); // the task's other nodes need not wait either
-    }
-    tally.now(Activity.WAITING);
-  }
-
   /** All members have ended the epoch, and nobody can be reached any more. */
   void close() {}
-
-  /** Who was waited for in vain in the last epoch, or null. */
-  final @Nullable Complaint complaint() {
-    return complaint;
-  }
-
-  /** Whether some node saw divergence, as far as this one knows. */
-  final boolean hasDiverged() {
-    return tally.divergedAt != null;
-  }
 
   /**
    * Keeps the last snapshot, if it is not there yet. A segment that ends early has none.
@@ -95,14 +50,62 @@ abstract class NodeWorker {
    * @param finished whether all members have done all updates
    * @return what the node is now
    */
-  abstract NodeState end(boolean finished);
+  abstract NodeState finish(boolean finished);
+
+  /** Loads the starting state. If it is lost, returns a placeholder for a neighbor's weights. */
+  final NodeState loadState() {
+    NodeState state = segment.state(number);
+    stateLost = state == null;
+    return state != null
+        ? state
+        : new NodeState(
+            number, segment.objective().model().numParameters(), segment.run().optimizer());
+  }
+
+  /** Returns true if the starting state was lost and no neighbor has replaced it yet. */
+  final boolean lacksState() {
+    return stateLost && !tally.tookPart();
+  }
+
+  /** Is 0 before the first epoch, and for any thread. */
+  @Override
+  final long elapsedNanos() {
+    return startNanos == 0 ? 0 : System.nanoTime() - startNanos;
+  }
+
+  /** Runs what {@link #open} has returned, and returns who was waited for in vain. */
+  final Optional<Complaint> run(EpochWork work, NodeTransport transport)
+      throws InterruptedException {
+    startNanos = startNanos == 0 ? System.nanoTime() : startNanos;
+    now(Activity.COMPUTING);
+    try {
+      work.run();
+      return Optional.empty();
+    } catch (NeighbourTimeoutException e) {
+      transport.halt(); // the task's other nodes need not wait either
+      return Optional.of(e.complaint);
+    } catch (RuntimeException e) {
+      throw new NodeFailedException("node " + number + ": " + e, e);
+    } finally {
+      now(Activity.WAITING);
+    }
+  }
+
+  /** An interrupt shortens a slow worker's sleep and stays for the thread's next wait. */
+  final void paced(long step, Runnable computation) {
+    long begin = System.nanoTime();
+    computation.run();
+    try {
+      pacer.finish(step, begin);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
 
   /** Adds what the node did in the segment. */
   final void addTo(SegmentResult result, boolean finished) {
-    boolean tookPart = round() != Epoch.NO_ROUND;
-    if (tookPart) {
-      NodeState state = end(finished);
-      result.finishers.add(number);
+    if (tally.tookPart()) {
+      NodeState state = finish(finished);
       if (segment.returnsStates() || end.isEarly()) {
         result.states.put(number, state);
       }
@@ -110,8 +113,15 @@ abstract class NodeWorker {
     if (stateLost) {
       result.lostStates.add(number);
     }
-    tally.end(gradientOf.seconds());
-    result.nodes.put(number, tally);
-    result.add(snapshots.kept(), segment.snapshots());
+    report(result, pacer.busySeconds());
+  }
+
+  /** A node's own code has failed. */
+  static final class NodeFailedException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    NodeFailedException(String message, RuntimeException cause) {
+      super(message, cause);
+    }
   }
 }

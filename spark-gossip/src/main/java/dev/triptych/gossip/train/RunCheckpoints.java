@@ -2,173 +2,191 @@ package dev.triptych.gossip.train;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
-import dev.triptych.core.message.RecordCodec;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
-import dev.triptych.core.training.TracePoint;
-import dev.triptych.gossip.stored.LegacyProgress;
+import dev.triptych.gossip.algorithm.NodeState;
+import dev.triptych.gossip.train.CheckpointFormat.Progress;
+import dev.triptych.gossip.train.RunStates.StateHandle;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
+import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.checkpoint.Fingerprint;
+import dev.triptych.spark.checkpoint.SharedParts;
+import dev.triptych.spark.checkpoint.SharedParts.StagedPart;
+import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.files.HadoopConf;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
+import dev.triptych.spark.rdd.BlockStore;
+import dev.triptych.spark.rdd.Broadcasts;
+import dev.triptych.spark.worker.TaskBody;
+import dev.triptych.spark.worker.Worker;
+import dev.triptych.spark.worker.WorkerGroup;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.ByteBuffer;
+import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.apache.spark.SparkException;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.broadcast.Broadcast;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run between two rounds as files: one part per node with all that the node remembers and has
- * done, and a last one with the run's {@link Progress}.
- *
- * @param tallies by node
+ * Saves and restores a run between two rounds, in the {@link CheckpointFormat}. Tasks move large
+ * states between executors and files. A part that its task cannot reach passes through the driver,
+ * which holds one at a time.
  */
-record RunCheckpoints(
-    CheckpointDirectory directory,
-    Map<String, String> fingerprint,
-    NodeParts parts,
-    RunStates states,
-    List<NodeTally> tallies) {
-  private static final RecordCodec<Progress> CODEC =
-      RecordCodec.of(
-          Progress.class,
-          Map.of(
-              TracePoint.class,
-              RecordCodec.of(StoredPoint.class).as(StoredPoint::of, StoredPoint::point)));
-  private static final int MAX_PROGRESS_BYTES = 1 << 30;
+final class RunCheckpoints {
+  private final JavaSparkContext spark;
+  private final CheckpointDirectory directory;
+  private final Map<String, String> fingerprint;
+  private final Map<String, String> manifest;
+  private final CheckpointFormat format;
+  private final WorkerGroup workers;
+  private final boolean areOnDriver;
 
-  /**
-   * How far a run is.
-   *
-   * @param round rounds done
-   * @param seconds on the training clock
-   * @param trace evaluated so far
-   */
-  record Progress(long round, double seconds, List<TracePoint> trace) {}
-
-  /** The stored format of a trace point. Validation results have their own checkpoints. */
-  private record StoredPoint(
-      dev.triptych.core.training.Progress progress,
-      double objective,
-      @Nullable Double testMetric,
-      @Nullable Double consensusDistance,
-      @Nullable Integer maxStaleness,
-      List<Double> nodeObjectives) {
-    static StoredPoint of(TracePoint p) {
-      return new StoredPoint(
-          p.progress(),
-          p.objective(),
-          p.testMetric(),
-          p.consensusDistance(),
-          p.maxStaleness(),
-          p.nodeObjectives());
-    }
-
-    TracePoint point() {
-      return new TracePoint(
-          progress, objective, testMetric, consensusDistance, maxStaleness, nodeObjectives);
-    }
-  }
-
-  /**
-   * The checkpoints of runs by this algorithm; other modes and algorithms have their own.
-   *
-   * @param option that names the path
-   */
-  static RunCheckpoints at(
+  /** Opens the checkpoints of this algorithm under a path that {@code option} names. */
+  RunCheckpoints(
       Setting option,
       String path,
+      Objective objective,
       TrainingData data,
       GossipSettings settings,
-      NodeParts parts,
-      RunStates states,
-      List<NodeTally> tallies) {
-    Objective objective = parts.format().objective();
-    Map<String, String> fingerprint = Fingerprint.of(objective, data, settings.run());
+      int numTasks) {
+    String folder = GossipSettings.checkpointFolder(path, settings.algorithm());
+    this.spark = JavaSparkContext.fromSparkContext(data.blocks().context());
+    this.directory = CheckpointDirectory.at(option, folder, "part", HadoopConf.of(spark.sc()));
+    this.format =
+        new CheckpointFormat(objective.model().numParameters(), settings.run().optimizer());
+    this.workers = WorkerGroup.of(data, numTasks);
+    this.areOnDriver = DriverLimit.allowsStates(objective, settings.run());
+    this.fingerprint = Fingerprint.of(objective, data, settings.run());
     fingerprint.putAll(settings.graphInWords());
     fingerprint.put("mixing-checksum", settings.graph().mixing().checksum());
-    String folder = GossipSettings.checkpointFolder(path, settings.algorithm());
-    return new RunCheckpoints(
-        CheckpointDirectory.at(option, folder, "part", HadoopConf.of(data.blocks().context())),
-        option == Setting.RESUME
-            ? fingerprint
-            : Objects.requireNonNull(settings.checkpoints()).manifest(fingerprint),
-        parts,
-        states,
-        tallies);
+    Checkpoints saving = settings.checkpoints();
+    this.manifest = saving == null ? fingerprint : saving.manifest(fingerprint);
   }
 
   /** Writes all of it, or nothing; returns whether it was written. */
-  boolean write(Progress progress) {
+  boolean write(Progress progress, List<StateHandle> states, List<NodeTally> tallies) {
+    List<NodeTally> counters = tallies.stream().map(NodeTally::savedCounters).toList();
     return directory.write(
         progress.round(),
-        fingerprint,
-        tallies.size() + 1,
-        (part, to) -> writePart(part, progress, to),
-        parts.areOnDriver() ? null : shared -> parts.write(shared, states.handles(), tallies));
+        manifest,
+        states.size() + 1,
+        (part, to) -> {
+          if (part < states.size()) {
+            format.writeNode(states.get(part), counters.get(part), to);
+          } else {
+            CheckpointFormat.writeProgress(progress, to);
+          }
+        },
+        areOnDriver ? null : shared -> writeInTasks(format, shared, states, counters));
   }
 
-  private void writePart(int part, Progress progress, OutputStream to) throws IOException {
-    if (part < tallies.size()) {
-      parts.format().write(states.handles().get(part), tallies.get(part), to);
-    } else {
-      writeProgress(progress, to);
+  /** Takes the format as an argument, so that the tasks do not capture this object. */
+  private List<StagedPart> writeInTasks(
+      CheckpointFormat format,
+      SharedParts destination,
+      List<StateHandle> states,
+      List<NodeTally> tallies)
+      throws IOException {
+    try {
+      return inTasks(
+          "writing a gossip checkpoint",
+          node ->
+              destination.write(
+                  node, (part, to) -> format.writeNode(states.get(node), tallies.get(node), to)));
+    } catch (IllegalStateException e) {
+      if (Thread.currentThread().isInterrupted() || e.getCause() instanceof SparkException) {
+        throw e; // tasks do not throw storage errors, so the job was cancelled or cannot run
+      }
+      throw new IOException(e.getMessage(), e);
     }
-  }
-
-  static void writeProgress(Progress progress, OutputStream to) throws IOException {
-    OutputStream buffered = new BufferedOutputStream(to);
-    StateWriter out = new StateWriter(buffered);
-    out.putBytes(CODEC.encode(progress).array());
-    out.finish();
-    buffered.flush();
-  }
-
-  /** Reads the last part. In state format 2 it also fills in the tallies. */
-  static Progress readProgress(InputStream from, List<NodeTally> tallies) throws IOException {
-    StateReader in = new StateReader(from);
-    Progress progress =
-        in.isLegacy()
-            ? restore(LegacyProgress.read(in, tallies.size()), tallies)
-            : CODEC.decode(ByteBuffer.wrap(in.readBytes(MAX_PROGRESS_BYTES)));
-    in.finish();
-    return progress;
-  }
-
-  private static Progress restore(LegacyProgress stored, List<NodeTally> tallies) {
-    for (NodeTally tally : tallies) {
-      tally.batches = stored.batches()[tally.node];
-      tally.computeSeconds = stored.computeSeconds()[tally.node];
-      tally.waitSeconds = stored.waitSeconds()[tally.node];
-    }
-    // Traffic is reported only as a sum over all nodes.
-    tallies.get(0).bytesSent = stored.bytesSent();
-    tallies.get(0).bytesReceived = stored.bytesReceived();
-    return new Progress(stored.round(), stored.seconds(), stored.trace());
   }
 
   /**
-   * Reads the newest into the states and tallies of a run that has not begun.
+   * Reads the newest checkpoint into the states and tallies of a run that has not begun.
    *
    * @throws InvalidInputException in one line, if there is none, or it is damaged
    */
-  Progress read() {
+  Progress read(RunStates states, List<NodeTally> tallies) {
     CheckpointDirectory.Saved saved = directory.newest(fingerprint);
+    BlockStore store = states.newStore();
+    Map<Integer, StateHandle> restored = new TreeMap<>();
     try {
-      Map<Integer, StateHandle> restored = parts.read(saved, states.newStore(), tallies);
-      try (InputStream in = new BufferedInputStream(saved.open(tallies.size()))) {
-        Progress progress = readProgress(in, tallies);
+      if (!areOnDriver) {
+        for (NodeTally tally : readInTasks(format, saved.shared(), store)) {
+          tallies.set(tally.node, tally);
+          restored.put(tally.node, StateHandle.stored(store, tally.node));
+        }
+      }
+      for (NodeTally tally : tallies) {
+        if (!restored.containsKey(tally.node)) {
+          try (InputStream in = saved.open(tally.node)) {
+            NodeState state = format.readNode(tally, in);
+            restored.put(
+                tally.node, areOnDriver ? StateHandle.inline(state) : sendToExecutor(state, store));
+          }
+        }
+      }
+      try (InputStream in = saved.open(tallies.size())) {
+        Progress progress = CheckpointFormat.readProgress(in, tallies);
         states.advance(restored, node -> progress.round());
         return progress;
       }
     } catch (IOException | IllegalArgumentException e) {
       throw saved.unreadable(e);
     }
+  }
+
+  /** Returns the tallies of the nodes whose states are in the store now. */
+  private List<NodeTally> readInTasks(
+      CheckpointFormat format, SharedParts source, BlockStore store) {
+    return inTasks(
+        "reading a gossip checkpoint",
+        node -> {
+          NodeTally tally = new NodeTally(node);
+          NodeState state = source.read(node, in -> format.readNode(tally, in));
+          if (state == null) {
+            return null;
+          }
+          store.put(node, state);
+          return tally;
+        });
+  }
+
+  private StateHandle sendToExecutor(NodeState state, BlockStore store) {
+    Broadcast<NodeState> shared = spark.broadcast(state);
+    JavaRDD<Integer> task = spark.parallelize(List.of(state.node()), 1);
+    Callable<StateHandle> job =
+        () -> {
+          task.foreach(node -> store.put(node, shared.value()));
+          return StateHandle.stored(store, state.node());
+        };
+    return Broadcasts.destroyAfter(
+        shared, () -> WatchedJob.run(spark, "restoring gossip node " + state.node(), job));
+  }
+
+  /** Moves one node's part in its task, or returns null if the task cannot. */
+  private interface NodeTask<R> extends Serializable {
+    @Nullable R run(int node) throws InterruptedException;
+  }
+
+  private <R> List<R> inTasks(String what, NodeTask<R> task) {
+    TaskBody<List<R>> body =
+        hosted -> {
+          List<R> results = new ArrayList<>();
+          for (Worker worker : hosted) {
+            Optional.ofNullable(task.run(worker.index())).ifPresent(results::add);
+          }
+          return results;
+        };
+    return WatchedJob.run(spark, what, () -> workers.run(body)).stream()
+        .flatMap(List::stream)
+        .toList();
   }
 }

@@ -1,9 +1,12 @@
 package dev.triptych.gossip.train;
 
 import dev.triptych.core.model.InitialWeights;
+import dev.triptych.core.optimizer.Optimizer;
+import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.mixing.MixingSequence;
 import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.spark.rdd.BlockStore;
+import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -13,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntToLongFunction;
 import org.apache.spark.SparkContext;
+import org.jspecify.annotations.Nullable;
 
 /** Tracks where each node's state is between segments, and removes blocks that are obsolete. */
 final class RunStates implements AutoCloseable {
@@ -21,10 +25,50 @@ final class RunStates implements AutoCloseable {
   private final List<BlockStore> stores = new ArrayList<>();
   private List<StateHandle> handles;
 
-  RunStates(SparkContext spark, MixingSequence mixing, InitialWeights start) {
+  /** Obtains a node's state, in any process. */
+  interface StateHandle extends Serializable {
+    /** Returns a state that the caller may modify, or null if it was lost with its executor. */
+    @Nullable NodeState load(int node, Optimizer optimizer);
+
+    /** A state held by the driver: within the {@link DriverLimit}, or simulated. */
+    static StateHandle inline(NodeState state) {
+      return state::copyFor;
+    }
+
+    /** A state held by an executor. */
+    static StateHandle stored(BlockStore store, int index) {
+      return (node, optimizer) -> {
+        NodeState state = store.get(index, NodeState.class);
+        return state == null ? null : state.withOptimizer(optimizer);
+      };
+    }
+
+    /** The same weights for another node, with a fresh optimizer state. */
+    default StateHandle donated() {
+      return (node, optimizer) -> {
+        NodeState state = load(node, optimizer);
+        return state == null ? null : new NodeState(node, state.weights(), optimizer);
+      };
+    }
+
+    /** The same state, whose algorithm restarts because some node was replaced. */
+    default StateHandle restarted(long round) {
+      return (node, optimizer) -> {
+        NodeState state = load(node, optimizer);
+        if (state != null) {
+          state.restart(round);
+        }
+        return state;
+      };
+    }
+  }
+
+  RunStates(SparkContext spark, MixingSequence mixing, InitialWeights start, int numParameters) {
     this.spark = spark;
     this.mixing = mixing;
-    this.handles = Collections.nCopies(mixing.numNodes(), new StateHandle.Initial(start));
+    StateHandle initial =
+        (node, optimizer) -> new NodeState(node, start.toArray(numParameters), optimizer);
+    this.handles = Collections.nCopies(mixing.numNodes(), initial);
   }
 
   /** Returns the current states, indexed by node. */
@@ -56,10 +100,9 @@ final class RunStates implements AutoCloseable {
   void replaceLost(Set<Integer> lost, IntToLongFunction roundOf) {
     Map<Integer, StateHandle> survivors = new TreeMap<>();
     for (int node = 0; node < handles.size(); node++) {
-      if (!lost.contains(node)) {
-        survivors.put(node, handles.get(node));
-      }
+      survivors.put(node, handles.get(node));
     }
+    survivors.keySet().removeAll(lost);
     fillFrom(survivors, roundOf);
   }
 
@@ -70,12 +113,9 @@ final class RunStates implements AutoCloseable {
       StateHandle state = known.get(node);
       if (state == null) {
         int donor = Epoch.donor(mixing, node, known.keySet(), new long[numNodes]);
-        state = new StateHandle.Donated(Objects.requireNonNull(known.get(donor)));
+        state = Objects.requireNonNull(known.get(donor)).donated();
       }
-      all.add(
-          known.size() == numNodes
-              ? state
-              : new StateHandle.Restarted(state, roundOf.applyAsLong(node)));
+      all.add(known.size() == numNodes ? state : state.restarted(roundOf.applyAsLong(node)));
     }
     handles = all;
   }

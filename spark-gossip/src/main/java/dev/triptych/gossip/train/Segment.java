@@ -1,18 +1,28 @@
 package dev.triptych.gossip.train;
 
+import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.optimizer.OptimizerState;
+import dev.triptych.core.stealing.LeasedSteps;
+import dev.triptych.core.training.Cores;
+import dev.triptych.core.training.LocalTrainer;
+import dev.triptych.core.training.LocalWork;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
+import dev.triptych.gossip.pairing.PairOrder;
+import dev.triptych.gossip.pairing.PairingNode;
+import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.GossipNode;
+import dev.triptych.spark.data.WorkerRows;
 import dev.triptych.spark.rdd.BlockStore;
 import java.io.Serializable;
 import java.util.List;
-import java.util.Objects;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the tasks need to know to train from one update to another. Updates are rounds; without
+ * What the nodes need to know to train from one update to another. Updates are rounds; without
  * rounds, the steps of all nodes together.
  *
  * @param first updates done before
@@ -30,11 +40,10 @@ record Segment(
     long end,
     double epochsPerUpdate,
     SnapshotPlan snapshots,
-    List<StateHandle> states,
+    List<RunStates.StateHandle> states,
     BlockStore output,
     boolean returnsStates)
     implements Serializable {
-
   RunSettings run() {
     return settings.run();
   }
@@ -43,18 +52,49 @@ record Segment(
     return run().stepSize().at(update * epochsPerUpdate);
   }
 
+  /** Returns a copy of a node's starting state, or null if it was lost with its executor. */
+  @Nullable NodeState state(int node) {
+    return states.get(node).load(node, run().optimizer());
+  }
+
   GossipNode roundNode(NodeState state, GossipNode.Gradient gradient) {
     RoundAlgorithm algorithm = (RoundAlgorithm) settings.algorithm();
     return new GossipNode(state, algorithm, settings.graph().mixing(), this::stepSize, gradient);
   }
 
-  /** Returns a copy of a node's starting state, or null if it was lost with its executor. */
-  @Nullable NodeState findState(int node) {
-    return states.get(node).load(node, objective, run());
+  /**
+   * Returns the result of a node's work in a round: a gradient, or a change that stands in for one.
+   * The node keeps the optimizer's state.
+   */
+  GossipNode.Gradient localWork(WorkerRows rows, int node, Cores cores) {
+    LocalWork local = run().steps().local();
+    BatchStream batches = rows.batches(run().steps().inner().batchSize(), run().seed(), node);
+    LocalTrainer trainer = local.open(objective, batches, cores);
+    return (round, state, change) -> {
+      OptimizerState sums = state.optimizerState();
+      trainer.train(batches, round, state.weights(), sums.first(), sums.numUpdates(), change);
+      if (local.merge().hasVelocity()) {
+        local.merge().accelerate(change, state.velocity());
+      }
+    };
   }
 
-  /** Returns a copy of a simulated node's starting state, which cannot be lost. */
-  NodeState state(int node) {
-    return Objects.requireNonNull(findState(node));
+  /** Returns a node that averages in pairs during an epoch, from a copy of the state's weights. */
+  PairingNode pairingNode(NodeState state, Epoch epoch) {
+    return new PairingNode(
+        state.node(),
+        new PairOrder(settings.graph().topology(), epoch.members()),
+        state.weights().clone(),
+        epoch.donorsOf(state.node()).length > 0,
+        PairingNode.Patience.within(run().maxWait().toNanos()),
+        run().seed() + first + epoch.number());
+  }
+
+  /**
+   * Returns the gradients of any mini-batches, as functions of the weights and their target array.
+   */
+  LeasedSteps.Maker<BiConsumer<double[], double[]>> gradients() {
+    return (batches, position, step) ->
+        (weights, gradient) -> objective.batchGradient(batches, position, 1, weights, gradient);
   }
 }

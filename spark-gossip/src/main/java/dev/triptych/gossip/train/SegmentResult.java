@@ -1,6 +1,7 @@
 package dev.triptych.gossip.train;
 
 import dev.triptych.gossip.algorithm.NodeState;
+import dev.triptych.gossip.train.RunStates.StateHandle;
 import dev.triptych.spark.rdd.BlockStore;
 import java.io.Serializable;
 import java.util.ArrayList;
@@ -28,24 +29,14 @@ final class SegmentResult implements Serializable {
   final TreeMap<Integer, Integer> storedStates = new TreeMap<>();
   // By update, how many nodes took a snapshot. A sum has fewer if one of its blocks was lost.
   final TreeMap<Long, Integer> numSnapshots = new TreeMap<>();
-  // Nodes that had weights when their task ended.
-  final TreeSet<Integer> finishers = new TreeSet<>();
-  // The update at which the segment ended, if that was before its planned end. Set by the driver.
-  @Nullable Long endedEarlyAt;
+  // The update at which the segment ended, which may be before its planned end. Set by the driver.
+  long end;
   // Nodes whose starting state was unreadable, and whether that kept the segment from starting.
   final TreeSet<Integer> lostStates = new TreeSet<>();
   boolean mustRepeat;
   // Why a task's nodes could not go on. A result and not an exception, because then Spark would try
   // again what fails again.
   @Nullable String failure;
-
-  /** A node's snapshots. */
-  void add(List<NodeSnapshot> snapshots, SnapshotPlan plan) {
-    for (NodeSnapshot node : snapshots) {
-      numSnapshots.merge(node.update(), 1, Integer::sum);
-      add(node.update(), new RoundSum(node, plan.keepsNodes(node.update())));
-    }
-  }
 
   void add(long update, RoundSum sum) {
     sums.merge(update, sum, RoundSum::add);
@@ -74,8 +65,8 @@ final class SegmentResult implements Serializable {
   /** Returns the final states by node, wherever they are. */
   Map<Integer, StateHandle> stateHandles(BlockStore store) {
     Map<Integer, StateHandle> handles = new TreeMap<>();
-    states.forEach((node, state) -> handles.put(node, new StateHandle.Inline(state)));
-    storedStates.forEach((node, index) -> handles.put(node, new StateHandle.Stored(store, index)));
+    states.forEach((node, state) -> handles.put(node, StateHandle.inline(state)));
+    storedStates.forEach((node, index) -> handles.put(node, StateHandle.stored(store, index)));
     return handles;
   }
 
@@ -87,7 +78,7 @@ final class SegmentResult implements Serializable {
     other.storedSums.forEach(this::addStoredSums);
     storedStates.putAll(other.storedStates);
     other.numSnapshots.forEach((update, count) -> numSnapshots.merge(update, count, Integer::sum));
-    finishers.addAll(other.finishers);
+
     lostStates.addAll(other.lostStates);
     mustRepeat |= other.mustRepeat;
     if (other.failure != null) {

@@ -1,9 +1,6 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.gossip.pairing.StepBudget.Grant;
-import dev.triptych.spark.transport.Desk.Question;
-import dev.triptych.spark.transport.DeskAddress;
-import dev.triptych.spark.transport.Endpoint;
+import dev.triptych.gossip.train.StepBudget.Grant;
 import dev.triptych.spark.worker.TaskWait;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
@@ -22,8 +19,7 @@ final class StepClaims {
 
   private final Segment segment;
   private final int node;
-  private final DeskAddress driver;
-  private final Endpoint endpoint;
+  private final CoordinatorClient driver;
   private final LongConsumer progressed;
   private @Nullable CompletableFuture<Grant> pending;
   private boolean over;
@@ -34,20 +30,12 @@ final class StepClaims {
   private long nextStep;
   private long progress;
 
-  /** A node asks for steps. */
-  record Claim(int node, int wanted) implements Question<Grant> {}
-
-  /**
-   * @param driver hands out steps
-   * @param endpoint from where it is asked
-   * @param progressed hears of the steps that all nodes were granted
-   */
-  StepClaims(
-      Segment segment, int node, DeskAddress driver, Endpoint endpoint, LongConsumer progressed) {
+  /** Creates the claims; {@code progressed} hears of the steps that all nodes were granted. */
+  StepClaims(Segment segment, int node, CoordinatorClient driver, LongConsumer progressed) {
     this.segment = segment;
     this.node = node;
     this.driver = driver;
-    this.endpoint = endpoint;
+
     this.progressed = progressed;
   }
 
@@ -96,7 +84,7 @@ final class StepClaims {
 
   /** Steps granted to all nodes until now. */
   long grantedToAll() throws InterruptedException {
-    return TaskWait.forValue(ask(0)).progress();
+    return TaskWait.forValue(driver.claim(node, 0)).progress();
   }
 
   private CompletableFuture<Grant> claim() {
@@ -105,11 +93,6 @@ final class StepClaims {
     double share = 2.0 * segment.snapshots().interval() / numNodes;
     double fairShare = 0.5 * (segment.end() - progress) / numNodes;
     double wanted = Math.min(CLAIM_NANOS / Math.max(1, stepNanos), Math.min(share, fairShare));
-    return ask((int) Math.max(1, Math.min(MOST_STEPS, wanted)));
-  }
-
-  private CompletableFuture<Grant> ask(int wanted) {
-    Claim claim = new Claim(node, wanted);
-    return driver.ask(endpoint, claim.toString(), claim, segment.run().maxWait());
+    return driver.claim(node, (int) Math.max(1, Math.min(MOST_STEPS, wanted)));
   }
 }

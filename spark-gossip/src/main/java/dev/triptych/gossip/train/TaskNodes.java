@@ -1,31 +1,25 @@
 package dev.triptych.gossip.train;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.stream.Collectors.toCollection;
 
 import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.RunStoppedException;
-import dev.triptych.gossip.exchange.EpochControl;
-import dev.triptych.gossip.exchange.Ticker;
-import dev.triptych.gossip.pairing.StepBudget;
 import dev.triptych.gossip.rounds.Epoch.StatesLostException;
 import dev.triptych.gossip.rounds.MembershipEpochs;
-import dev.triptych.gossip.rounds.MembershipEpochs.EpochSettings;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.cluster.Timeouts;
-import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.stealing.StealingClient;
 import dev.triptych.spark.stealing.WorkStealing;
-import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.worker.Gang;
 import dev.triptych.spark.worker.GangLaunch;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -34,26 +28,19 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
-import org.apache.spark.TaskFailedReason;
 import org.apache.spark.api.java.JavaSparkContext;
-import org.apache.spark.scheduler.SparkListener;
-import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Nodes in Spark's tasks: each segment is a job, whose tasks find each other at the driver. */
-final class TaskNodes implements Nodes {
+final class TaskNodes implements GossipRun.Nodes {
   private static final Logger log = LoggerFactory.getLogger(TaskNodes.class);
   private static final long PROGRESS_MILLIS = 200;
-  private static final long MIN_SILENCE_NANOS = 5_000_000_000L;
-  // The driver hears of a death within milliseconds, unless a machine is cut off.
-  private static final long GRACE_NANOS = 1_000_000_000L;
 
   /** The share of a run's rounds that may pass without nodes that do not return in a segment. */
   private static final double MAX_MISSED = 0.1;
 
-  private final GossipSettings settings;
   private final RunSettings run;
   private final ProgressListener progress;
   private final SparkContext spark;
@@ -70,12 +57,11 @@ final class TaskNodes implements Nodes {
 
   TaskNodes(
       TrainingData data,
-      GossipSettings settings,
+      RunSettings run,
       ProgressListener progress,
       @Nullable WorkStealing stealing) {
     this.stealing = stealing;
-    this.settings = settings;
-    this.run = settings.run();
+    this.run = run;
     this.progress = progress;
     this.spark = data.blocks().context();
     this.gang = new Gang(spark, run, slots -> WorkerGroup.of(data, slots));
@@ -113,8 +99,7 @@ final class TaskNodes implements Nodes {
     String reason;
     try {
       SegmentResult result = train(workers, segment, budget);
-      long end = Objects.requireNonNullElse(result.endedEarlyAt, segment.end());
-      double missed = (end - absentSince) * segment.epochsPerUpdate() / run.epochs();
+      double missed = (result.end - absentSince) * segment.epochsPerUpdate() / run.epochs();
       // Steps without rounds cannot be handed out twice.
       if (result.mustRepeat || absent.isEmpty() || missed <= MAX_MISSED || budget != null) {
         return Optional.of(result);
@@ -138,30 +123,16 @@ final class TaskNodes implements Nodes {
   }
 
   private SegmentResult train(WorkerGroup workers, Segment segment, @Nullable StepBudget budget) {
-    long maxWait = run.maxWait().toNanos();
-    EpochSettings epochs =
-        new EpochSettings(
-            settings.graph().mixing(),
-            settings.allowDisconnected(),
-            segment.first(),
-            segment.end(),
-            maxWait,
-            Math.max(maxWait / 2, MIN_SILENCE_NANOS),
-            GRACE_NANOS);
-    try (Desk desk = Desk.open(runId + "-" + segment.first() + "-" + numJobs++);
-        EpochControl control = new EpochControl(desk, epochs);
-        EarlyEnd early = new EarlyEnd(spark, segment, desk, control, budget);
-        TaskLosses losses = new TaskLosses(spark, control);
+    String jobId = runId + "-" + segment.first() + "-" + numJobs++;
+    try (SegmentCoordinator control =
+            new SegmentCoordinator(spark, jobId, segment, budget, nextBlock);
         Ticker ticker =
             new Ticker(
                 "triptych-gossip-progress",
                 PROGRESS_MILLIS,
-                () -> tell(control, budget, segment.epochsPerUpdate()))) {
-      if (budget != null) {
-        desk.answer(StepClaims.Claim.class, claim -> completedFuture(grant(budget, claim)));
-      }
-      BlockNumbers.serve(desk, nextBlock);
-      SegmentResult result = runTasks(workers, segment, desk.address());
+                () -> tell(control, budget, segment))) {
+      SegmentResult result = runTasks(workers, segment, control.address());
+      result.end = control.earlyEnd().end();
       membership.addAll(control.read(MembershipEpochs::notes));
       absent = control.read(MembershipEpochs::nonMembers);
       absentSince = control.read(MembershipEpochs::firstRoundOfView);
@@ -178,36 +149,35 @@ final class TaskNodes implements Nodes {
       if (reason != null && result.nodes.values().stream().allMatch(n -> n.divergedAt == null)) {
         throw new RunStoppedException("run " + runId + " stopped: " + reason);
       }
-      addLateLosses(result, early.end());
+      addLateLosses(result);
       addStoredSums(segment, result);
-      if (early.end() < segment.end()) {
-        result.endedEarlyAt = early.end();
-        executorsLeft.addAll(early.executorsLeft());
+      if (result.end < segment.end()) {
+        Set<String> left = control.earlyEnd().executorsLeft();
+        executorsLeft.addAll(left);
         log.warn(
             "run {}: leaving the decommissioning executors {} after update {}",
             runId,
-            early.executorsLeft(),
-            early.end());
+            left,
+            result.end);
       }
       return result;
     }
   }
 
   /** Records the nodes whose task was lost too late for a new membership view. */
-  private void addLateLosses(SegmentResult result, long end) {
-    if (result.finishers.isEmpty()) {
+  private void addLateLosses(SegmentResult result) {
+    Set<Integer> late =
+        IntStream.range(0, run.numWorkers()).boxed().collect(toCollection(TreeSet::new));
+    result.nodes.values().stream().filter(NodeTally::tookPart).forEach(n -> late.remove(n.node));
+    if (late.size() == run.numWorkers()) {
       throw new StatesLostException();
     }
-    List<Integer> late =
-        IntStream.range(0, run.numWorkers())
-            .filter(node -> !result.finishers.contains(node) && !absent.contains(node))
-            .boxed()
-            .toList();
+    late.removeAll(absent);
     if (!late.isEmpty()) {
       report(
           "nodes %s were lost at the end of update %d, and the means omit their weights"
-              .formatted(late, end));
-      absentSince = absent.isEmpty() ? end : absentSince;
+              .formatted(late, result.end));
+      absentSince = absent.isEmpty() ? result.end : absentSince;
       absent = Stream.concat(absent.stream(), late.stream()).sorted().toList();
     }
   }
@@ -236,19 +206,10 @@ final class TaskNodes implements Nodes {
     membership.add(loss);
   }
 
-  private static StepBudget.Grant grant(StepBudget budget, StepClaims.Claim claim) {
-    synchronized (budget) {
-      return budget.claim(claim.node(), claim.wanted());
-    }
-  }
-
-  private void tell(EpochControl control, @Nullable StepBudget budget, double epochsPerUpdate) {
-    long done =
-        budget == null
-            ? control.read(MembershipEpochs::slowestRound)
-            : grant(budget, new StepClaims.Claim(0, 0)).progress();
+  private void tell(SegmentCoordinator control, @Nullable StepBudget budget, Segment segment) {
+    long done = budget == null ? control.read(MembershipEpochs::slowestRound) : budget.progress();
     if (done > 0) {
-      progress.progressed(Math.min(run.epochs(), done * epochsPerUpdate), run.epochs());
+      progress.progressed(Math.min(run.epochs(), done * segment.epochsPerUpdate()), run.epochs());
     }
   }
 
@@ -303,38 +264,8 @@ final class TaskNodes implements Nodes {
   }
 
   @Override
-  public List<String> membership() {
-    return membership;
-  }
-
-  @Override
-  public Set<String> executorsLeft() {
-    return executorsLeft;
-  }
-
-  /** Tells a run's epoch control which of Spark's tasks are gone, and why. */
-  private static final class TaskLosses extends SparkListener implements AutoCloseable {
-    private final SparkContext spark;
-    private final EpochControl control;
-
-    TaskLosses(SparkContext spark, EpochControl control) {
-      this.spark = spark;
-      this.control = control;
-      WatchedJob.listen(spark, this);
-    }
-
-    @Override
-    public void onTaskEnd(SparkListenerTaskEnd end) {
-      // Tasks of other jobs are unknown to this run.
-      if (end.reason() instanceof TaskFailedReason reason) {
-        String why = reason.toErrorString().lines().findFirst().orElse("its task failed");
-        control.lost(end.taskInfo().taskId(), why);
-      }
-    }
-
-    @Override
-    public void close() {
-      spark.removeSparkListener(this);
-    }
+  public void describeLosses(Map<String, String> words) {
+    words.put("membership", String.join("; ", membership));
+    words.put("decommissioned-executors", executorsLeft.isEmpty() ? "" : executorsLeft.toString());
   }
 }

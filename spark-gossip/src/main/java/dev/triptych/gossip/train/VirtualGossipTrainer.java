@@ -4,7 +4,6 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Costs;
@@ -29,14 +28,9 @@ public record VirtualGossipTrainer(Costs costs) implements Trainer<GossipSetting
         "%s, %s: a simulation is not saved",
         Setting.CHECKPOINT_DIR,
         Setting.RESUME);
-    RunSettings run = settings.run();
-    VirtualCluster cluster = VirtualCluster.of(costs, Calibration.GOSSIP, run, 1);
-    return new GossipRun(
-            objective,
-            data,
-            settings,
-            progress,
-            new VirtualNodes(data.collectByWorker(), cluster, settings))
+    VirtualCluster cluster = VirtualCluster.of(costs, Calibration.GOSSIP, settings.run(), 1);
+    VirtualNodes nodes = new VirtualNodes(data.collectByWorker(), cluster, settings);
+    return new GossipRun(objective, data, settings, progress, nodes)
         .run()
         .withCounters(cluster.counters());
   }

@@ -26,8 +26,8 @@ final class Lockstep {
               (RoundAlgorithm) algorithm,
               mixing,
               round -> stepSize,
-              (round, x, gradient) -> gradientOf.at(i, x, gradient));
-      node.join(new Epoch(1, 0, all, List.of()));
+              (round, state, gradient) -> gradientOf.at(i, state.weights(), gradient));
+      node.join(Epoch.ofAll(all.size(), 0));
       nodes.add(node);
     }
   }

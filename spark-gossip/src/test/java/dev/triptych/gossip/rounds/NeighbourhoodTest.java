@@ -14,24 +14,24 @@ class NeighbourhoodTest {
   @Test
   void nodesOfAFixedGraphAlwaysHearTheSameNeighbours() {
     Neighbourhood ring =
-        Neighbourhood.of(
+        new Neighbourhood(
+            Epoch.ofAll(5, 0),
             MixingSequence.constant(MixingRules.byName("metropolis").weights(Topologies.ring(5))));
 
     assertThat(ring.senders(0, 0)).containsExactly(1, 4);
     assertThat(ring.senders(0, 1_000_000_000_000L)).containsExactly(1, 4);
-    assertThat(ring.everReceivers(0)).containsExactly(1, 4);
   }
 
   @Test
   void nodesOfATimeVaryingGraphHearOneAfterTheOther() {
-    Neighbourhood onePeer = Neighbourhood.of(MixingSequences.byName("one-peer-exponential", 8));
+    Neighbourhood onePeer =
+        new Neighbourhood(Epoch.ofAll(8, 0), MixingSequences.byName("one-peer-exponential", 8));
 
     assertThat(onePeer.senders(6, 0)).containsExactly(7);
     assertThat(onePeer.senders(6, 1)).containsExactly(0);
     assertThat(onePeer.senders(6, 2)).containsExactly(2);
     assertThat(onePeer.senders(6, 3)).containsExactly(7);
     assertThat(onePeer.receivers(7, 3)).containsExactly(6);
-    assertThat(onePeer.everReceivers(7)).containsExactly(3, 5, 6);
   }
 
   @Test
@@ -41,7 +41,7 @@ class NeighbourhoodTest {
     Epoch epoch =
         new Epoch(
             2, 7, List.of(0, 1, 2, 3), List.of(new Epoch.Handover(2, 1), new Epoch.Handover(2, 3)));
-    Neighbourhood nodes = Neighbourhood.of(epoch, path);
+    Neighbourhood nodes = new Neighbourhood(epoch, path);
 
     assertThat(nodes.inbox(1).round()).isEqualTo(6);
     assertThat(nodes.senders(1, 6)).containsExactly(2);

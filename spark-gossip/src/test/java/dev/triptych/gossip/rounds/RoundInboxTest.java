@@ -1,7 +1,7 @@
 package dev.triptych.gossip.rounds;
 
-import static dev.triptych.gossip.exchange.Vectors.message;
-import static dev.triptych.gossip.exchange.Vectors.values;
+import static dev.triptych.gossip.train.Vectors.message;
+import static dev.triptych.gossip.train.Vectors.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -24,11 +24,13 @@ import dev.triptych.gossip.mixing.MixingSequence;
 import dev.triptych.gossip.mixing.MixingSequences;
 import dev.triptych.gossip.topology.Topologies;
 import dev.triptych.gossip.topology.Topology;
+import dev.triptych.spark.rdd.BlockStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
+import org.apache.spark.SparkContext;
 import org.jspecify.annotations.Nullable;
 
 /** Problems and settings that the trainer's tests share. */
@@ -133,5 +135,21 @@ final class GossipProblems {
       run.optimizer().apply(weights, gradient, run.stepSize().at(epochs), state);
     }
     return weights;
+  }
+
+  /** The first segment of a run on two nodes, for the driver and its tasks to talk about. */
+  static Segment segmentOfTwo(SparkContext spark) {
+    GossipSettings settings = on(settings(2, 100, 0, 0.1, new Sgd(), null), "complete", "dpsgd");
+    SnapshotPlan plan = SnapshotPlan.of(settings.run(), 0, 100, 100, 2);
+    return new Segment(
+        squaredInOneDimension(),
+        settings,
+        0,
+        100,
+        1,
+        plan,
+        List.of(),
+        BlockStore.create(spark),
+        false);
   }
 }

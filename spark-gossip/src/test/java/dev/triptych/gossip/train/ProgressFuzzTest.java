@@ -18,12 +18,12 @@ class ProgressFuzzTest extends FuzzTarget {
   protected List<byte[]> seeds() throws IOException {
     TracePoint point =
         new TracePoint(new Progress(4, 0.5, 1, 96), 0.25, 0.9, 0.1, null, List.of(1.0, 2.0, 3.0));
-    return List.of(write(new RunCheckpoints.Progress(4, 0.5, List.of(point))));
+    return List.of(write(new CheckpointFormat.Progress(4, 0.5, List.of(point))));
   }
 
   @Override
   protected boolean accepts(byte[] input) throws IOException {
-    RunCheckpoints.Progress progress;
+    CheckpointFormat.Progress progress;
     try {
       progress = read(withStateChecksum(input));
     } catch (DamagedStateException | IllegalArgumentException e) {
@@ -33,14 +33,14 @@ class ProgressFuzzTest extends FuzzTarget {
     return true;
   }
 
-  private static RunCheckpoints.Progress read(byte[] bytes) throws IOException {
+  private static CheckpointFormat.Progress read(byte[] bytes) throws IOException {
     List<NodeTally> tallies = IntStream.range(0, 3).mapToObj(NodeTally::new).toList();
-    return RunCheckpoints.readProgress(new ByteArrayInputStream(bytes), tallies);
+    return CheckpointFormat.readProgress(new ByteArrayInputStream(bytes), tallies);
   }
 
-  private static byte[] write(RunCheckpoints.Progress progress) throws IOException {
+  private static byte[] write(CheckpointFormat.Progress progress) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    RunCheckpoints.writeProgress(progress, bytes);
+    CheckpointFormat.writeProgress(progress, bytes);
     return bytes.toByteArray();
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.training.Snapshot;
+import dev.triptych.gossip.train.RoundSum.NodeSnapshot;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

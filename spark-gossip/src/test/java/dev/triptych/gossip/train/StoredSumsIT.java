@@ -2,6 +2,7 @@ package dev.triptych.gossip.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.gossip.train.RoundSum.NodeSnapshot;
 import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.testing.SparkSessions;
 import java.util.List;

@@ -1,9 +1,9 @@
-package dev.triptych.gossip.pairing;
+package dev.triptych.gossip.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.triptych.gossip.pairing.StepBudget.Grant;
+import dev.triptych.gossip.train.StepBudget.Grant;
 import org.junit.jupiter.api.Test;
 
 class StepBudgetTest {

@@ -1,4 +1,4 @@
-package dev.triptych.gossip.exchange;
+package dev.triptych.gossip.train;
 
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -7,14 +7,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs something again and again on a thread of its own, until it is closed. */
-public final class Ticker implements AutoCloseable {
+final class Ticker implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Ticker.class);
 
   private final ScheduledExecutorService thread;
 
   /** What is done again and again. */
   @FunctionalInterface
-  public interface Tick {
+  interface Tick {
     void run() throws InterruptedException;
   }
 
@@ -23,7 +23,7 @@ public final class Ticker implements AutoCloseable {
    * @param millis from one end to the next beginning
    * @param tick whatever it throws is logged and ends nothing
    */
-  public Ticker(String name, long millis, Tick tick) {
+  Ticker(String name, long millis, Tick tick) {
     thread = ThreadUtils.newDaemonSingleThreadScheduledExecutor(name);
     var unused =
         thread.scheduleWithFixedDelay(

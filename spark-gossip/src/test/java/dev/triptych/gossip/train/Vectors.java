@@ -1,4 +1,4 @@
-package dev.triptych.gossip.exchange;
+package dev.triptych.gossip.train;
 
 import dev.triptych.gossip.algorithm.DenseMessage;
 import dev.triptych.gossip.algorithm.Message;

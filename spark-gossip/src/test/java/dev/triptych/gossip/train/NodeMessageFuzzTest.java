@@ -1,15 +1,15 @@
-package dev.triptych.gossip.exchange;
+package dev.triptych.gossip.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.message.RecordCodec;
-import dev.triptych.gossip.exchange.NodeMessage.Announced;
-import dev.triptych.gossip.exchange.NodeMessage.Envelope;
-import dev.triptych.gossip.exchange.NodeMessage.OfRound;
 import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.EpochReply;
 import dev.triptych.gossip.rounds.EpochRequest;
 import dev.triptych.gossip.rounds.EpochRequest.Complaint;
+import dev.triptych.gossip.train.NodeMessage.Announced;
+import dev.triptych.gossip.train.NodeMessage.Envelope;
+import dev.triptych.gossip.train.NodeMessage.OfRound;
 import dev.triptych.testing.FuzzTarget;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.triptych.gossip.exchange;
+package dev.triptych.gossip.train;
 
 import dev.triptych.core.message.RecordCodec;
 import dev.triptych.gossip.algorithm.Message;
@@ -21,9 +21,6 @@ sealed interface NodeMessage {
 
   /** Accepted once the receiver is near a round. */
   record AreYouNear(long round) implements NodeMessage {}
-
-  /** Some node saw divergence at an update. */
-  record Stop(long divergedAt) implements NodeMessage {}
 
   /** Between nodes that average in pairs. */
   record OfPair(PairMessage content) implements NodeMessage {}

@@ -1,12 +1,11 @@
-package dev.triptych.gossip.exchange;
+package dev.triptych.gossip.train;
 
 import dev.triptych.gossip.algorithm.Message;
-import dev.triptych.gossip.exchange.NodeMessage.AreYouNear;
-import dev.triptych.gossip.exchange.NodeMessage.OfRound;
-import dev.triptych.gossip.exchange.NodeMessage.Stop;
-import dev.triptych.gossip.rounds.EpochRequest.Complaint;
 import dev.triptych.gossip.rounds.Neighbourhood;
 import dev.triptych.gossip.rounds.RoundInbox;
+import dev.triptych.gossip.train.NodeMessage.AreYouNear;
+import dev.triptych.gossip.train.NodeMessage.OfRound;
+import dev.triptych.gossip.train.NodeTransport.NeighbourTimeoutException;
 import dev.triptych.spark.transport.TransportException.CallTimeoutException;
 import dev.triptych.spark.transport.TransportException.ConnectionLostException;
 import dev.triptych.spark.transport.TransportException.RemoteFailureException;
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * waits until all has {@link #arrived}; others bring what the {@link RoundInbox} collects.
  * Thread-safe, but for one thread that sends and receives.
  */
-public final class RoundMailbox implements NodeTransport.Mailbox {
+final class RoundMailbox implements NodeTransport.Mailbox {
   /**
    * Rounds whose messages may be under way. What a neighbour says back takes up to four times as
    * long as its own message, which the next round waits for, and should hold nobody up.
@@ -40,11 +39,11 @@ public final class RoundMailbox implements NodeTransport.Mailbox {
   // Guarded by this, as all that follows.
   private final RoundInbox inbox;
   private final List<FarAhead> farAhead = new ArrayList<>();
-  private @Nullable Long stoppedAt;
+
   private boolean halted;
 
   /** A node that can be reached from now on. */
-  public RoundMailbox(NodeTransport transport, int node, Neighbourhood neighbourhood) {
+  RoundMailbox(NodeTransport transport, int node, Neighbourhood neighbourhood) {
     this.transport = transport;
     this.node = node;
     this.neighbourhood = neighbourhood;
@@ -63,7 +62,7 @@ public final class RoundMailbox implements NodeTransport.Mailbox {
    * @throws dev.triptych.spark.transport.TransportException.RemoteFailureException if a neighbour
    *     refuses a message
    */
-  public long send(long round, Message message) {
+  long send(long round, Message message) {
     try {
       accepted(round - ROUNDS_UNDER_WAY);
     } catch (InterruptedException e) {
@@ -89,7 +88,7 @@ public final class RoundMailbox implements NodeTransport.Mailbox {
    * Waits for what this node has sent. A neighbour that could not be reached has either done all
    * its rounds, or is lost, or cut off; those who wait for each other find out.
    */
-  public void arrived() throws InterruptedException {
+  void arrived() throws InterruptedException {
     accepted(Long.MAX_VALUE);
   }
 
@@ -115,20 +114,10 @@ public final class RoundMailbox implements NodeTransport.Mailbox {
   /**
    * Waits for the current round's messages.
    *
-   * @return in ascending order of the senders, or null when the run stops because a node saw
-   *     divergence (this node's neighbours have been told), or when this was halted
+   * @return in ascending order of the senders, or null when this was halted
    * @throws NeighbourTimeoutException if they do not all come within the bound
    */
-  public Message @Nullable [] receive() throws InterruptedException {
-    Message[] messages = take();
-    Long stop = stoppedAt();
-    if (messages == null && stop != null) {
-      stop(stop);
-    }
-    return messages;
-  }
-
-  private synchronized Message @Nullable [] take() throws InterruptedException {
+  synchronized Message @Nullable [] receive() throws InterruptedException {
     if (Thread.interrupted()) {
       throw new InterruptedException();
     }
@@ -137,15 +126,7 @@ public final class RoundMailbox implements NodeTransport.Mailbox {
       long left = deadline - System.nanoTime();
       if (left <= 0) {
         List<Integer> missing = Arrays.stream(inbox.missing()).boxed().toList();
-        throw new NeighbourTimeoutException(
-            "run %s: node %d waited %d ms in round %d for its neighbors %s"
-                .formatted(
-                    transport.runId(),
-                    node,
-                    transport.maxWait().toMillis(),
-                    inbox.round(),
-                    missing),
-            new Complaint(node, inbox.round(), missing));
+        throw new NeighbourTimeoutException(node, inbox.round(), missing);
       }
       TimeUnit.NANOSECONDS.timedWait(this, left);
     }
@@ -157,19 +138,6 @@ public final class RoundMailbox implements NodeTransport.Mailbox {
     return messages;
   }
 
-  /** Tells everybody, neighbour by neighbour, that a node saw divergence at an update. */
-  public void stop(long divergedAt) {
-    Stop stop = new Stop(stopped(divergedAt));
-    for (int receiver : neighbourhood.everReceivers(node)) {
-      underWay.add(new Sent(Long.MAX_VALUE, transport.send(node, receiver, stop)));
-    }
-  }
-
-  /** The update at which divergence was seen, as far as this node knows, or null. */
-  public synchronized @Nullable Long stoppedAt() {
-    return stoppedAt;
-  }
-
   @Override
   public synchronized void take(int sender, NodeMessage message, Runnable accepted) {
     if (message instanceof AreYouNear question) {
@@ -179,19 +147,9 @@ public final class RoundMailbox implements NodeTransport.Mailbox {
     }
     if (message instanceof OfRound ofRound) {
       inbox.offer(sender, ofRound.round(), ofRound.content());
-    } else if (message instanceof Stop stop) {
-      stopped(stop.divergedAt());
     }
     notifyAll();
     accepted.run();
-  }
-
-  /** Returns the smallest update at which a node saw divergence. */
-  private synchronized long stopped(long divergedAt) {
-    long earliest = stoppedAt == null ? divergedAt : Math.min(stoppedAt, divergedAt);
-    stoppedAt = earliest;
-    halt();
-    return earliest;
   }
 
   @Override

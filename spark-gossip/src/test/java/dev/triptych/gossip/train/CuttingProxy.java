@@ -1,4 +1,4 @@
-package dev.triptych.gossip.exchange;
+package dev.triptych.gossip.train;
 
 import java.io.IOException;
 import java.io.InputStream;

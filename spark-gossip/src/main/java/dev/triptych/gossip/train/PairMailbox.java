@@ -1,9 +1,9 @@
-package dev.triptych.gossip.exchange;
+package dev.triptych.gossip.train;
 
-import dev.triptych.gossip.exchange.NodeMessage.OfPair;
 import dev.triptych.gossip.pairing.PairMessage;
 import dev.triptych.gossip.pairing.PairingNode;
-import dev.triptych.gossip.rounds.EpochRequest.Complaint;
+import dev.triptych.gossip.train.NodeMessage.OfPair;
+import dev.triptych.gossip.train.NodeTransport.NeighbourTimeoutException;
 import dev.triptych.spark.transport.Address;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * messages: what arrives is averaged on the thread that brings it. One small lock; messages leave
  * when it is free again, so nobody ever holds two. Thread-safe.
  */
-public final class PairMailbox implements NodeTransport.Mailbox {
+final class PairMailbox implements NodeTransport.Mailbox {
   private static final Logger log = LoggerFactory.getLogger(PairMailbox.class);
   private static final long TICK_MILLIS = 50;
 
@@ -30,15 +31,15 @@ public final class PairMailbox implements NodeTransport.Mailbox {
   private final Set<UnderWay> underWay = ConcurrentHashMap.newKeySet();
   // Guarded by this, as all that follows.
   private final PairingNode node;
-  private long vectorsSent;
-  private long vectorsReceived;
+  private final NodeTally tally;
   private boolean halted;
 
   private record UnderWay(int to, @Nullable Address at, Class<?> kind, long number) {}
 
-  /** A node that can be reached from now on. */
-  public PairMailbox(NodeTransport transport, PairingNode node) {
+  /** A node that can be reached from now on, and whose bytes are added to the tally. */
+  PairMailbox(NodeTransport transport, PairingNode node, NodeTally tally) {
     this.transport = transport;
+    this.tally = tally;
     this.node = node;
     transport.host(node.node(), this);
   }
@@ -48,10 +49,10 @@ public final class PairMailbox implements NodeTransport.Mailbox {
    *
    * @throws NeighbourTimeoutException if one owes an answer for too long
    */
-  public void start() {
+  void start() {
     List<Integer> silent = silentFor(transport.maxWait().toNanos());
     if (!silent.isEmpty()) {
-      throw tooLong(silent);
+      throw new NeighbourTimeoutException(node.node(), 0, silent);
     }
     during(
         out -> {
@@ -65,48 +66,33 @@ public final class PairMailbox implements NodeTransport.Mailbox {
    *
    * @return how many averages have changed them so far
    */
-  public synchronized long read(double[] into) {
+  synchronized long read(double[] into) {
     System.arraycopy(node.weights(), 0, into, 0, into.length);
     return node.numAverages();
   }
 
-  /**
-   * Does one of the node's own steps: changes the weights, in place.
-   *
-   * @return how many averages have changed them so far
-   */
-  public synchronized long step(Consumer<double[]> change) {
-    change.accept(node.weights());
-    return node.numAverages();
+  /** Returns a copy of the weights. */
+  synchronized double[] weights() {
+    return node.weights().clone();
   }
 
-  /** The weights now, and what it took. */
-  public synchronized Moment now() {
-    return new Moment(node.weights().clone(), node.numStarted(), vectorsSent, vectorsReceived);
+  /** Uses the node while no message changes it. */
+  synchronized <T> T locked(Function<PairingNode, T> use) {
+    return use.apply(node);
   }
-
-  /**
-   * A node at one moment.
-   *
-   * @param weights a copy
-   * @param numStarted averages that it has started and that are done
-   * @param vectorsSent weight vectors sent so far, in memory or not
-   * @param vectorsReceived weight vectors received so far
-   */
-  public record Moment(double[] weights, long numStarted, long vectorsSent, long vectorsReceived) {}
 
   /** Gives this node's weights to one that has none. */
-  public void give(int other) {
-    send(other, new PairMessage.Weights(now().weights()));
+  void give(int other) {
+    send(other, new PairMessage.Weights(weights()));
   }
 
   /** Whether the epoch is over for this node. */
-  public synchronized boolean isHalted() {
+  synchronized boolean isHalted() {
     return halted;
   }
 
   /** Waits until this node's average is done, or its patience over, or this is halted. */
-  public void awaitAverage() throws InterruptedException {
+  void awaitAverage() throws InterruptedException {
     await(() -> node.isWaiting() ? silentFor(0) : List.of());
   }
 
@@ -115,7 +101,7 @@ public final class PairMailbox implements NodeTransport.Mailbox {
    *
    * @throws NeighbourTimeoutException if that takes too long
    */
-  public void awaitAnswers() throws InterruptedException {
+  void awaitAnswers() throws InterruptedException {
     await(() -> silentFor(0));
   }
 
@@ -125,7 +111,7 @@ public final class PairMailbox implements NodeTransport.Mailbox {
    * @return whether it has them
    * @throws NeighbourTimeoutException if that takes too long
    */
-  public boolean awaitWeights(int donor) throws InterruptedException {
+  boolean awaitWeights(int donor) throws InterruptedException {
     await(() -> node.isJoining() ? List.of(donor) : List.of());
     synchronized (this) {
       return !node.isJoining();
@@ -146,7 +132,7 @@ public final class PairMailbox implements NodeTransport.Mailbox {
         if (halted || others.isEmpty()) {
           return;
         } else if (System.nanoTime() > deadline) {
-          throw tooLong(others);
+          throw new NeighbourTimeoutException(node.node(), 0, others);
         }
         TimeUnit.MILLISECONDS.timedWait(this, TICK_MILLIS);
       }
@@ -158,19 +144,12 @@ public final class PairMailbox implements NodeTransport.Mailbox {
     return node.unanswered(System.nanoTime(), nanos);
   }
 
-  private NeighbourTimeoutException tooLong(List<Integer> others) {
-    return new NeighbourTimeoutException(
-        "run %s: node %d waited %d ms for nodes %s"
-            .formatted(transport.runId(), node.node(), transport.maxWait().toMillis(), others),
-        new Complaint(node.node(), 0, others));
-  }
-
   @Override
   public void take(int sender, NodeMessage message, Runnable accepted) {
     if (message instanceof OfPair ofPair) {
       during(
           out -> {
-            vectorsReceived += ofPair.content().numValues() > 0 ? 1 : 0;
+            tally.bytesReceived += ofPair.content().payloadBytes();
             node.receive(sender, ofPair.content(), out);
           });
     }
@@ -200,7 +179,7 @@ public final class PairMailbox implements NodeTransport.Mailbox {
       return;
     }
     synchronized (this) {
-      vectorsSent += message.numValues() > 0 ? 1 : 0;
+      tally.bytesSent += message.payloadBytes();
     }
     CompletableFuture<?> unused =
         transport
@@ -209,8 +188,7 @@ public final class PairMailbox implements NodeTransport.Mailbox {
                 (accepted, failure) -> {
                   underWay.remove(sent);
                   if (failure != null) {
-                    log.debug(
-                        "{}: node {} cannot reach node {}", transport.runId(), node.node(), to);
+                    log.debug("node {} cannot reach node {}", node.node(), to);
                     during(outbox -> node.waitNoMore(to, outbox));
                   }
                 });

@@ -1,17 +1,18 @@
-package dev.triptych.gossip.pairing;
+package dev.triptych.gossip.train;
+
+import static dev.triptych.core.Arguments.check;
 
 /**
  * How many gradient steps the nodes of an asynchronous run may still do, all together: fast nodes
- * take more of them. A node asks for a few at a time until nothing is left. Pure; its owner sees to
- * it that one thread at a time uses it.
+ * take more of them. A node asks for a few at a time until nothing is left. Thread-safe.
  */
-public final class StepBudget {
+final class StepBudget {
   private final long[] granted;
   private long limit;
   private long progress;
 
   /** Nothing to do yet. */
-  public StepBudget(int numNodes) {
+  StepBudget(int numNodes) {
     this.granted = new long[numNodes];
   }
 
@@ -20,11 +21,8 @@ public final class StepBudget {
    *
    * @throws IllegalArgumentException if that many were granted already
    */
-  public void extendTo(long newLimit) {
-    if (newLimit <= progress) {
-      throw new IllegalArgumentException(
-          newLimit + " steps, of which " + progress + " are granted");
-    }
+  synchronized void extendTo(long newLimit) {
+    check(newLimit > progress, "%d steps, of which %d are granted", newLimit, progress);
     limit = newLimit;
   }
 
@@ -33,7 +31,7 @@ public final class StepBudget {
    *
    * @param wanted at most so many
    */
-  public Grant claim(int node, int wanted) {
+  synchronized Grant claim(int node, int wanted) {
     long first = granted[node];
     int steps = (int) Math.min(wanted, limit - progress);
     granted[node] += steps;
@@ -42,18 +40,18 @@ public final class StepBudget {
   }
 
   /** Grants no more steps until the next {@link #extendTo}, and returns the number granted. */
-  public long stop() {
+  synchronized long stop() {
     limit = progress;
     return progress;
   }
 
   /** Steps granted to all nodes so far. */
-  public long progress() {
+  synchronized long progress() {
     return progress;
   }
 
   /** Steps granted to a node so far. */
-  public long granted(int node) {
+  synchronized long granted(int node) {
     return granted[node];
   }
 
@@ -64,5 +62,5 @@ public final class StepBudget {
    * @param first steps granted to this node before
    * @param progress steps granted to all nodes so far, these included
    */
-  public record Grant(int steps, long first, long progress) {}
+  record Grant(int steps, long first, long progress) {}
 }

@@ -1,7 +1,7 @@
-package dev.triptych.gossip.exchange;
+package dev.triptych.gossip.train;
 
-import static dev.triptych.gossip.exchange.Vectors.message;
-import static dev.triptych.gossip.exchange.Vectors.values;
+import static dev.triptych.gossip.train.Vectors.message;
+import static dev.triptych.gossip.train.Vectors.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,10 +12,13 @@ import dev.triptych.gossip.algorithm.Message;
 import dev.triptych.gossip.mixing.MixingMatrix;
 import dev.triptych.gossip.mixing.MixingRules;
 import dev.triptych.gossip.mixing.MixingSequence;
+import dev.triptych.gossip.rounds.Epoch;
+import dev.triptych.gossip.rounds.EpochRequest.Complaint;
 import dev.triptych.gossip.rounds.Neighbourhood;
 import dev.triptych.gossip.rounds.RoundInbox;
 import dev.triptych.gossip.topology.Topologies;
 import dev.triptych.gossip.topology.Topology;
+import dev.triptych.gossip.train.NodeTransport.NeighbourTimeoutException;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.RequestHandler;
@@ -161,27 +164,6 @@ class RoundExchangeIT {
   }
 
   @Test
-  void aStopReachesEveryNodeInEveryProcess() throws Exception {
-    Task here = open(WAIT, 0, 1);
-    Task there = open(WAIT, 2, 3);
-    connect(here, there);
-    List<CompletableFuture<List<double[][]>>> others = new ArrayList<>();
-    for (int node = 1; node < 4; node++) {
-      others.add(play(node < 2 ? here : there, node, 100));
-    }
-    here.send(0, 0, message(0, 0));
-    here.receive(0);
-
-    here.nodes.get(0).stop(1);
-
-    for (CompletableFuture<List<double[][]>> other : others) {
-      assertThat(other.get(40, TimeUnit.SECONDS)).hasSizeLessThan(3);
-    }
-    assertThat(there.nodes.get(2).stoppedAt()).isEqualTo(1);
-    assertThat(there.nodes.get(3).stoppedAt()).isEqualTo(1);
-  }
-
-  @Test
   void aNeighbourThatNeverSendsIsNamed() throws Exception {
     Task here = open(Duration.ofMillis(100), 0, 1);
     Task there = open(WAIT, 2, 3);
@@ -189,9 +171,9 @@ class RoundExchangeIT {
     here.send(1, 0, message(new double[1]));
 
     assertThatThrownBy(() -> here.receive(0))
-        .isInstanceOf(NeighbourTimeoutException.class)
-        .hasMessageContaining("run gossip-it: node 0 waited 100 ms in round 0")
-        .hasMessageEndingWith("for its neighbors [3]");
+        .isInstanceOfSatisfying(
+            NeighbourTimeoutException.class,
+            e -> assertThat(e.complaint).isEqualTo(new Complaint(0, 0, List.of(3))));
   }
 
   @ParameterizedTest
@@ -321,7 +303,8 @@ class RoundExchangeIT {
         new Task(
             new NodeTransport(run, maxWait, new ConcurrentHashMap<>(), this::endpoint),
             new TreeMap<>());
-    Neighbourhood neighbourhood = Neighbourhood.of(MixingSequence.constant(weights));
+    Neighbourhood neighbourhood =
+        new Neighbourhood(Epoch.ofAll(weights.numNodes(), 0), MixingSequence.constant(weights));
     for (int node : nodes) {
       exchange.nodes.put(node, new RoundMailbox(exchange.transport, node, neighbourhood));
     }

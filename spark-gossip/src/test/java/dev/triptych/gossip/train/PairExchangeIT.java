@@ -1,4 +1,4 @@
-package dev.triptych.gossip.exchange;
+package dev.triptych.gossip.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,7 +8,9 @@ import static org.awaitility.Awaitility.await;
 import dev.triptych.gossip.pairing.PairOrder;
 import dev.triptych.gossip.pairing.PairingNode;
 import dev.triptych.gossip.pairing.PairingNode.Patience;
+import dev.triptych.gossip.rounds.EpochRequest.Complaint;
 import dev.triptych.gossip.topology.Topologies;
+import dev.triptych.gossip.train.NodeTransport.NeighbourTimeoutException;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.RequestHandler;
@@ -80,7 +82,7 @@ class PairExchangeIT {
         .atMost(20, TimeUnit.SECONDS)
         .untilAsserted(() -> assertThat(sum(here, there)).isCloseTo(sum, within(1e-6)));
     assertThat(proxy.numConnections()).as("cut and made again").isGreaterThan(6);
-    assertThat(here.mailbox(0).now().numStarted()).isGreaterThan(100);
+    assertThat(here.mailbox(0).locked(PairingNode::numStarted)).isGreaterThan(100);
   }
 
   @Test
@@ -96,7 +98,7 @@ class PairExchangeIT {
     here.mailbox(1).give(2);
 
     assertThat(there.mailbox(2).awaitWeights(1)).isTrue();
-    assertThat(there.mailbox(2).now().weights()[0]).isEqualTo(1000);
+    assertThat(there.mailbox(2).weights()[0]).isEqualTo(1000);
   }
 
   @Test
@@ -109,8 +111,9 @@ class PairExchangeIT {
     node.start();
 
     assertThatThrownBy(node::awaitAnswers)
-        .isInstanceOf(NeighbourTimeoutException.class)
-        .hasMessage("run pairs-it: node 2 waited 100 ms for nodes [3]");
+        .isInstanceOfSatisfying(
+            NeighbourTimeoutException.class,
+            e -> assertThat(e.complaint).isEqualTo(new Complaint(2, 0, List.of(3))));
     node.halt();
     node.awaitAnswers();
   }
@@ -126,7 +129,7 @@ class PairExchangeIT {
               mailbox.start();
               mailbox.awaitAverage();
               double change = random.nextInt(-8, 9);
-              mailbox.step(weights -> weights[0] += change);
+              mailbox.locked(own -> own.weights()[0] += change);
               moved += change;
             }
             mailbox.awaitAnswers();
@@ -165,7 +168,9 @@ class PairExchangeIT {
     weights[0] = joining ? Double.NaN : 1000.0 * node;
     Patience patience = Patience.within(WAIT.toNanos());
     return new PairMailbox(
-        transport, new PairingNode(node, ORDER, weights, joining, patience, SEED));
+        transport,
+        new PairingNode(node, ORDER, weights, joining, patience, SEED),
+        new NodeTally(node));
   }
 
   /** Some nodes in what they take for a process of its own. */

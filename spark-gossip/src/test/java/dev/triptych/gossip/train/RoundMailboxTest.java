@@ -1,19 +1,21 @@
-package dev.triptych.gossip.exchange;
+package dev.triptych.gossip.train;
 
-import static dev.triptych.gossip.exchange.Vectors.message;
-import static dev.triptych.gossip.exchange.Vectors.values;
+import static dev.triptych.gossip.train.Vectors.message;
+import static dev.triptych.gossip.train.Vectors.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.gossip.algorithm.Message;
-import dev.triptych.gossip.exchange.NodeMessage.AreYouNear;
-import dev.triptych.gossip.exchange.NodeMessage.OfRound;
 import dev.triptych.gossip.mixing.MixingRules;
 import dev.triptych.gossip.mixing.MixingSequence;
 import dev.triptych.gossip.rounds.Epoch;
+import dev.triptych.gossip.rounds.EpochRequest.Complaint;
 import dev.triptych.gossip.rounds.Neighbourhood;
 import dev.triptych.gossip.topology.Topologies;
 import dev.triptych.gossip.topology.Topology;
+import dev.triptych.gossip.train.NodeMessage.AreYouNear;
+import dev.triptych.gossip.train.NodeMessage.OfRound;
+import dev.triptych.gossip.train.NodeTransport.NeighbourTimeoutException;
 import dev.triptych.spark.transport.Endpoint;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,17 +52,18 @@ class RoundMailboxTest {
     Topology ring = Topologies.ring(5);
     Epoch epoch = new Epoch(1, 7, List.of(0, 1, 2, 3, 4), List.of());
     MixingSequence mixing = MixingSequence.constant(MixingRules.defaultFor(ring).weights(ring));
-    return new RoundMailbox(transport, 3, Neighbourhood.of(epoch, mixing));
+    return new RoundMailbox(transport, 3, new Neighbourhood(epoch, mixing));
   }
 
   @Test
-  void aWaitThatIsTooLongNamesRunNodeRoundAndNeighbours() {
+  void aWaitThatIsTooLongNamesNodeRoundAndNeighbours() {
     RoundMailbox impatient = open(Duration.ofMillis(20));
     impatient.take(2, new OfRound(7, message(new double[1])), () -> {});
 
     assertThatThrownBy(impatient::receive)
-        .isInstanceOf(NeighbourTimeoutException.class)
-        .hasMessage("run gossip-1: node 3 waited 20 ms in round 7 for its neighbors [4]");
+        .isInstanceOfSatisfying(
+            NeighbourTimeoutException.class,
+            e -> assertThat(e.complaint).isEqualTo(new Complaint(3, 7, List.of(4))));
   }
 
   @Test
@@ -73,14 +76,11 @@ class RoundMailboxTest {
   }
 
   @Test
-  void aStopWakesTheWaitingNodeAndTheEarliestUpdateCounts() throws Exception {
+  void aHaltWakesTheWaitingNode() throws Exception {
     CompletableFuture<Message[]> received = receiveElsewhere();
-    mailbox.stop(12);
-    mailbox.stop(9);
-    mailbox.stop(10);
+    mailbox.halt();
 
     assertThat(received.get(20, TimeUnit.SECONDS)).isNull();
-    assertThat(mailbox.stoppedAt()).isEqualTo(9);
   }
 
   @Test
@@ -100,19 +100,13 @@ class RoundMailboxTest {
   }
 
   @Test
-  void nobodyWaitsForANodeThatIsHaltedOrStopped() {
+  void nobodyWaitsForANodeThatIsHalted() {
     List<Long> accepted = new ArrayList<>();
     mailbox.take(2, new AreYouNear(20), () -> accepted.add(20L));
-    mailbox.stop(3);
+    mailbox.halt();
     mailbox.take(2, new AreYouNear(30), () -> accepted.add(30L));
 
     assertThat(accepted).containsExactly(20L, 30L);
-
-    RoundMailbox other = open(Duration.ofSeconds(20));
-    other.take(2, new AreYouNear(19), () -> accepted.add(19L));
-    other.halt();
-
-    assertThat(accepted).containsExactly(20L, 30L, 19L);
   }
 
   private CompletableFuture<Message[]> receiveElsewhere() {

@@ -1,9 +1,10 @@
-package dev.triptych.gossip.exchange;
+package dev.triptych.gossip.train;
 
 import dev.triptych.gossip.algorithm.DenseMessage;
-import dev.triptych.gossip.exchange.NodeMessage.Announced;
-import dev.triptych.gossip.exchange.NodeMessage.Envelope;
-import dev.triptych.gossip.exchange.NodeMessage.OfRound;
+import dev.triptych.gossip.rounds.EpochRequest.Complaint;
+import dev.triptych.gossip.train.NodeMessage.Announced;
+import dev.triptych.gossip.train.NodeMessage.Envelope;
+import dev.triptych.gossip.train.NodeMessage.OfRound;
 import dev.triptych.spark.transport.Address;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.RequestHandler;
@@ -15,6 +16,7 @@ import dev.triptych.spark.transport.ValuesSink;
 import dev.triptych.spark.transport.ValuesSource;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,13 +29,13 @@ import org.jspecify.annotations.Nullable;
  * Endpoint} between processes. What a lost connection is repeated, so a message may come twice.
  * Thread-safe.
  */
-public final class NodeTransport implements AutoCloseable {
+final class NodeTransport implements AutoCloseable {
   private static final int MAX_REPEATS = 3;
   private static final int UPLOAD_BYTES = 64 << 10;
   private static final ByteBuffer ACCEPTED = ByteBuffer.allocate(0);
 
   /** Where a node gets its messages. */
-  public interface Mailbox {
+  interface Mailbox {
     /**
      * Takes a message; must not block.
      *
@@ -45,8 +47,18 @@ public final class NodeTransport implements AutoCloseable {
     default void halt() {}
   }
 
+  /** A node has waited in vain for its neighbors. The driver finds out why, and tells the user. */
+  static final class NeighbourTimeoutException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+    final transient Complaint complaint;
+
+    NeighbourTimeoutException(int node, long round, List<Integer> others) {
+      this.complaint = new Complaint(node, round, others);
+    }
+  }
+
   /** A node of a run. */
-  public record Place(String runId, int node) {}
+  record Place(String runId, int node) {}
 
   private static final Map<Place, Mailbox> HERE = new ConcurrentHashMap<>();
 
@@ -64,7 +76,7 @@ public final class NodeTransport implements AutoCloseable {
    * @param runId unique in the cluster
    * @param maxWait bound of every message, and of a node's waits for others
    */
-  public NodeTransport(String runId, Duration maxWait) {
+  NodeTransport(String runId, Duration maxWait) {
     this(
         runId,
         maxWait,
@@ -76,7 +88,7 @@ public final class NodeTransport implements AutoCloseable {
    * @param process the mailboxes of all nodes in this process, whichever task they belong to
    * @param endpoint opens an endpoint with a handler
    */
-  public NodeTransport(
+  NodeTransport(
       String runId,
       Duration maxWait,
       Map<Place, Mailbox> process,
@@ -93,21 +105,17 @@ public final class NodeTransport implements AutoCloseable {
     process.put(new Place(runId, node), mailbox);
   }
 
-  String runId() {
-    return runId;
-  }
-
   Duration maxWait() {
     return maxWait;
   }
 
   /** Where others reach this task's nodes. */
-  public Endpoint endpoint() {
+  Endpoint endpoint() {
     return endpoint;
   }
 
   /** Tells where the run's nodes are now. */
-  public void connect(Map<Integer, Address> everybody) {
+  void connect(Map<Integer, Address> everybody) {
     addresses = Map.copyOf(everybody);
   }
 
@@ -134,11 +142,7 @@ public final class NodeTransport implements AutoCloseable {
     Address peer = address(envelope.receiver());
     if (peer == null) {
       throw new IllegalStateException(
-          "run "
-              + runId
-              + ": node "
-              + envelope.receiver()
-              + " has no address; call connect() first");
+          "run %s: node %d has no address".formatted(runId, envelope.receiver()));
     }
     CompletableFuture<?> unused =
         request(peer, envelope)
@@ -182,7 +186,7 @@ public final class NodeTransport implements AutoCloseable {
   }
 
   /** Ends the waits of this task's nodes, now and from now on; nobody else is told. */
-  public void halt() {
+  void halt() {
     hosted.values().forEach(Mailbox::halt);
   }
 
@@ -235,9 +239,8 @@ public final class NodeTransport implements AutoCloseable {
       Mailbox mailbox = hosted.get(envelope.receiver());
       if (!envelope.runId().equals(runId) || mailbox == null) {
         throw new IllegalArgumentException(
-            String.format(
-                "this endpoint serves run %s with nodes %s, the message is for run %s and node %d",
-                runId, hosted.keySet(), envelope.runId(), envelope.receiver()));
+            "this endpoint serves run %s with nodes %s, the message is for run %s and node %d"
+                .formatted(runId, hosted.keySet(), envelope.runId(), envelope.receiver()));
       }
       return mailbox;
     }

@@ -1,16 +1,15 @@
-package dev.triptych.gossip.exchange;
+package dev.triptych.gossip.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.gossip.algorithm.LossyMessages;
-import dev.triptych.gossip.exchange.NodeMessage.Announced;
-import dev.triptych.gossip.exchange.NodeMessage.AreYouNear;
-import dev.triptych.gossip.exchange.NodeMessage.Envelope;
-import dev.triptych.gossip.exchange.NodeMessage.OfPair;
-import dev.triptych.gossip.exchange.NodeMessage.OfRound;
-import dev.triptych.gossip.exchange.NodeMessage.Stop;
 import dev.triptych.gossip.pairing.PairMessage;
+import dev.triptych.gossip.train.NodeMessage.Announced;
+import dev.triptych.gossip.train.NodeMessage.AreYouNear;
+import dev.triptych.gossip.train.NodeMessage.Envelope;
+import dev.triptych.gossip.train.NodeMessage.OfPair;
+import dev.triptych.gossip.train.NodeMessage.OfRound;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -26,7 +25,6 @@ class NodeMessageTest {
           new OfRound(3, LossyMessages.compressed("int8", 1, -2)),
           new Announced(7, Double.BYTES, 1 << 20),
           new AreYouNear(8),
-          new Stop(9),
           new OfPair(new PairMessage.Request(Long.MAX_VALUE, VALUES)),
           new OfPair(new PairMessage.Answer(7, VALUES)),
           new OfPair(new PairMessage.Settled(1L << 40)),
