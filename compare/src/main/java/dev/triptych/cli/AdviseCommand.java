@@ -36,9 +36,9 @@ final class AdviseCommand extends Subcommand {
     require(simulation.sweep == null, "--sweep: not supported by advise; use simulate");
     require(options.out == null, "--out: advise writes no files");
     Experiment given = simulation.experiment(options, "advice");
-    Experiment asked = given.withOnlyStragglers(given.run().stragglers.factors());
-    int workers = asked.run().workers;
-    boolean hasStraggler = asked.run().stragglers.anySlow();
+    Experiment asked = given.withOnlyStragglers(given.stragglers().factors());
+    int workers = asked.workers();
+    boolean hasStraggler = asked.stragglers().anySlow();
     try (SparkOptions.Session session = options.openSpark()) {
       ExperimentRunner runner = ConsoleProgress.runner(session.spark(), null);
       LoadedProblem loaded = ConsoleProgress.load(runner, asked);
@@ -73,7 +73,7 @@ final class AdviseCommand extends Subcommand {
 
   private void printWhatIfs(ExperimentRunner runner, Candidate best) {
     Experiment experiment = best.experiment;
-    if (experiment.run().workers > 1 && !experiment.run().stragglers.anySlow()) {
+    if (experiment.workers() > 1 && !experiment.stragglers().anySlow()) {
       Experiment slowed = Sweep.Axis.SLOWNESS.apply(experiment, SLOWER);
       out()
           .println(

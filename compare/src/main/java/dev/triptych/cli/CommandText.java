@@ -21,7 +21,7 @@ record CommandText(CommandSpec spec, SparkConf conf) {
             && file.values().containsKey(flag));
   }
 
-  /** Returns the scopes that a command's options declare, by name and in the order of the help. */
+  /** Returns the scopes that a command's options declare, by name. */
   static Map<String, Scope> scopes(CommandSpec command) {
     Map<String, Scope> scopes = new LinkedHashMap<>();
     for (OptionSpec option : command.options()) {

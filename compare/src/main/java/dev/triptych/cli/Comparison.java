@@ -168,8 +168,7 @@ public final class Comparison {
         command.commandLine().getParseResult().matchedOptions().stream()
             .map(OptionSpec::longestName)
             .collect(Collectors.toSet());
-    TrainingOptions all =
-        parse(ListUtils.union(compared.options(given, CommandText.scopes(command)), options));
+    TrainingOptions all = parse(ListUtils.union(compared.options(given), options));
     all.estimator = compared;
     return run(rows.sparkSession(), all, spelling);
   }

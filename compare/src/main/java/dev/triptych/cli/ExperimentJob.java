@@ -1,6 +1,5 @@
 package dev.triptych.cli;
 
-import dev.triptych.async.train.Durability;
 import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.cli.output.SharedFolderCheck;
 import dev.triptych.core.training.Decision;
@@ -8,7 +7,9 @@ import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.TimeBudget;
+import dev.triptych.ml.settings.Keys;
 import dev.triptych.report.RunsFile;
+import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.checkpoint.RunDirectory;
 import java.io.IOException;
 import java.time.Duration;
@@ -107,16 +108,16 @@ record ExperimentJob(Subcommand command, TrainingOptions options, Experiment exp
   /** Checks, before any data is read, that checkpoints and models can be saved. */
   private void checkFolder(ExperimentRunner runner, ResultFolder folder) {
     SparkContext spark = runner.spark().sparkContext();
-    Durability durability = experiment.async().durability();
-    if (durability.checkpoints() != null && experiment.simulated() == null) {
-      var unused = RunDirectory.claim(durability.checkpoints(), durability.resumeFrom(), spark);
+    Checkpoints checkpoints = experiment.settings().checkpoints();
+    if (checkpoints != null && experiment.simulated() == null) {
+      var unused = RunDirectory.claim(checkpoints, experiment.settings().find(Keys.RESUME), spark);
     }
     if (experiment.savesModels()) {
       runner.prepare(
           "while waiting for executors",
           () -> {
             runner.awaitSlots(experiment, 1);
-            SharedFolderCheck.run(spark, folder.target(), experiment.run().maxWait());
+            SharedFolderCheck.run(spark, folder.target(), experiment.settings().get(Keys.MAX_WAIT));
             return true;
           });
     }

@@ -1,7 +1,6 @@
 package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
-import static dev.triptych.experiment.OptionValues.requirePositive;
 
 import dev.triptych.core.Suggestion;
 import dev.triptych.core.data.LabelRule;
@@ -201,7 +200,10 @@ final class ProblemOptions {
         !noIntercept || !Boolean.TRUE.equals(intercept),
         "--no-intercept: expected either this or --intercept, got both");
     require(factors >= 1, "--factors: expected at least 1, got %d", factors);
-    requirePositive("--init-scale", initScale);
+    require(
+        initScale > 0 && initScale <= Double.MAX_VALUE,
+        "--init-scale: expected a positive number, got %s",
+        initScale);
     require(
         !problem.equals(ModelSpec.NETWORK)
             || (layers.length >= 3 && Arrays.stream(layers).allMatch(size -> size > 0)),

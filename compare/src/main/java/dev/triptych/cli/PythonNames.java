@@ -1,10 +1,9 @@
 package dev.triptych.cli;
 
-import dev.triptych.experiment.Scope;
-import java.util.Map;
+import dev.triptych.experiment.ComparisonKeys;
+import dev.triptych.ml.settings.Key;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
-import picocli.CommandLine.Model.CommandSpec;
 
 /** Rewrites the options in a message as the arguments of Python's {@code compare}. */
 record PythonNames(boolean hasEstimator) implements UnaryOperator<String> {
@@ -13,17 +12,14 @@ record PythonNames(boolean hasEstimator) implements UnaryOperator<String> {
       Pattern.compile(
           "(?<![^\\s(])--([a-z]+(?:-[a-z]+)*)(?: (\\d+(?:\\.\\d+)?)(ms|s|m|h)?(?![\\w%]|[:.,]\\d))?");
 
-  private static final Map<String, Scope> SCOPES =
-      CommandText.scopes(CommandSpec.forAnnotatedObject(new TrainingOptions(true)));
-
   @Override
   public String apply(String message) {
     return OPTION
         .matcher(message)
         .replaceAll(
             found -> {
-              Scope scope = hasEstimator ? SCOPES.get("--" + found.group(1)) : null;
-              String param = scope == null || scope.role().suitsEstimator() ? "" : scope.param();
+              Key<?> key = hasEstimator ? ComparisonKeys.byFlag("--" + found.group(1)) : null;
+              String param = key == null || key.role().suitsEstimator() ? "" : key.paramName();
               boolean isRefused =
                   message.startsWith(": not supported with an estimator", found.end());
               String name =

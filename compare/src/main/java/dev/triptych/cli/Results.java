@@ -3,7 +3,6 @@ package dev.triptych.cli;
 import static dev.triptych.cli.output.Text.text;
 
 import dev.triptych.async.train.AsyncSettings.WeightsSink;
-import dev.triptych.async.train.Durability;
 import dev.triptych.cli.output.ModelFiles;
 import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.cli.output.SparseModelFiles;
@@ -118,11 +117,10 @@ final class Results implements ResultSink {
   @Override
   public String tolerate(Exception failure) {
     // Modes that share a checkpoint directory are resumed together.
-    Durability saved = experiment.async().durability();
+
     if (!experiment.compares()
         || experiment.simulated() != null
-        || saved.checkpoints() != null
-        || saved.resumeFrom() != null) {
+        || experiment.settings().usesCheckpoints()) {
       return ResultSink.super.tolerate(failure);
     }
     firstFailure = firstFailure == null ? failure : firstFailure;
@@ -242,7 +240,7 @@ final class Results implements ResultSink {
     if (reportMissing || modelMissing) {
       return ExitStatus.INTERNAL_ERROR;
     }
-    boolean wanted = experiment.run().hasTarget();
+    boolean wanted = experiment.hasTarget();
     return file.runs().stream()
             .filter(run -> !run.isExtra())
             .anyMatch(

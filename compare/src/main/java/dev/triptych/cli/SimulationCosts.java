@@ -53,7 +53,7 @@ record SimulationCosts(Subcommand command, boolean makesRuns) {
     if (slots < 2) {
       return null;
     }
-    int workers = Math.max(2, Math.min(simulation.run().workers, Math.min(slots, MAX_WORKERS)));
+    int workers = Math.max(2, Math.min(simulation.workers(), Math.min(slots, MAX_WORKERS)));
     Experiment real = simulation.real(workers, BUDGET);
     ExperimentRunner runner = ConsoleProgress.runner(outer.spark(), BUDGET);
     runner.progress().announce("calibrating with real runs on %d workers".formatted(workers));

@@ -2,12 +2,14 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.async.train.Durability;
 import dev.triptych.async.train.Transport;
 import dev.triptych.core.virtual.Costs;
+import dev.triptych.experiment.ComparisonKeys;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.Mode;
-import dev.triptych.experiment.OptionValues;
+import dev.triptych.ml.settings.Domain;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.settings.Settings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -64,26 +66,27 @@ final class SimulationOptions {
    * @param withoutTarget names the feature in use that does not support {@code --target}, or null
    */
   Experiment experiment(TrainingOptions options, @Nullable String withoutTarget) {
+    Settings given = KeyOptions.read(options.declared);
     require(
-        !options.comparison.modes.contains(Mode.MLLIB),
+        !options.modes.contains(Mode.MLLIB),
         "--modes mllib: only Triptych's modes can be simulated");
     require(
-        options.async.transports.equals(List.of(Transport.SOCKET)),
+        given.all(Keys.TRANSPORT).equals(List.of(Transport.SOCKET)),
         "--transport: shared memory cannot be simulated; expected socket");
     require(!calibrate || !noCalibrate, "--calibrate: contradicts --no-calibrate; omit one");
-    require(options.sync.backupWorkers == 0, "--backup-workers: cannot be simulated");
+    require(given.get(Keys.BACKUP_WORKERS) == 0, "--backup-workers: cannot be simulated");
     require(
-        options.run.budget == null,
+        !given.isSet(ComparisonKeys.BUDGET),
         "--budget: applies only to compare; limit a simulation with --epochs");
     require(
-        options.async.servers == null
-            && options.async.deployment == null
-            && List.of(Durability.none(), Durability.of(null, null))
-                .contains(options.async.durability()),
+        !given.isSet(Keys.SERVERS)
+            && !given.isSet(Keys.DEPLOYMENT)
+            && given.get(Keys.SHARD_COPIES) == 1
+            && !given.usesCheckpoints(),
         "--servers, --deployment, --replicas, --checkpoint-dir, --resume: a simulation has no real"
             + " servers and is not saved");
     require(
-        withoutTarget == null || !options.run.hasTarget(),
+        withoutTarget == null || !given.isSet(Keys.TARGET),
         "--target: not supported by %s, which uses the default level",
         withoutTarget);
     Costs all = costs == null ? Measurement.USUAL : CostsFile.read(costs);
@@ -101,7 +104,7 @@ final class SimulationOptions {
         matcher.matches(),
         "--network: expected RATE,LATENCY such as 10Gbit,0.2ms, got \"%s\"",
         text);
-    Duration latency = OptionValues.duration(matcher.group(3));
+    Duration latency = Domain.duration(matcher.group(3));
     double bits = Double.parseDouble(matcher.group(1)) * (matcher.group(2).equals("G") ? 1e9 : 1e6);
     return new Costs.Network(latency.toNanos() / 1e9, bits / Byte.SIZE, workersPerHost);
   }

@@ -54,17 +54,17 @@ record Sweep(Axis axis, List<Double> values) {
 
     /** Returns the experiment at a value, on one kind of workers. */
     Experiment apply(Experiment base, double value) {
-      Experiment plain = base.withOnlyStragglers(base.run().stragglers.factors());
+      Experiment plain = base.withOnlyStragglers(base.stragglers().factors());
       return switch (this) {
         case WORKERS, REPLICAS -> {
           require(
-              plain.run().stragglers.factors().keySet().stream().allMatch(worker -> worker < value),
+              plain.stragglers().factors().keySet().stream().allMatch(worker -> worker < value),
               "--slow-worker: expected a worker below %d, the fewest in --sweep",
               (int) value);
           yield plain.withWorkers((int) value);
         }
         case SLOWNESS ->
-            base.withOnlyStragglers(value == 1 ? Map.of() : Map.of(base.run().workers - 1, value));
+            base.withOnlyStragglers(value == 1 ? Map.of() : Map.of(base.workers() - 1, value));
         case BANDWIDTH ->
             plain.withNetwork(
                 old ->

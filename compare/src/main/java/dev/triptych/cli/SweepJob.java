@@ -40,7 +40,7 @@ record SweepJob(
           command.print(loaded.notes());
           base = costs == null ? base : costs.apply(runner, base, loaded);
           experiment = sweep.axis().apply(base, value);
-          String workers = sweep.axis().isCount() ? "" : "; " + base.run().workers + " workers";
+          String workers = sweep.axis().isCount() ? "" : "; " + base.workers() + " workers";
           report = new SweepReport(loaded.inWords() + workers, sweep.axis().words);
         }
         try {

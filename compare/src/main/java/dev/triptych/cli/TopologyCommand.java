@@ -7,9 +7,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.experiment.GossipOptions;
 import dev.triptych.gossip.mixing.TopologyReport;
 import dev.triptych.gossip.train.GossipGraph;
+import dev.triptych.ml.settings.Keys;
 import dev.triptych.report.GraphPicture;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +30,7 @@ final class TopologyCommand extends Subcommand {
       names = "--topology",
       required = true,
       paramLabel = "NAME|FILE",
-      description = GossipOptions.TOPOLOGIES + ".")
+      description = Keys.TOPOLOGIES + ".")
   String topology = "";
 
   @Option(

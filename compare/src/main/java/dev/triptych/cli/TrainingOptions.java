@@ -1,29 +1,26 @@
 package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
-import static dev.triptych.experiment.Scope.Role.FILES;
 
 import dev.triptych.async.plugin.TriptychPlugin;
 import dev.triptych.async.protocol.ValueFormat;
+import dev.triptych.async.train.Deployment;
 import dev.triptych.core.loss.Losses;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.plan.ReplicaRequest;
-import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Arguments;
-import dev.triptych.experiment.AsyncOptions;
 import dev.triptych.experiment.ComparedEstimator;
-import dev.triptych.experiment.ComparisonOptions;
+import dev.triptych.experiment.ComparisonKeys;
 import dev.triptych.experiment.Experiment;
-import dev.triptych.experiment.GossipOptions;
 import dev.triptych.experiment.MllibTrainer;
 import dev.triptych.experiment.Mode;
-import dev.triptych.experiment.OptionValues;
-import dev.triptych.experiment.ProblemSpec;
-import dev.triptych.experiment.RunOptions;
 import dev.triptych.experiment.Scope;
-import dev.triptych.experiment.SyncOptions;
-import dev.triptych.ml.training.ReplicaTraining;
+import dev.triptych.ml.settings.Key;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.settings.Settings;
+import dev.triptych.ml.training.ResumedRun;
+import dev.triptych.spark.cluster.Timeouts;
 import dev.triptych.sync.SyncSettings;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,25 +42,28 @@ final class TrainingOptions {
   private static final Duration DEFAULT_BUDGET = Duration.ofMinutes(5);
   private static final Duration BUDGET_OF_DEFAULT_DATA = Duration.ofSeconds(60);
 
+  /** Where no task slots decide: in a simulation, or for a checkpoint that names no number. */
+  private static final int DEFAULT_WORKERS = 4;
+
   /** On fewer nodes, most graphs are the same. */
   private static final int MIN_NODES_OF_CHOSEN_GRAPH = 4;
 
   @Spec CommandSpec spec;
 
-  @Mixin final ComparisonOptions comparison;
+  @Scope(role = Key.Role.COMPARISON)
+  @Option(
+      names = {"--modes", "--mode"},
+      split = ",",
+      paramLabel = "MODE",
+      description =
+          "sync, async, gossip or mllib (default: compare sync,async,gossip; train sync).")
+  List<Mode> modes;
+
   @Mixin final ProblemOptions problem = new ProblemOptions();
-
-  @Mixin final RunOptions run = new RunOptions();
-
-  @Mixin final SyncOptions sync = new SyncOptions();
-
-  @Mixin final AsyncOptions async = new AsyncOptions();
-
-  @Mixin final GossipOptions gossip = new GossipOptions();
-
+  @Mixin final CommandSpec declared = KeyOptions.mixin();
   @Mixin final SparkOptions spark = new SparkOptions();
 
-  @Scope(role = FILES)
+  @Scope(role = Key.Role.FILES)
   @Option(
       names = "--out",
       paramLabel = "DIR",
@@ -72,14 +72,14 @@ final class TrainingOptions {
               + " triptych-out, triptych-out-2, …).")
   @Nullable String out;
 
-  @Scope(role = FILES)
+  @Scope(role = Key.Role.FILES)
   @Option(
       names = "--no-weights",
       fallbackValue = "true",
       description = "Do not save the trained models.")
   boolean noWeights;
 
-  @Scope(role = FILES)
+  @Scope(role = Key.Role.FILES)
   @Option(
       names = "--config",
       paramLabel = "FILE",
@@ -94,56 +94,56 @@ final class TrainingOptions {
   /** Defines the problem of a comparison from code, if not null. */
   @Nullable ComparedEstimator estimator;
 
-  /** Of the checkpoint that is resumed; set by {@link ResumedDefaults}. */
-  Map<String, String> manifest = Map.of();
+  private final boolean compares;
 
-  private boolean isResolved;
+  // Of the checkpoint that is resumed.
+  private Map<String, String> manifest = Map.of();
+  private @Nullable Settings checked;
 
   TrainingOptions(boolean compares) {
-    this.comparison = new ComparisonOptions(compares);
+    this.compares = compares;
+    this.modes = compares ? List.of(Mode.SYNC, Mode.ASYNC, Mode.GOSSIP) : List.of(Mode.SYNC);
   }
 
-  /** Refuses bad options before Spark starts. */
-  void check() {
-    resolveDefaults();
-    OptionValues.requireDistinct("--modes", comparison.modes);
-    require(
-        comparison.compares || run.budget == null,
-        "--budget: applies only to compare; limit a training with --epochs or --target");
-    problem.check();
-    run.check();
-    sync.checkParallelism(
-        comparison.modes.contains(Mode.SYNC), async.checkpointDir != null || async.resume != null);
-    sync.check(run);
-    async.check(run, comparison.modes.contains(Mode.ASYNC));
-    spark.check();
-    gossip.check(run, comparison.modes.contains(Mode.GOSSIP));
-    boolean l1 = problem.elasticNet > 0;
-    require(
-        !comparison.modes.contains(Mode.MLLIB) || MllibTrainer.canTrain(problem.problem, l1),
-        "--modes mllib: MLlib has no estimator for the problem %s%s",
-        problem.problem,
-        l1 ? " with an L1 penalty" : "");
-  }
-
-  /** Sets the values that follow from other options or from a checkpoint, once. */
-  private void resolveDefaults() {
-    if (isResolved) {
-      return;
+  /**
+   * Returns the settings with the defaults of a checkpoint; refuses bad options before Spark
+   * starts.
+   */
+  Settings settings() {
+    if (checked != null) {
+      return checked;
     }
-    isResolved = true;
-    if (run.optimizer != null && !isSet("--sync-algorithm")) {
-      sync.algorithm = SyncSettings.Algorithm.SGD;
-    }
-    gossip.wire = async.wire;
-    if (async.wire == ValueFormat.INT8
-        && comparison.modes.containsAll(List.of(Mode.ASYNC, Mode.GOSSIP))) {
-      gossip.wire = ValueFormat.FLOAT64;
+    KeyOptions.requireDistinct("--modes", modes.stream().map(Mode::optionName).toList());
+    Settings given = KeyOptions.read(declared);
+    ResumedDefaults resumed =
+        ResumedDefaults.of(
+            given
+                .withAll(ComparisonKeys.MODES, modes)
+                .with(ComparisonKeys.COMPARES, compares)
+                .withDefault(Keys.WORKERS, DEFAULT_WORKERS)
+                .withDefault(
+                    Keys.SYNC_ALGORITHM,
+                    given.isSet(Keys.OPTIMIZER) ? SyncSettings.Algorithm.SGD : null),
+            spark.settings.conf());
+    manifest = resumed.manifest();
+    problem.fitsDefaults = resumed.fitsDefaults();
+    if (given.get(Keys.WIRE) == ValueFormat.INT8
+        && modes.containsAll(List.of(Mode.ASYNC, Mode.GOSSIP))) {
       Triptych.complain(
           spec.commandLine().getErr(),
           "warning: --wire int8 applies only to async; gossip uses float64");
     }
-    ResumedDefaults.applyTo(this, spec.commandLine());
+    problem.check();
+    new OptionCheck(resumed.settings()).run();
+    spark.check();
+    boolean l1 = problem.elasticNet > 0;
+    require(
+        !modes.contains(Mode.MLLIB) || MllibTrainer.canTrain(problem.problem, l1),
+        "--modes mllib: MLlib has no estimator for the problem %s%s",
+        problem.problem,
+        l1 ? " with an L1 penalty" : "");
+    checked = resumed.settings();
+    return checked;
   }
 
   /**
@@ -157,54 +157,68 @@ final class TrainingOptions {
 
   /** As above; {@code conf} tells which values are secrets. */
   Experiment experiment(@Nullable Costs simulated, boolean savesModels, SparkConf conf) {
-    check();
-    requireSingleRunOfTrain();
+    Settings settings =
+        withWorkers(settings(), simulated != null)
+            .with(ComparisonKeys.SAVES_MODELS, savesModels)
+            .withDefault(Keys.MAX_WAIT, Timeouts.defaultMaxWait(conf));
     boolean repeats =
-        comparison.compares
+        compares
             && simulated == null
-            && run.epochs == null
-            && run.seeds == null
-            && async.checkpointDir == null
-            && async.resume == null;
+            && !settings.isSet(Keys.EPOCHS)
+            && !settings.isSet(ComparisonKeys.SEEDS)
+            && !settings.usesCheckpoints();
     boolean hasDefaultData = repeats && !isSet("--data");
     // Layer sizes and --features refer to the smaller default, and other models are slow on it too.
     boolean isLinear = Losses.byName(problem.problem).isPresent() && problem.features == null;
     String data = hasDefaultData && isLinear ? COMPARISON_DATA : problem.data;
-    if (repeats && run.budget == null) {
-      run.budget = hasDefaultData ? BUDGET_OF_DEFAULT_DATA : DEFAULT_BUDGET;
-    } else if (!repeats && run.seeds == null) {
-      run.seeds = 1;
-    }
-    run.savesModels = savesModels;
-    run.followsSlots = simulated == null && manifest.isEmpty() && !isSet("--workers");
-    if (run.followsSlots) {
-      run.workers = minWorkers();
+    if (repeats && !settings.isSet(ComparisonKeys.BUDGET)) {
+      settings =
+          settings.with(
+              ComparisonKeys.BUDGET, hasDefaultData ? BUDGET_OF_DEFAULT_DATA : DEFAULT_BUDGET);
+    } else if (!repeats && !settings.isSet(ComparisonKeys.SEEDS)) {
+      settings = settings.with(ComparisonKeys.SEEDS, 1);
     }
     CommandText text = new CommandText(spec, conf);
-    Arguments arguments =
-        new Arguments(text.command(), text.options(data), CommandText.scopes(spec));
-    if (sweeps(Sweep.Axis.REPLICAS)) {
-      run.modelReplicas = run.workers; // Each value of the sweep replaces it.
-    }
-    ReplicaRequest asked = replicas(arguments, simulated != null);
-    if (run.modelReplicas != null && (simulated != null || isSet("--slow-worker"))) {
-      run.workers = run.modelReplicas;
-    }
-    run.resolve(asked, conf);
-    ProblemSpec described = problem.spec(data, run.seed, conf);
     Experiment experiment =
         new Experiment(
-            comparison, described, run, sync, async, gossip, simulated, arguments, estimator);
+            settings.with(ComparisonKeys.STRAGGLERS, ComparisonKeys.stragglers(settings)),
+            problem.spec(data, settings.get(Keys.SEED), conf),
+            simulated,
+            new Arguments(text.command(), text.options(data), CommandText.scopes(spec)),
+            estimator);
+    experiment =
+        experiment.with(experiment.settings().with(ComparisonKeys.LAYOUT, replicas(experiment)));
     checkValidation(experiment);
     return experiment;
   }
 
+  /** Decides on the number of workers, or on their minimum if the task slots decide. */
+  private Settings withWorkers(Settings given, boolean isSimulated) {
+    boolean followsSlots = !isSimulated && manifest.isEmpty() && !given.isSet(Keys.WORKERS);
+    Settings settings =
+        given
+            .with(ComparisonKeys.FOLLOWS_SLOTS, followsSlots)
+            .withDefault(Keys.WORKERS, followsSlots ? (Integer) minWorkers(given) : null);
+    if (sweeps(Sweep.Axis.REPLICAS)) { // Each value of the sweep replaces the number.
+      settings = settings.replacing(Keys.MODEL_REPLICAS, settings.get(Keys.WORKERS));
+    }
+    Integer replicas = settings.find(Keys.MODEL_REPLICAS);
+    return replicas != null && (isSimulated || settings.isSet(ComparisonKeys.SLOW_WORKER))
+        ? settings.replacing(Keys.WORKERS, replicas)
+        : settings;
+  }
+
   /** Returns the fewest workers that exchange gradients and include all that an option names. */
-  private int minWorkers() {
+  private static int minWorkers(Settings settings) {
     int lastStraggler =
-        run.parseStragglers().factors().keySet().stream().max(Integer::compare).orElse(0);
-    int minNodes = isSet("--topology") || isSet("--mixing") ? MIN_NODES_OF_CHOSEN_GRAPH : 2;
-    return Math.max(minNodes, Math.max(lastStraggler, sync.backupWorkers) + 1);
+        ComparisonKeys.stragglers(settings).factors().keySet().stream()
+            .max(Integer::compare)
+            .orElse(0);
+    int minNodes =
+        settings.isSet(Keys.TOPOLOGY) || settings.isSet(Keys.MIXING)
+            ? MIN_NODES_OF_CHOSEN_GRAPH
+            : 2;
+    return Math.max(minNodes, Math.max(lastStraggler, settings.get(Keys.BACKUP_WORKERS)) + 1);
   }
 
   private boolean sweeps(Sweep.Axis axis) {
@@ -218,36 +232,32 @@ final class TrainingOptions {
   }
 
   /** Returns null if the checkpoint is one of workers. */
-  private @Nullable ReplicaRequest replicas(Arguments arguments, boolean isSimulated) {
-    Integer count = run.modelReplicas;
-    String conflict = arguments.conflictWithReplicas(comparison.modes);
-    String other = conflict != null ? conflict : obstacleToReplicas(isSimulated);
-    ReplicaRequest request = other == null ? ReplicaTraining.request(count, manifest) : null;
+  private @Nullable ReplicaRequest replicas(Experiment experiment) {
+    boolean hasCount = experiment.settings().find(Keys.MODEL_REPLICAS) != null;
+    String conflict = experiment.conflictWithReplicas();
+    String other = conflict != null ? conflict : obstacleToReplicas(experiment, hasCount);
+    ReplicaRequest request =
+        other == null ? ResumedRun.replicas(experiment.settings(), manifest) : null;
     require(
-        count == null || (count >= 1 && count <= RunSettings.MAX_WORKERS),
-        "--model-replicas: expected 1 to %d, got %d",
-        RunSettings.MAX_WORKERS,
-        count);
-    require(
-        count == null || request != null,
+        !hasCount || request != null,
         "--model-replicas: cannot be combined with %s, which is for workers that exchange every gradient; omit one of them",
         Objects.requireNonNullElse(other, "this checkpoint"));
     return other == null ? request : ReplicaRequest.ruledOutBy(other);
   }
 
-  private @Nullable String obstacleToReplicas(boolean isSimulated) {
+  private @Nullable String obstacleToReplicas(Experiment experiment, boolean hasCount) {
     if (sweeps(Sweep.Axis.WORKERS)) {
       return "--sweep";
-    } else if (isSimulated && run.modelReplicas == null) {
+    } else if (experiment.simulated() != null && !hasCount) {
       return "a simulation of workers";
     }
-    return comparison.compares && (async.checkpointDir != null || async.resume != null)
+    return compares && experiment.settings().usesCheckpoints()
         ? "a comparison with checkpoints"
         : null;
   }
 
   private void checkValidation(Experiment experiment) {
-    QualityTarget target = experiment.run().qualityTarget();
+    QualityTarget target = experiment.target().quality();
     require(
         (problem.validation == null && target == null) || experiment.mayValidate(),
         "%s: not supported with mllib, or in a comparison with --epochs or checkpoints; --test and --holdout measure held-out quality there",
@@ -265,23 +275,9 @@ final class TrainingOptions {
     }
   }
 
-  private void requireSingleRunOfTrain() {
-    String several =
-        comparison.modes.size() > 1
-            ? "--modes"
-            : comparison.modes.contains(Mode.ASYNC) && async.transports.size() > 1
-                ? "--transport"
-                : comparison.modes.contains(Mode.GOSSIP) && gossip.algorithmNames.size() > 1
-                    ? "--gossip-algorithm"
-                    : sync.parallelisms.size() > 1 ? "--parallelism" : null;
-    require(
-        comparison.compares || several == null,
-        "%s: train performs a single run; use compare for several",
-        several);
-  }
-
   SparkOptions.Session openSpark() {
-    boolean plugin = comparison.modes.contains(Mode.ASYNC) && async.onExecutors();
+    boolean plugin =
+        modes.contains(Mode.ASYNC) && settings().find(Keys.DEPLOYMENT) == Deployment.EXECUTORS;
     return spark.borrow(plugin ? TriptychPlugin.class.getName() : null);
   }
 }

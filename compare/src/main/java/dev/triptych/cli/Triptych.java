@@ -1,28 +1,14 @@
 package dev.triptych.cli;
 
-import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRule;
-import dev.triptych.async.consistency.DelayRules;
-import dev.triptych.async.protocol.ValueFormat;
-import dev.triptych.async.train.Deployment;
-import dev.triptych.async.train.Transport;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.OptionName;
-import dev.triptych.core.Suggestion;
-import dev.triptych.core.optimizer.Optimizer;
-import dev.triptych.core.optimizer.Optimizers;
-import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.experiment.Mode;
-import dev.triptych.experiment.OptionValues;
-import dev.triptych.experiment.RunOptions;
+import dev.triptych.ml.settings.Domain;
 import dev.triptych.spark.data.DataDistribution;
 import dev.triptych.spark.read.DecimalMark;
 import dev.triptych.spark.read.FileFormat;
 import dev.triptych.spark.read.ReadOptions.DateOrder;
-import dev.triptych.sync.Aggregation;
-import dev.triptych.sync.Parallelism;
-import dev.triptych.sync.SyncSettings;
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -192,27 +178,9 @@ public final class Triptych extends Subcommand {
     registerNames(line, FileFormat.class);
     registerNames(line, DecimalMark.class);
     registerNames(line, DateOrder.class);
-    registerNames(line, SyncSettings.Algorithm.class);
-    registerNames(line, Aggregation.class);
-    registerNames(line, Parallelism.class);
-    registerNames(line, Consistency.Kind.class);
-    registerNames(line, Deployment.class);
-    registerNames(line, Transport.class);
-    registerNames(line, ValueFormat.class);
-    registerNames(line, StepSize.Schedule.class);
-    return line.registerConverter(
-            Optimizer.class,
-            name ->
-                Optimizers.byName(name)
-                    .orElseThrow(
-                        () ->
-                            new InvalidInputException(
-                                Suggestion.unknown(name, Optimizers.names()))))
-        .registerConverter(Sweep.class, Sweep::parse)
-        .registerConverter(DelayRule.class, DelayRules::parse)
+    return line.registerConverter(Sweep.class, Sweep::parse)
         .registerConverter(DataDistribution.class, DataDistribution::parse)
-        .registerConverter(Duration.class, OptionValues::duration)
-        .registerConverter(RunOptions.ComputeDelay.class, RunOptions.ComputeDelay::parse);
+        .registerConverter(Duration.class, Domain::duration);
   }
 
   private static <E extends OptionName> void registerNames(CommandLine line, Class<E> type) {

@@ -56,7 +56,7 @@ final class CommandFitter implements Fitter, AutoCloseable {
 
   @Override
   public void splitWarmUp(double share) {
-    heldOut = all.split(new Holdout(1 - share, loader.experiment().run().seed + 1), ofWarmUp);
+    heldOut = all.split(new Holdout(1 - share, loader.experiment().seed() + 1), ofWarmUp);
   }
 
   @Override

@@ -16,6 +16,8 @@ import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.ml.ValidationColumn;
+import dev.triptych.ml.settings.Key;
+import dev.triptych.ml.settings.Keys;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.SummarizedData;
@@ -35,6 +37,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.PipelineStage;
 import org.apache.spark.ml.param.Param;
@@ -71,11 +74,13 @@ public final class ComparedEstimator {
   }
 
   /** Returns the options that follow from the params, except those that the user has given. */
-  public List<String> options(Set<String> userOptions, Map<String, Scope> scopes) {
+  public List<String> options(Set<String> userOptions) {
     List<String> allowed =
-        scopes.entrySet().stream()
-            .filter(each -> each.getValue().role().suitsEstimator())
-            .map(Map.Entry::getKey)
+        Stream.concat(
+                Stream.of("--modes"),
+                ComparisonKeys.options().stream()
+                    .filter(key -> key.role().suitsEstimator())
+                    .map(Key::toString))
             .toList();
     for (String option : userOptions) {
       require(
@@ -87,7 +92,11 @@ public final class ComparedEstimator {
     Map<String, Object> options =
         new TreeMap<>(Map.of("--data", "DataFrame", "--seed", given.getSeed()));
     Map<String, Object> set = setParams();
-    scopes.forEach((option, scope) -> options.putIfAbsent(option, set.get(scope.param())));
+    // Whole fits keep all params. Timed steps have their own files, trace and end.
+    ComparisonKeys.options().stream()
+        .filter(
+            key -> key.role() != Key.Role.FILES && key != Keys.SNAPSHOTS && key != Keys.REFINEMENT)
+        .forEach(key -> options.putIfAbsent(key.toString(), set.get(key.paramName())));
     options.put(
         "--max-wait",
         set.containsKey("maxWait") ? (long) Math.ceil(1000 * given.getMaxWait()) + "ms" : null);
@@ -130,9 +139,9 @@ public final class ComparedEstimator {
     ModeParams<?> own = (ModeParams<?>) given.copy(ParamMap.empty());
     own.clear(own.checkpointDir()).clear(own.resumeFrom());
     own.setNumWorkers(workers.value());
-    own.setSeed(experiment.run().seed);
-    if (experiment.run().epochs != null) {
-      ((Trainable<?>) own).limitIterations((int) Math.ceil(experiment.run().epochs));
+    own.setSeed(experiment.seed());
+    if (experiment.epochs() != null) {
+      ((Trainable<?>) own).limitIterations((int) Math.ceil(experiment.epochs()));
     }
     boolean caches = experiment.timesWholeFits() && !rows.storageLevel().isValid();
     Runnable uncache =
@@ -246,7 +255,7 @@ public final class ComparedEstimator {
       Choice<Integer> workers) {
     Objective objective = problem.objective();
     Request request = new Requests(experiment, problem.generalization()).ofLayout(workers);
-    QualityTarget target = experiment.run().qualityTarget();
+    QualityTarget target = experiment.target().quality();
     require(
         target == null || !ModelFamily.metricOf(objective.model()).isRanking(),
         "--target %s: implicit feedback takes no such target; name an objective, or no target",
@@ -262,7 +271,7 @@ public final class ComparedEstimator {
             name(),
             objective.lambda(),
             objective.model().hasIntercepts(),
-            experiment.run().target(),
+            experiment.target().objective(),
             null),
         LoadedProblem.facts(
             "DataFrame",
@@ -287,8 +296,8 @@ public final class ComparedEstimator {
   String call(Mode mode, Map<String, Object> params, Experiment experiment) {
     Map<String, Object> all = new LinkedHashMap<>(params);
     all.putAll(mode == Mode.SYNC && !experiment.timesWholeFits() ? ofSync : Map.of());
-    if (experiment.run().seed != given.getSeed()) {
-      all.put("seed", experiment.run().seed);
+    if (experiment.seed() != given.getSeed()) {
+      all.put("seed", experiment.seed());
     }
     String call = call(all, Set.of());
     paramsByCall.put(call, all);

@@ -1,15 +1,19 @@
 package dev.triptych.experiment;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Transport;
+import dev.triptych.core.OptionName;
 import dev.triptych.core.family.ratings.FeedbackPlan;
 import dev.triptych.core.family.ratings.RatingsPlan;
+import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.recommendation.RatingProblem;
+import dev.triptych.ml.settings.Architecture;
+import dev.triptych.ml.settings.Key;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.settings.Settings;
 import dev.triptych.sync.SyncSettings;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -21,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 record EstimatorCall(
     Experiment experiment, LoadedProblem problem, Variant variant, TrainingRun run) {
   /** Returns true if repeating the run takes an option of workers. A whole fit planned its own. */
-  boolean names(String option) {
-    return !run.hasReplicas() && (experiment.compares() || experiment.arguments().has(option));
+  boolean names(Key<?> option) {
+    return !run.hasReplicas() && (experiment.compares() || experiment.settings().isSet(option));
   }
 
   /** Returns the number of replicas that repeating the run must ask for, or null. */
@@ -30,9 +34,7 @@ record EstimatorCall(
     if (!run.hasReplicas()) {
       return null;
     }
-    return experiment.compares()
-        ? (Integer) experiment.run().workers
-        : experiment.run().numReplicas();
+    return experiment.compares() ? (Integer) experiment.workers() : experiment.numReplicas();
   }
 
   /** Returns the call, or null if no estimator trains this way. */
@@ -47,7 +49,7 @@ record EstimatorCall(
         // An estimator ignores stepSize in sync mode unless syncAlgorithm rules out replicas.
         || (variant.mode() == Mode.SYNC
             && run.hasReplicas()
-            && experiment.run().steps().stepSize() != null)
+            && experiment.settings().isSet(Keys.STEP_SIZE))
         || (problem.ratings() != null && !estimatorStepsOnSingleRatings())) {
       return null;
     }
@@ -55,8 +57,7 @@ record EstimatorCall(
   }
 
   private boolean estimatorStepsOnSingleRatings() {
-    Request request =
-        new Requests(experiment).of(variant, experiment.run().settings().budget(), null);
+    Request request = new Requests(experiment).of(variant, experiment.run().budget(), null);
     return variant.mode() != Mode.SYNC && RatingsPlan.reasonForSingleRatings(request) != null;
   }
 
@@ -65,30 +66,26 @@ record EstimatorCall(
     params.put("weightCol", experiment.problem().columns().weight());
     params.put("mode", variant.mode().optionName());
     params.put("numReplicas", numReplicas());
-    params.put("numWorkers", names("--workers") ? (Integer) problem.data().numWorkers() : null);
+    params.put("numWorkers", names(Keys.WORKERS) ? (Integer) problem.data().numWorkers() : null);
     params.put("validationFraction", experiment.problem().validationShare());
-    Double epochs = experiment.run().epochs;
-    Request.StepSettings steps = experiment.run().steps();
+    Settings settings = variant.settings(experiment);
+    Double epochs = experiment.epochs();
     if (problem.alternates(variant)) {
       params.put("maxIter", epochs == null ? null : (Integer) (int) Math.ceil(epochs));
     } else if (run.description().algorithm().equals(SyncSettings.Algorithm.LBFGS.optionName())) {
-      addModeParams(params);
+      addModeParams(params, settings);
       int localPasses =
-          Objects.requireNonNullElse(experiment.sync().localPasses, Request.USUAL_LOCAL_PASSES);
+          Objects.requireNonNullElse(settings.find(Keys.LOCAL_PASSES), Request.USUAL_LOCAL_PASSES);
       params.put(
           "localPasses", run.plan().phases().containsValue(Phase.WARM_START) ? localPasses : null);
     } else {
-      addModeParams(params);
+      addModeParams(params, settings);
       if (variant.mode() == Mode.SYNC
-          && steps.stepSize() != null
+          && settings.isSet(Keys.STEP_SIZE)
           && experiment.estimator() == null) {
         params.put("syncAlgorithm", run.description().algorithm()); // Its default ignores stepSize.
       }
-      params.put("optimizer", steps.optimizer() == null ? null : steps.optimizer().name());
-      params.put("stepSize", steps.stepSize());
-      params.put("schedule", steps.schedule() == null ? null : steps.schedule().optionName());
-      params.put("batchSize", steps.batchSize());
-      params.put("epochs", epochs);
+      add(params, settings, Keys.OPTIMIZER, Keys.STEP_SIZE, Keys.SCHEDULE, Keys.BATCH, Keys.EPOCHS);
     }
     Map<String, Object> set = new LinkedHashMap<>();
     params.forEach(
@@ -107,36 +104,37 @@ record EstimatorCall(
         .collect(Collectors.joining(", "));
   }
 
-  private void addModeParams(Map<String, @Nullable Object> params) {
-    AsyncOptions async = experiment.async();
-    params.put("pinRows", (async.pinRows && variant.mode() != Mode.SYNC) ? true : null);
+  /** Adds what is set for the variant's mode alone, and what a comparison has fixed. */
+  private void addModeParams(Map<String, @Nullable Object> params, Settings settings) {
     if (variant.mode() == Mode.SYNC) {
-      SyncSettings.Algorithm algorithm = experiment.sync().algorithm;
+      SyncSettings.Algorithm algorithm = settings.get(Keys.SYNC_ALGORITHM);
+      boolean isPlanned = !experiment.problem().model().isFlexible() || experiment.mayValidate();
       params.put(
           "syncAlgorithm",
-          algorithm == SyncSettings.Algorithm.LBFGS
-                  && (!experiment.problem().model().isFlexible() || experiment.mayValidate())
-              ? null
-              : algorithm.optionName());
+          algorithm == SyncSettings.Algorithm.LBFGS && isPlanned ? null : algorithm.optionName());
       params.put(
           variant.isModelParallel() ? "syncParallelism" : "aggregation",
           variant.way().isEmpty() ? null : variant.way());
-    } else if (variant.mode() == Mode.ASYNC) {
-      Consistency.Kind kind = async.consistency().kind();
-      params.put("consistency", kind == Consistency.Kind.ASP ? null : kind.optionName());
-      params.put("staleness", kind == Consistency.Kind.SSP ? async.consistency().bound() : null);
-      params.put("numServers", async.placement().shards() == 1 ? null : async.placement().shards());
+      return;
+    } else if (variant.mode() == Mode.GOSSIP) {
+      params.put("gossipAlgorithm", names(Keys.GOSSIP_ALGORITHM) ? variant.way() : null);
+    }
+    // An estimator has no standalone servers.
+    Settings own = settings.isSet(Keys.SERVERS) ? settings.without(Keys.DEPLOYMENT) : settings;
+    Keys.params().stream()
+        .filter(key -> key.appliesTo(own.mode()) && !key.appliesTo(Architecture.SYNC))
+        .filter(key -> key.role() == Key.Role.TRAINING)
+        .forEach(key -> add(params, own, key));
+  }
+
+  private static void add(Map<String, @Nullable Object> params, Settings settings, Key<?>... keys) {
+    for (Key<?> key : keys) {
+      Object value = settings.explicit(key);
       params.put(
-          "deployment",
-          async.placement().isPlanned() || async.placement().deployment() == Deployment.STANDALONE
-              ? null
-              : async.placement().deployment().optionName());
-    } else {
-      params.put("gossipAlgorithm", names("--gossip-algorithm") ? variant.way() : null);
-      params.put(
-          "topology",
-          experiment.arguments().has("--topology") ? experiment.gossip().topology : null);
-      params.put("mixing", experiment.gossip().mixing);
+          key.paramName(),
+          value instanceof OptionName constant
+              ? constant.optionName()
+              : value instanceof Optimizer optimizer ? optimizer.name() : value);
     }
   }
 

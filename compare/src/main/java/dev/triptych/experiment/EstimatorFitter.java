@@ -6,6 +6,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.training.TrainingRun.ExecutedPlan;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RunSummary;
+import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.training.FitClock;
 import dev.triptych.report.RunsFile.Recipe;
 import dev.triptych.spark.ProgressListener;
@@ -52,7 +53,7 @@ final class EstimatorFitter implements Fitter {
   @Override
   public void splitWarmUp(double share) {
     // The rows may themselves be a sample that was drawn with the same seed.
-    Column draw = functions.rand(new SplittableRandom(experiment.run().seed).nextLong());
+    Column draw = functions.rand(new SplittableRandom(experiment.seed()).nextLong());
     ofWarmUp = rows.filter(draw.lt(share));
     heldOut = rows.filter(draw.geq(Math.max(share, 1 - share)));
   }
@@ -62,7 +63,7 @@ final class EstimatorFitter implements Fitter {
       Setup setup, int repetition, boolean isWarmUp, ResultSink sink, ProgressListener progress) {
     Mode mode = setup.variant().mode();
     if (mode == Mode.MLLIB) {
-      return fitByMllib(experiment.run().seed + repetition, isWarmUp ? ofWarmUp : rows);
+      return fitByMllib(experiment.seed() + repetition, isWarmUp ? ofWarmUp : rows);
     }
     String call = compared.call(mode, params(setup), experiment);
     Estimator<?> estimator = compared.estimator(call);
@@ -101,13 +102,13 @@ final class EstimatorFitter implements Fitter {
   private Map<String, Object> params(Setup setup) {
     Map<String, Object> params =
         new LinkedHashMap<>(Map.of("mode", setup.variant().mode().optionName()));
-    if (experiment.arguments().has("--workers")) {
-      params.put("numWorkers", experiment.run().workers);
+    if (experiment.settings().isSet(Keys.WORKERS)) {
+      params.put("numWorkers", experiment.workers());
     }
     Integer numReplicas =
         setup.setsReplicas()
             ? Objects.requireNonNull(setup.numReplicas()).value()
-            : experiment.run().numReplicas();
+            : experiment.numReplicas();
     if (numReplicas != null) {
       params.put("numReplicas", numReplicas);
     }

@@ -1,41 +1,54 @@
 package dev.triptych.experiment;
 
 import static dev.triptych.core.InvalidInputException.require;
-import static dev.triptych.experiment.OptionGroup.copy;
+import static dev.triptych.experiment.ComparisonKeys.BEST_EFFORT_ONLY;
+import static dev.triptych.experiment.ComparisonKeys.BUDGET;
+import static dev.triptych.experiment.ComparisonKeys.COMPARES;
+import static dev.triptych.experiment.ComparisonKeys.FOLLOWS_SLOTS;
+import static dev.triptych.experiment.ComparisonKeys.LAYOUT;
+import static dev.triptych.experiment.ComparisonKeys.MODES;
+import static dev.triptych.experiment.ComparisonKeys.NO_CONTROL;
+import static dev.triptych.experiment.ComparisonKeys.NO_WHOLE_FITS;
+import static dev.triptych.experiment.ComparisonKeys.SAVES_MODELS;
+import static dev.triptych.experiment.ComparisonKeys.SEEDS;
+import static dev.triptych.experiment.ComparisonKeys.STRAGGLERS;
 
-import dev.triptych.async.train.Durability;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.ReplicaRequest;
+import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.virtual.Costs;
+import dev.triptych.ml.settings.Key;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.settings.Settings;
+import dev.triptych.ml.training.ResumedRun;
 import dev.triptych.ml.training.TrainingSession;
-import dev.triptych.sync.Parallelism;
+import dev.triptych.spark.data.DataDistribution;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.apache.hadoop.conf.Configuration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A validated description of a training or a comparison. Its variations work on copies of the
- * options.
+ * A validated description of a training or a comparison.
  *
+ * @param settings of {@link Keys} and {@link ComparisonKeys}; those of a {@link Variant} follow
  * @param simulated the cost model of a simulation; null for real runs
  * @param arguments the options that it came from, for the commands in its report
  * @param estimator if not null, it defines the problem in place of the options
  */
 public record Experiment(
-    ComparisonOptions comparison,
+    Settings settings,
     ProblemSpec problem,
-    RunOptions run,
-    SyncOptions sync,
-    AsyncOptions async,
-    GossipOptions gossip,
     @Nullable Costs simulated,
     Arguments arguments,
     @Nullable ComparedEstimator estimator) {
@@ -43,21 +56,73 @@ public record Experiment(
   public static final int MAX_COLLECTED = TrainingSession.MAX_CONDITIONED_PARAMETERS;
 
   public List<Mode> modes() {
-    return comparison.modes;
+    return settings.all(MODES);
   }
 
   /** Returns false for a training, which is run for its model rather than its time. */
   public boolean compares() {
-    return comparison.compares;
+    return settings.get(COMPARES);
   }
 
   public boolean savesModels() {
-    return run.savesModels;
+    return settings.get(SAVES_MODELS);
+  }
+
+  public long seed() {
+    return settings.get(Keys.SEED);
+  }
+
+  /** Returns the workers, or their minimum if there is one per task slot. */
+  public int workers() {
+    return settings.get(Keys.WORKERS);
+  }
+
+  /** Returns the epochs that the user has set, or null. */
+  @Nullable Double epochs() {
+    return settings.explicit(Keys.EPOCHS);
+  }
+
+  public Stragglers stragglers() {
+    return settings.get(STRAGGLERS);
+  }
+
+  /** Returns the objective or the held-out quality to reach, if any. */
+  public Keys.Target target() {
+    return settings.get(Keys.TARGET);
+  }
+
+  public boolean hasTarget() {
+    return settings.isSet(Keys.TARGET);
+  }
+
+  /** Returns the number of replicas if the user or a checkpoint has fixed it. */
+  @Nullable Integer numReplicas() {
+    Choice<Integer> count = fixedReplicas();
+    return count == null ? null : count.value();
+  }
+
+  private @Nullable Choice<Integer> fixedReplicas() {
+    return settings.isSet(LAYOUT) ? settings.get(LAYOUT).count() : null;
+  }
+
+  /** Returns the settings of a run whose steps are still to be planned. */
+  RunSettings run() {
+    return settings.run(workers()).with(stragglers());
+  }
+
+  /** Returns true if runs are repeated until the ranking is settled. */
+  public boolean isAdaptive() {
+    return settings.find(SEEDS) == null;
+  }
+
+  /** Returns the time limit of the whole experiment, or null. */
+  public @Nullable Duration budget() {
+    return settings.find(BUDGET);
   }
 
   /** Returns true if runs end at a level of suboptimality instead of after some epochs. */
   boolean isRace() {
-    return compares() && run.epochs == null;
+    return compares() && epochs() == null;
   }
 
   /**
@@ -65,14 +130,12 @@ public record Experiment(
    * workers is one only if held-out rows rank it.
    */
   boolean isPlannedRace() {
-    Durability saved = async.durability();
     return isRace()
         && (!simulatesWorkers()
             || problem.model().isFlexible()
             || problem.hasValidation()
-            || run.qualityTarget() != null)
-        && saved.checkpoints() == null
-        && saved.resumeFrom() == null;
+            || target().quality() != null)
+        && !settings.usesCheckpoints();
   }
 
   /**
@@ -82,42 +145,15 @@ public record Experiment(
   boolean timesWholeFits() {
     return isPlannedRace()
         && simulated == null
-        && !comparison.noWholeFits
-        && !run.hasTarget()
-        && run.stragglers.isNone()
+        && !settings.isSet(NO_WHOLE_FITS)
+        && !hasTarget()
+        && stragglers().isNone()
         && (estimator != null || modes().stream().filter(mode -> mode != Mode.MLLIB).count() > 1);
-  }
-
-  /**
-   * Returns the {@code train} command of one variant of this comparison.
-   *
-   * @param numReplicas null to leave them to the options and the planner
-   */
-  Experiment training(Variant variant, @Nullable Choice<Integer> numReplicas) {
-    Mode mode = variant.mode();
-    String conflict = arguments.conflictWithReplicas(List.of(mode));
-    Choice<Integer> count =
-        numReplicas != null || run.replicas == null ? numReplicas : run.replicas.count();
-    Experiment copy = withCosts(null);
-    copy.comparison.modes = List.of(mode);
-    copy.comparison.compares = false;
-    copy.run.replicas =
-        conflict != null ? ReplicaRequest.ruledOutBy(conflict) : new ReplicaRequest(count, null);
-    copy.run.seeds = 1;
-    copy.run.budget = null;
-    copy.sync.parallelisms =
-        List.of(variant.isModelParallel() ? Parallelism.MODEL : Parallelism.DATA);
-    if (mode == Mode.ASYNC) {
-      copy.async.transports = List.of(variant.transport());
-    } else if (mode == Mode.GOSSIP) {
-      copy.gossip.algorithmNames = List.of(variant.way());
-    }
-    return copy;
   }
 
   /** Returns true for a simulation without replicas. */
   boolean simulatesWorkers() {
-    return simulated != null && run.numReplicas() == null;
+    return simulated != null && numReplicas() == null;
   }
 
   /** Returns true if runs can hold out rows and prevent overfitting, which MLlib's cannot. */
@@ -127,7 +163,7 @@ public record Experiment(
 
   /** Refuses a quality target in another metric than that of the labels. */
   public void checkTarget(LabelKind labels, String modelName) {
-    QualityTarget target = run.qualityTarget();
+    QualityTarget target = target().quality();
     Metric usual = Metric.usualFor(labels);
     require(
         target == null || target.metric() == null || target.metric() == usual,
@@ -137,30 +173,78 @@ public record Experiment(
         target);
   }
 
-  /** Returns true if runs are repeated until the ranking is settled. */
-  public boolean isAdaptive() {
-    return run.seeds == null;
+  /** Returns the manifest of the first mode and gossip algorithm that resumes a checkpoint. */
+  public static Map<String, String> manifest(Settings settings, Configuration conf) {
+    return settings.all(MODES).stream()
+        .sorted(Comparator.reverseOrder())
+        .flatMap(
+            mode ->
+                settings.all(Keys.GOSSIP_ALGORITHM).stream()
+                    .map(
+                        name ->
+                            settings
+                                .with(Keys.MODE, mode.architecture())
+                                .replacing(Keys.GOSSIP_ALGORITHM, name)))
+        .map(candidate -> ResumedRun.manifest(candidate, conf))
+        .filter(saved -> !saved.isEmpty())
+        .findFirst()
+        .orElse(Map.of());
   }
 
-  /** Returns the time limit of the whole experiment, or null. */
-  public @Nullable Duration budget() {
-    return run.budget;
+  /** Returns the first option that rules out replicas in one of the modes, or null. */
+  public @Nullable String conflictWithReplicas() {
+    return modes().stream()
+        .flatMap(
+            mode ->
+                Stream.ofNullable(
+                    settings.with(Keys.MODE, mode.architecture()).conflictWithReplicas()))
+        .min(Comparator.comparing(settings.keys()::indexOf))
+        .map(Key::toString)
+        .orElse(problem.partition().equals(DataDistribution.IID) ? null : "--partition");
   }
 
-  /** Returns the same experiment on a fixed number of workers. */
+  /**
+   * Returns the {@code train} command of one variant of this comparison.
+   *
+   * @param numReplicas null to leave them to the options and the planner
+   */
+  Experiment training(Variant variant, @Nullable Choice<Integer> numReplicas) {
+    String conflict = with(settings.with(MODES, variant.mode())).conflictWithReplicas();
+    Choice<Integer> count = numReplicas != null ? numReplicas : fixedReplicas();
+    return with(variant
+            .select(settings)
+            .with(MODES, variant.mode())
+            .with(COMPARES, false)
+            .with(
+                LAYOUT,
+                conflict != null
+                    ? ReplicaRequest.ruledOutBy(conflict)
+                    : new ReplicaRequest(count, null))
+            .with(SEEDS, 1)
+            .without(BUDGET))
+        .withCosts(null);
+  }
+
+  /** Returns the same experiment on a fixed number of workers; fixed replicas change too. */
   public Experiment withWorkers(int workers) {
-    Experiment copy = withCosts(simulated);
-    copy.run.fixWorkers(workers);
-    return copy;
+    Settings fixed = settings.replacing(Keys.WORKERS, workers).with(FOLLOWS_SLOTS, false);
+    Choice<Integer> count = fixedReplicas();
+    return with(
+        count == null
+            ? fixed
+            : fixed.with(
+                LAYOUT,
+                new ReplicaRequest(
+                    new Choice<>(workers, count.reason()), settings.get(LAYOUT).saved())));
   }
 
   /** Returns the same experiment with only these stragglers, and no runs without them. */
   public Experiment withOnlyStragglers(Map<Integer, Double> factors) {
-    Experiment copy = withCosts(simulated);
-    copy.run.stragglers = run.stragglers.withSlowWorkers(factors);
-    copy.comparison.noControl = true;
-    copy.comparison.noWholeFits = true;
-    return copy;
+    return with(
+        settings
+            .with(STRAGGLERS, stragglers().withSlowWorkers(factors))
+            .with(NO_CONTROL, true)
+            .with(NO_WHOLE_FITS, true));
   }
 
   /**
@@ -168,44 +252,36 @@ public record Experiment(
    * and saves no models.
    */
   public Experiment ofSweep(int count) {
-    Experiment copy = ofOwnPlans(simulated, arguments);
-    copy.run.budget = run.budget == null ? null : run.budget.dividedBy(count);
-    return copy;
+    Duration budget = budget();
+    return with(ofOwnPlans().with(BUDGET, budget == null ? null : budget.dividedBy(count)));
   }
 
   /** Returns real, undelayed runs of a simulation's plans on a few workers. */
   public Experiment real(int workers, Duration limit) {
     Map<String, String> options = new LinkedHashMap<>(arguments.options());
     RatingsProblemLoader.keepSingleRatings(this, options);
-    Experiment copy =
-        ofOwnPlans(null, new Arguments(arguments.command(), options, arguments.scopes()));
-    copy.run.fixWorkers(workers);
-    copy.run.stragglers = Stragglers.none();
-    copy.run.seeds = isRace() ? null : (Integer) 1;
-    copy.run.budget = limit;
-    // This graph exists for any number of nodes.
-    copy.gossip.topology = GossipOptions.DEFAULT_TOPOLOGY;
-    copy.gossip.mixing = null;
-    copy.gossip.allowDisconnected = false;
-    return copy;
+    Settings real =
+        ofOwnPlans()
+            .with(STRAGGLERS, Stragglers.none())
+            .with(SEEDS, isRace() ? null : (Integer) 1)
+            .with(BUDGET, limit)
+            // The default graph exists for any number of nodes.
+            .without(Keys.TOPOLOGY, Keys.MIXING, Keys.ALLOW_DISCONNECTED);
+    Arguments given = new Arguments(arguments.command(), options, arguments.scopes());
+    return new Experiment(real, problem, null, given, estimator).withWorkers(workers);
   }
 
-  private Experiment ofOwnPlans(@Nullable Costs costs, Arguments given) {
-    Experiment copy = with(costs, given);
-    copy.comparison.noControl = true;
-    copy.comparison.bestEffortOnly = true;
-    copy.comparison.noWholeFits = true;
-    copy.run.savesModels = false;
-    return copy;
+  private Settings ofOwnPlans() {
+    return settings
+        .with(NO_CONTROL, true)
+        .with(BEST_EFFORT_ONLY, true)
+        .with(NO_WHOLE_FITS, true)
+        .with(SAVES_MODELS, false);
   }
 
   /** Returns the same experiment, neither saved in checkpoints nor resumed. */
   public Experiment withoutCheckpoints() {
-    Experiment copy = withCosts(simulated);
-    copy.async.checkpointDir = null;
-    copy.async.checkpointEvery = null;
-    copy.async.resume = null;
-    return copy;
+    return with(settings.withoutCheckpoints());
   }
 
   /** Returns the same simulation on another network. */
@@ -216,19 +292,10 @@ public record Experiment(
 
   /** Returns a copy that is simulated with these costs, or is real if they are null. */
   public Experiment withCosts(@Nullable Costs costs) {
-    return with(costs, arguments);
+    return new Experiment(settings, problem, costs, arguments, estimator);
   }
 
-  private Experiment with(@Nullable Costs costs, Arguments given) {
-    return new Experiment(
-        copy(comparison),
-        problem,
-        copy(run),
-        copy(sync),
-        copy(async),
-        copy(gossip),
-        costs,
-        given,
-        estimator);
+  public Experiment with(Settings other) {
+    return new Experiment(other, problem, simulated, arguments, estimator);
   }
 }

@@ -6,6 +6,11 @@ import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Planner;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.RunStoppedException;
+import dev.triptych.ml.settings.Architecture;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.settings.Settings;
+import dev.triptych.ml.training.AsyncRunner;
+import dev.triptych.ml.training.ModeRunner;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.cluster.TaskSlots;
@@ -90,7 +95,9 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
       budget.within(
           Math.min(MAX_SECONDS_FOR_CANCELLED_TASKS, budget.trainingSecondsLeft()),
           context,
-          () -> TaskSlots.awaitFree(context, TaskSlots.now(context), experiment.run().maxWait()));
+          () ->
+              TaskSlots.awaitFree(
+                  context, TaskSlots.now(context), experiment.settings().get(Keys.MAX_WAIT)));
       throw e;
     }
   }
@@ -104,7 +111,7 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
     }
     try (TrainingSession session = problem.newSession(resolved)) {
       return new VariantTrainer(resolved, problem, session, ResultSink.NONE)
-          .plan(variant, resolved.run().settings(), true)
+          .plan(variant, resolved.run(), true)
           .decisions();
     }
   }
@@ -112,7 +119,8 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
   /** Returns the task slots once there are {@code enough}, or once their number is steady. */
   public int awaitSlots(Experiment experiment, int enough) {
     try {
-      return TaskSlots.await(spark.sparkContext(), enough, experiment.run().maxWait());
+      return TaskSlots.await(
+          spark.sparkContext(), enough, experiment.settings().get(Keys.MAX_WAIT));
     } catch (IllegalStateException e) {
       throw new InvalidInputException(
           "--master " + spark.sparkContext().master() + ": " + e.getMessage(), e);
@@ -120,10 +128,11 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
   }
 
   private LoadedProblem loadNow(Experiment experiment) {
-    boolean needsAllSlots = experiment.run().followsSlots || experiment.budget() != null;
+    boolean needsAllSlots =
+        experiment.settings().get(ComparisonKeys.FOLLOWS_SLOTS) || experiment.budget() != null;
     int slots = awaitSlots(experiment, needsAllSlots ? Integer.MAX_VALUE : 1);
     if (experiment.modes().contains(Mode.ASYNC)) {
-      checkServers(experiment.async());
+      checkServers(experiment.settings());
     }
     ComparedEstimator estimator = experiment.estimator();
     boolean isLocal = spark.sparkContext().isLocal();
@@ -144,7 +153,7 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
       loaded.close();
       throw e;
     }
-    if (experiment.run().numReplicas() != null && loaded.layout().replicas() == null) {
+    if (experiment.numReplicas() != null && loaded.layout().replicas() == null) {
       loaded
           .notes()
           .warn(
@@ -155,15 +164,15 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
 
   /** Returns the number of workers unless the planner may choose it. */
   static @Nullable Choice<Integer> fixedWorkers(Experiment experiment, int slots) {
-    int given = experiment.run().workers;
-    if (!experiment.run().followsSlots) {
-      boolean isSet = experiment.arguments().has("--workers");
+    int given = experiment.workers();
+    if (!experiment.settings().get(ComparisonKeys.FOLLOWS_SLOTS)) {
+      boolean isSet = experiment.settings().isSet(Keys.WORKERS);
       return new Choice<>(
           given, isSet ? Choice.SET : experiment.simulated() != null ? "default" : Planner.RESUMED);
     }
     try {
       if (slots > given && experiment.modes().contains(Mode.GOSSIP)) {
-        experiment.gossip().checkGraph(slots);
+        ModeRunner.of(experiment.settings().with(Keys.MODE, Architecture.GOSSIP)).check(slots);
       }
       return null;
     } catch (InvalidInputException e) {
@@ -183,16 +192,17 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
     return new RowLimit(
         VALUES_PER_CORE_SECOND * slots * usable / experiment.problem().model().costPerValue(),
         Duration.ofMillis((long) (1e3 * Math.max(2, SCAN_SHARE * seconds))),
-        experiment.run().seed);
+        experiment.seed());
   }
 
-  private void checkServers(AsyncOptions async) {
+  private void checkServers(Settings settings) {
     SparkContext context = spark.sparkContext();
-    async.transports.forEach(
-        transport -> transport.checkMaster(context.isLocal(), context.master()));
+    settings
+        .all(Keys.TRANSPORT)
+        .forEach(transport -> transport.checkMaster(context.isLocal(), context.master()));
     try {
-      if (!async.placement().addresses().isEmpty()) {
-        RunServers.reach(async.placement().addresses());
+      if (settings.isSet(Keys.SERVERS)) {
+        RunServers.reach(AsyncRunner.addresses(settings, Keys.SERVERS));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -86,7 +86,7 @@ final class FitLog {
   void record(Entry entry, WholeFits.Timing timing, Trained trained, RunsFile.Run run) {
     record(entry, timing);
     entry.bySeed.put(timing.seed(), run);
-    entry.kept = timing.seed() == experiment.run().seed ? trained : entry.kept;
+    entry.kept = timing.seed() == experiment.seed() ? trained : entry.kept;
   }
 
   List<RunsFile.Run> runs() {
@@ -116,8 +116,7 @@ final class FitLog {
     Trained kept = entry.kept;
     if (kept != null) {
       entry.bySeed.computeIfPresent(
-          experiment.run().seed,
-          (seed, run) -> log.withTestMetrics(entry.setup.variant(), run, kept));
+          experiment.seed(), (seed, run) -> log.withTestMetrics(entry.setup.variant(), run, kept));
     }
   }
 
@@ -155,7 +154,7 @@ final class FitLog {
         || run.workers().size() >= count
         || count > problem.data().numRows() / 2
         || setup.setsReplicas()
-        || experiment.run().numReplicas() != null) {
+        || experiment.numReplicas() != null) {
       return Optional.empty();
     }
     Entry more =
@@ -167,7 +166,7 @@ final class FitLog {
   /** Returns null unless the loaded rows are a sample, and all rows would get replicas. */
   private @Nullable Choice<Integer> replicasOfAllRows(Variant variant) {
     Double share = problem.notes().sampleShare();
-    if (share == null || experiment.run().numReplicas() != null || problem.ratings() != null) {
+    if (share == null || experiment.numReplicas() != null || problem.ratings() != null) {
       return null;
     }
     Experiment training = experiment.training(variant, null);

@@ -141,7 +141,7 @@ final class FitTrials {
   private boolean canSplit(double smallerShare) {
     return problem.log() == null
         && smallerShare * (double) problem.facts().rows()
-            >= Math.max(MIN_PART, experiment.run().workers);
+            >= Math.max(MIN_PART, experiment.workers());
   }
 
   private void split(double share) {
@@ -166,7 +166,7 @@ final class FitTrials {
   }
 
   private void repeat(double secondsForRace) {
-    Integer seeds = experiment.run().seeds;
+    Integer seeds = experiment.settings().find(ComparisonKeys.SEEDS);
     for (int round = 1; !fits.isEmpty() && (seeds == null || round <= seeds); round++) {
       double left = budget.trainingSecondsLeft();
       List<WholeFits.Candidate> next =
@@ -194,7 +194,7 @@ final class FitTrials {
     }
     String label = entry.setup.label();
     int repetition = experiment.isAdaptive() ? 0 : Math.max(0, round - 1);
-    long seed = experiment.run().seed + repetition;
+    long seed = experiment.seed() + repetition;
     double share = round == 0 ? warmUpShare : 1;
     Timed timed = null;
     try (Progress.Step step =

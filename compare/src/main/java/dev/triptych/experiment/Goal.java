@@ -1,5 +1,6 @@
 package dev.triptych.experiment;
 
+import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.CostModel;
@@ -11,9 +12,13 @@ import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.settings.Architecture;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.settings.Settings;
+import dev.triptych.ml.training.ModeRunner;
+import dev.triptych.ml.training.ModeRunner.Backend;
 import dev.triptych.ml.training.ModelFootprint;
 import dev.triptych.ml.training.PlannedRun;
-import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.Level;
 import dev.triptych.report.RunsFile;
@@ -62,8 +67,8 @@ record Goal(double start, double optimum, boolean isApproximate) {
     if (!isSmoothAndConvex(loaded.objective().model()) && loaded.problem().optimum() == null) {
       return null;
     }
-    Objective objective = session.objective(experiment.run().steps());
-    RunSettings settings = experiment.run().settings();
+    Objective objective = session.objective(experiment.settings());
+    RunSettings settings = experiment.run();
     Double known = loaded.problem().optimum();
     if (known != null) {
       int length = objective.model().numParameters();
@@ -80,28 +85,35 @@ record Goal(double start, double optimum, boolean isApproximate) {
     boolean usesAllReduce =
         experiment.simulated() == null
             && experiment.modes().contains(Mode.SYNC)
-            && experiment.sync().aggregations(experiment.isRace()).contains(Aggregation.ALL_REDUCE);
+            && Variant.aggregations(experiment).contains(Aggregation.ALL_REDUCE);
     Aggregation aggregation =
         loaded.isLocal() || usesAllReduce ? Aggregation.ALL_REDUCE : Aggregation.TREE;
     boolean isLarge = CostModel.isLongPass(loaded.data().numStored());
     boolean isWide = isWide(experiment, loaded);
     // The warm start and its preconditioner gain early and lose only at high precision.
     int localPasses = isLarge ? Request.USUAL_LOCAL_PASSES : 0;
-    Request request =
-        new Requests(experiment, loaded.training().generalization())
-            .ofOptimum(
-                isWide,
-                aggregation,
-                localPasses,
-                MAX_PASSES,
-                isLarge ? TOLERANCE_OF_LARGE_DATA : TOLERANCE);
-    SyncSettings.Algorithm lbfgs = SyncSettings.Algorithm.LBFGS;
-    TrainingMethod method =
-        new TrainingMethod.Sync(
-            new VariantTrainer(experiment, loaded, session, ResultSink.NONE)
-                .syncTrainer(isWide, null),
-            steps -> new SyncSettings(steps, lbfgs).withoutWeights());
-    PlannedRun planned = session.plan(request, method, run);
+    Settings lbfgs =
+        experiment
+            .settings()
+            .withoutCheckpoints()
+            .without(Keys.TARGET, Keys.BACKUP_WORKERS, Keys.LOCAL_STEPS)
+            .with(Keys.MODE, Architecture.SYNC)
+            .with(Keys.SYNC_ALGORITHM, SyncSettings.Algorithm.LBFGS)
+            .with(Keys.PARALLELISM, isWide ? Parallelism.MODEL : Parallelism.DATA)
+            .with(Keys.AGGREGATION, isWide ? Aggregation.ALL_REDUCE : aggregation)
+            .with(Keys.LOCAL_PASSES, localPasses)
+            .with(Keys.EPOCHS, (double) MAX_PASSES)
+            .with(Keys.TOLERANCE, isLarge ? TOLERANCE_OF_LARGE_DATA : TOLERANCE);
+    Backend backend =
+        new Backend(
+            experiment.simulated(),
+            isWide ? session.modelParallelTrainer(null) : null,
+            WeightsSink.none());
+    PlannedRun planned =
+        session.plan(
+            new Requests(experiment, loaded.training().generalization()).ofOptimum(lbfgs),
+            ModeRunner.of(lbfgs, backend),
+            run);
     if (experiment.simulated() == null
         && !ModelFootprint.of(planned.plan(), false).fits(objective.model(), loaded.data())) {
       return null;
@@ -117,7 +129,7 @@ record Goal(double start, double optimum, boolean isApproximate) {
 
   /** Returns true if model parallelism is allowed and exchanges less than data parallelism. */
   private static boolean isWide(Experiment experiment, LoadedProblem loaded) {
-    return experiment.sync().has(Parallelism.MODEL)
+    return experiment.settings().all(Keys.PARALLELISM).contains(Parallelism.MODEL)
         && loaded.data().numFeatures() > loaded.data().numRows();
   }
 

@@ -4,7 +4,9 @@ import dev.triptych.async.train.Transport;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.training.Steps;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
+import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
+import dev.triptych.ml.settings.Keys;
 import dev.triptych.report.Question;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,7 +26,7 @@ final class Lineup {
     List<String> labels = sharing(experiment, own);
     if (!experiment.isPlannedRace()
         || experiment.simulated() != null
-        || experiment.comparison().bestEffortOnly
+        || experiment.settings().isSet(ComparisonKeys.BEST_EFFORT_ONLY)
         || labels.size() < 2) {
       return own;
     }
@@ -55,7 +57,7 @@ final class Lineup {
             .filter(each -> !refused.contains(each.label()))
             .toList();
     List<String> labels = sharing(experiment, own);
-    return experiment.comparison().bestEffortOnly || labels.size() < 2
+    return experiment.settings().isSet(ComparisonKeys.BEST_EFFORT_ONLY) || labels.size() < 2
         ? List.of()
         : own.stream()
             .filter(each -> labels.contains(each.label()))
@@ -79,11 +81,10 @@ final class Lineup {
       case SYNC -> !variant.isModelParallel();
       case ASYNC -> variant.transport() == Transport.SOCKET;
       case GOSSIP -> {
-        GossipAlgorithm algorithm = experiment.gossip().algorithm(variant.way());
+        GossipAlgorithm algorithm = GossipAlgorithms.byName(variant.way());
         // Without rounds, nodes cannot average their weights over time as the default does.
         yield algorithm.usesOptimizer()
-            && (algorithm instanceof RoundAlgorithm
-                || experiment.run().steps().optimizer() != null);
+            && (algorithm instanceof RoundAlgorithm || experiment.settings().isSet(Keys.OPTIMIZER));
       }
       case MLLIB -> false;
     };

@@ -114,7 +114,7 @@ public record LoadedProblem(
             && test != null
             && hasKnownClasses(test, input, objective().model());
     return training
-        .session(input.summarized(), experiment.run().seed)
+        .session(input.summarized(), experiment.seed())
         .withTracedTest(tracesTest ? test : null)
         .withSimulated(experiment.simulated() == null ? null : simulatedCluster(experiment));
   }
@@ -173,7 +173,7 @@ public record LoadedProblem(
 
   private Resources simulatedCluster(Experiment simulation) {
     int perHost = Objects.requireNonNull(simulation.simulated()).network().workersPerHost();
-    int slots = simulation.run().workers * (layout().replicas() == null ? 1 : perHost);
+    int slots = simulation.workers() * (layout().replicas() == null ? 1 : perHost);
     return TaskSlots.resources(data().blocks().context(), slots).simulated(slots, perHost);
   }
 
@@ -183,7 +183,7 @@ public record LoadedProblem(
     SummarizedData all = input.summarized();
     SummarizedData rows =
         replicas == null
-            ? all.gathered(simulation.run().workers, simulation.mayValidate())
+            ? all.gathered(simulation.workers(), simulation.mayValidate())
             : all.gathered(
                 Planner.layout(
                     new Requests(simulation).ofLayout(null),

@@ -8,6 +8,8 @@ import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.ml.TrainingProblem;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.training.AsyncRunner;
 import dev.triptych.ml.training.ModelFootprint;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.ModelParallelTrainer;
@@ -22,7 +24,7 @@ final class ModelMemory {
   private ModelMemory() {}
 
   static void checkSize(Experiment experiment, Model model) {
-    if (experiment.sync().has(Parallelism.MODEL)) {
+    if (experiment.settings().all(Keys.PARALLELISM).contains(Parallelism.MODEL)) {
       ModelParallelTrainer.check(model);
     }
     require(
@@ -32,7 +34,8 @@ final class ModelMemory {
         MAX_SAVED_FEATURES);
     // The comparison of an estimator lists this as the failure of one mode.
     if (experiment.modes().contains(Mode.ASYNC) && experiment.estimator() == null) {
-      AsyncSettings.check(experiment.async().placement().shards(), model.numParameters());
+      AsyncSettings.check(
+          AsyncRunner.placement(experiment.settings()).shards(), model.numParameters());
     }
   }
 
@@ -55,7 +58,7 @@ final class ModelMemory {
       footprint =
           new ModelFootprint(
               variant.mode() == Mode.GOSSIP
-                  ? 2 * experiment.run().workers
+                  ? 2 * experiment.workers()
                   : Math.max(footprint.onDriver(), footprint.perTask()),
               0,
               0);

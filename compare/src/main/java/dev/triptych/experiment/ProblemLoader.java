@@ -10,10 +10,8 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.ModelFamily;
-import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;
-import dev.triptych.ml.ResumedManifest;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.cluster.TaskSlots;
@@ -27,6 +25,7 @@ import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Scale;
 import dev.triptych.spark.data.SummarizedData;
+import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RowLimit;
@@ -36,7 +35,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +59,7 @@ record ProblemLoader(
       RowLimit limit,
       Progress progress) {
     ProblemSpec problem = experiment.problem();
-    RunOptions run = experiment.run();
+
     NamedData named = NamedData.of(problem.data(), spark.sessionState().newHadoopConf(), progress);
     boolean isRatings = problem.model().isRatings();
     ProblemDefaults defaults = ProblemDefaults.of(experiment, named);
@@ -74,9 +72,9 @@ record ProblemLoader(
         new InputLoader(
             spark,
             new LoadOptions(
-                workers != null ? workers.value() : Math.max(run.workers, numSlots),
+                workers != null ? workers.value() : Math.max(experiment.workers(), numSlots),
                 problem.partition(),
-                run.seed,
+                experiment.seed(),
                 problem.numFeatures(),
                 Scale.parse(defaults.scale()),
                 LabelRule.of(problem.model().labelKind()),
@@ -85,13 +83,13 @@ record ProblemLoader(
             problem.columns(),
             problem.holdoutShare() == null || problem.holdoutShare() == 0
                 ? null
-                : new Holdout(problem.holdoutShare(), run.seed, problem.isHoldoutRandom()),
+                : new Holdout(problem.holdoutShare(), experiment.seed(), problem.isHoldoutRandom()),
             new InputNotes(),
             new LoadPlan(
                 request,
                 problem.model().weightsPerFeature(),
                 numSlots,
-                !run.stragglers.isNone(),
+                !experiment.stragglers().isNone(),
                 limit,
                 experiment.timesWholeFits() ? new CachedInput() : null,
                 defaults.searches()));
@@ -233,7 +231,7 @@ record ProblemLoader(
             && problem.classWeights() == null
             && problem.holdoutShare() == null
             && problem.validationShare() == null
-            && experiment.run().qualityTarget() == null
+            && experiment.target().quality() == null
             && loader.notes().sample() == null
             && defaults.scale().equals(named.defaultScale());
     Double optimum =
@@ -263,23 +261,7 @@ record ProblemLoader(
 
   /** Returns the manifest of the checkpoint that the run resumes, or an empty map. */
   Map<String, String> resumedManifest() {
-    String directory = experiment.async().durability().resumeFrom();
-    return directory == null
-        ? Map.of()
-        : Variant.all(experiment).stream()
-            .flatMap(
-                each ->
-                    Stream.of(each.way(), ReplicaPlan.GOSSIP_ALGORITHM)
-                        .map(
-                            way ->
-                                ResumedManifest.of(
-                                    directory,
-                                    each.mode().optionName(),
-                                    way,
-                                    loader.spark().sparkContext())))
-            .filter(manifest -> !manifest.isEmpty())
-            .findFirst()
-            .orElse(Map.of());
+    return Experiment.manifest(experiment.settings(), HadoopConf.of(loader.spark().sparkContext()));
   }
 
   LoadedProblem problem(
@@ -343,7 +325,7 @@ record ProblemLoader(
                     ? penalty.l1() + penalty.l2()
                     : spec.lambda(),
             defaults.hasIntercept(),
-            experiment.run().target(),
+            experiment.target().objective(),
             optimum),
         LoadedProblem.facts(
             problem.shownName(), input.data(), training.objective().model(), numTestRows, details),

@@ -50,7 +50,7 @@ record RatingsProblemLoader(ProblemLoader load) {
         load.named().openRatings(load.loader(), problem.test(), problem.isImplicit());
     double share =
         problem.isGenerated() ? 0 : Objects.requireNonNullElse(problem.holdoutShare(), HELD_OUT);
-    RatingSource.Tables tables = source.asTables(experiment.run().seed, share);
+    RatingSource.Tables tables = source.asTables(experiment.seed(), share);
     RatingTable read = tables.training();
     FeedbackPlan feedback;
     try {
@@ -121,7 +121,7 @@ record RatingsProblemLoader(ProblemLoader load) {
     Choice<RatingsPlan.Solver> solver =
         RatingsPlan.ofGradients(
             Variant.all(experiment).stream()
-                .map(each -> requests.of(each, experiment.run().settings().budget(), null))
+                .map(each -> requests.of(each, experiment.run().budget(), null))
                 .toList(),
             RatingLoss.ofMllib(ratings.isImplicit(), FeedbackPlan.ALPHA, 0),
             settingOfSingleRatings(),
@@ -146,8 +146,8 @@ record RatingsProblemLoader(ProblemLoader load) {
         experiment.simulated() == null,
         "--problem mf: implicit feedback cannot be simulated; use compare, or fit ratings with --feedback explicit");
     String setting =
-        experiment.run().qualityTarget() != null
-            ? "--target " + experiment.run().qualityTarget()
+        experiment.target().quality() != null
+            ? "--target " + experiment.target().quality()
             : !experiment.compares() && experiment.problem().hasValidation()
                 ? "--validation"
                 : settingOfSingleRatings();
@@ -165,7 +165,7 @@ record RatingsProblemLoader(ProblemLoader load) {
     Experiment experiment = load.experiment();
     ModelSpec model = experiment.problem().model();
     RatingTable table = loaded.training();
-    ALS als = new ALS().setRank(model.factors()).setSeed(experiment.run().seed);
+    ALS als = new ALS().setRank(model.factors()).setSeed(experiment.seed());
     if (experiment.arguments().has("--lambda")) {
       als.setRegParam(model.lambda());
     } else if (loaded.isImplicit() && tested != null) {
@@ -191,8 +191,8 @@ record RatingsProblemLoader(ProblemLoader load) {
           .add(
               "Feedback", feedback.hasValues() ? "implicit, from counts" : "implicit, from events");
     }
-    if (experiment.run().epochs != null) {
-      als.setMaxIter((int) Math.ceil(experiment.run().epochs));
+    if (experiment.epochs() != null) {
+      als.setMaxIter((int) Math.ceil(experiment.epochs()));
     }
     Choice<Integer> workers =
         ProblemLoader.workers(

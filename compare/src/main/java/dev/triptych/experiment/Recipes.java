@@ -3,9 +3,11 @@ package dev.triptych.experiment;
 import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.async.train.Transport;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.experiment.Scope.Role;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
+import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
+import dev.triptych.ml.settings.Key;
+import dev.triptych.ml.settings.Keys;
 import dev.triptych.report.RunsFile.Recipe;
 import dev.triptych.spark.data.DataSource;
 import java.math.BigDecimal;
@@ -55,7 +57,8 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
         && experiment.problem().model().isFlexible()
         && !experiment.mayValidate()) {
       options.put(
-          "--sync-algorithm", "--sync-algorithm " + experiment.sync().algorithm.optionName());
+          "--sync-algorithm",
+          "--sync-algorithm " + experiment.settings().get(Keys.SYNC_ALGORITHM).optionName());
     }
     if (problem.ratings() != null) {
       RatingsProblemLoader.keepSingleRatings(experiment, options);
@@ -74,22 +77,20 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
           words.add(variant.transport() == Transport.SOCKET ? "" : "--transport " + variant.way());
       case GOSSIP ->
           words.add(
-              !estimator.names("--gossip-algorithm") ? "" : "--gossip-algorithm " + variant.way());
+              !estimator.names(Keys.GOSSIP_ALGORITHM) ? "" : "--gossip-algorithm " + variant.way());
       case MLLIB -> {}
     }
-    words.add(!estimator.names("--workers") ? "" : "--workers " + problem.data().numWorkers());
-    Double epochs = experiment.run().epochs;
-    if (epochs != null || (experiment.run().hasTarget() && !alternates)) {
+    words.add(!estimator.names(Keys.WORKERS) ? "" : "--workers " + problem.data().numWorkers());
+    Double epochs = experiment.epochs();
+    if (epochs != null || (experiment.hasTarget() && !alternates)) {
       words.add("--epochs " + plain(Objects.requireNonNullElse(epochs, RunLimits.MAX_EPOCHS)));
     }
     words.removeIf(String::isEmpty);
-    Map<String, Scope> scopes = experiment.arguments().scopes();
+
     return new Recipe(
         hasSharedData ? String.join(" ", words) : null,
         estimator.text(),
-        options.keySet().stream()
-            .filter(name -> scopes.containsKey(name) && scopes.get(name).commandLineOnly())
-            .toList());
+        options.keySet().stream().filter(experiment.arguments()::lacksParam).toList());
   }
 
   /**
@@ -97,14 +98,15 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
    * it.
    */
   @Nullable String likeForLike() {
-    Map<String, String> options =
-        experiment.arguments().without(scope -> scope.role() == Role.FILES);
+    Map<String, String> options = experiment.arguments().without(Key.Role.FILES);
     options.remove("--model-replicas");
-    options.replace("--workers", "--workers " + experiment.run().workers);
+    options.replace("--workers", "--workers " + experiment.workers());
     options.put("--sync-algorithm", "--sync-algorithm sgd");
     boolean needsPlainSteps =
         experiment.modes().contains(Mode.GOSSIP)
-            && !experiment.gossip().algorithms().stream().allMatch(GossipAlgorithm::usesOptimizer);
+            && !experiment.settings().all(Keys.GOSSIP_ALGORITHM).stream()
+                .map(GossipAlgorithms::byName)
+                .allMatch(GossipAlgorithm::usesOptimizer);
     options.putIfAbsent("--optimizer", needsPlainSteps ? "--optimizer sgd" : "--optimizer adagrad");
     options.put("--no-weights", "--no-weights");
     options.put("--aggregation", "--aggregation all-reduce");
@@ -116,22 +118,25 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
 
   /** Returns the user's options without those of comparisons and of other variants. */
   private Map<String, String> optionsOf(Variant variant) {
-    Map<String, String> options = experiment.arguments().without(scope -> !applies(scope, variant));
-    if (variant.mode() == Mode.GOSSIP && experiment.async().wire == ValueFormat.INT8) {
+    Map<String, String> options =
+        experiment.arguments().without(Key.Role.VARIANTS, Key.Role.COMPARISON, Key.Role.FILES);
+    experiment.settings().keys().stream()
+        .filter(key -> !applies(key, variant))
+        .forEach(key -> options.remove(key.toString()));
+    if (variant.mode() == Mode.GOSSIP && experiment.settings().get(Keys.WIRE) == ValueFormat.INT8) {
       options.remove("--wire");
     }
     return options;
   }
 
-  private boolean applies(Scope scope, Variant variant) {
-    String owner = scope.algorithm();
-    return (scope.role() == Role.TRAINING || scope.role() == Role.RUN)
-        && List.of(scope.modes()).contains(variant.mode())
+  private static boolean applies(Key<?> key, Variant variant) {
+    String owner = key.algorithm();
+    return key.appliesTo(variant.mode().architecture())
         && (variant.mode() != Mode.GOSSIP
             || owner.isEmpty()
             || owner.equals(variant.way())
-            || (owner.equals(Scope.ROUNDS)
-                && experiment.gossip().algorithm(variant.way()) instanceof RoundAlgorithm));
+            || (owner.equals(Key.ROUNDS)
+                && GossipAlgorithms.byName(variant.way()) instanceof RoundAlgorithm));
   }
 
   static String plain(double value) {

@@ -1,14 +1,14 @@
 package dev.triptych.experiment;
 
-import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
-import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Request.Option;
 import dev.triptych.core.training.Budget;
-import dev.triptych.ml.training.Methods;
-import dev.triptych.sync.Aggregation;
+import dev.triptych.ml.settings.Architecture;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.settings.Settings;
+import dev.triptych.ml.training.ModeRunner;
 import dev.triptych.sync.SyncSettings;
 import java.util.EnumSet;
 import java.util.List;
@@ -25,37 +25,24 @@ record Requests(Experiment experiment, Generalization ofProblem) {
 
   /** Returns the request of a variant; in a comparison it ends as {@code budget} says. */
   Request of(Variant variant, Budget budget, @Nullable Choice<Integer> workers) {
-    SyncOptions sync = experiment.sync();
-    Method method =
-        switch (variant.mode()) {
-          case SYNC -> Methods.sync(sync.algorithm(variant), variant.isModelParallel());
-          case ASYNC ->
-              Methods.async(
-                  experiment.async().consistency(),
-                  variant.transport(),
-                  experiment.async().traffic().pushEvery());
-          case GOSSIP -> Methods.gossip(experiment.gossip().algorithm(variant.way()));
-          case MLLIB -> Methods.sync(SyncSettings.Algorithm.SGD, false); // For its layout alone.
-        };
-    Aggregation aggregation =
-        experiment.compares() && variant.mode() == Mode.SYNC
-            ? variant.aggregation()
-            : sync.aggregation;
-    return new Request(
-        options(variant.isExtra()),
-        method,
-        workers,
-        steps(variant),
-        limits(
-            experiment.compares() ? (Double) budget.epochs() : experiment.run().epochs,
-            sync.effectiveTolerance(),
-            budget.target()),
-        sync.localPasses,
-        aggregation == null ? null : aggregation.optionName(),
-        refinement(),
-        generalization(),
-        variant.mode() == Mode.MLLIB ? null : experiment.run().replicas,
-        experiment.run().workers);
+    Settings settings = variant.settings(experiment);
+    // As in an estimator's own fit, a step size alone is not meant for the default of sync mode.
+    if (experiment.estimator() != null
+        && !experiment.estimator().given().alwaysUsesStepSize()
+        && settings.mode() == Architecture.SYNC
+        && settings.get(Keys.SYNC_ALGORITHM) == SyncSettings.Algorithm.LBFGS) {
+      settings = settings.without(Keys.STEP_SIZE);
+    }
+    if (experiment.compares()) {
+      settings = settings.with(Keys.EPOCHS, budget.epochs());
+    }
+    return ModeRunner.of(settings.with(Keys.TARGET, new Keys.Target(budget.target(), null)))
+        .request(
+            options(variant.isExtra()),
+            generalization(),
+            workers,
+            variant.mode() == Mode.MLLIB ? null : settings.find(ComparisonKeys.LAYOUT),
+            experiment.workers());
   }
 
   /** Returns the request for which the rows are laid out. Any layout suits full passes. */
@@ -66,18 +53,7 @@ record Requests(Experiment experiment, Generalization ofProblem) {
             .filter(each -> each.mode() == Mode.ASYNC || each.mode() == Mode.GOSSIP)
             .findFirst()
             .orElse(variants.get(0));
-    return of(variant, experiment.run().settings().budget(), workers);
-  }
-
-  /** As in an estimator's own fit, a step size alone is not meant for the default of sync mode. */
-  private Request.StepSettings steps(Variant variant) {
-    Request.StepSettings set = experiment.run().steps();
-    return experiment.estimator() != null
-            && !experiment.estimator().given().alwaysUsesStepSize()
-            && variant.mode() == Mode.SYNC
-            && experiment.sync().algorithm(variant) == SyncSettings.Algorithm.LBFGS
-        ? new Request.StepSettings(set.optimizer(), null, set.schedule(), set.batchSize())
-        : set;
+    return of(variant, experiment.run().budget(), workers);
   }
 
   /** An estimator keeps its penalty and its steps even where a comparison holds out no rows. */
@@ -93,7 +69,7 @@ record Requests(Experiment experiment, Generalization ofProblem) {
             ofProblem.isPenaltySet(),
             ofProblem.isAlgorithmSet(),
             null,
-            experiment.run().qualityTarget());
+            experiment.target().quality());
   }
 
   /** Translates the options that concern overfitting. */
@@ -103,61 +79,27 @@ record Requests(Experiment experiment, Generalization ofProblem) {
     }
 
     ProblemSpec problem = experiment.problem();
-    Set<String> given = experiment.arguments().options().keySet();
+
     return new Generalization(
         problem.model().isFlexible(),
         problem.validationData() != null,
         problem.validationShare(),
         null,
-        given.contains("--lambda") || given.contains("--elastic-net"),
-        Stream.of("--sync-algorithm", "--optimizer", "--local-passes", "--tolerance")
-            .anyMatch(given::contains),
+        experiment.arguments().has("--lambda") || experiment.arguments().has("--elastic-net"),
+        Stream.of(Keys.SYNC_ALGORITHM, Keys.OPTIMIZER, Keys.LOCAL_PASSES, Keys.TOLERANCE)
+            .anyMatch(experiment.settings()::isSet),
         null,
-        experiment.run().qualityTarget());
-  }
-
-  private @Nullable Choice<Boolean> refinement() {
-    if (experiment.sync().noRefinement) {
-      return new Choice<>(false, Choice.SET);
-    }
-    return experiment.gossip().allowDisconnected
-        ? new Choice<>(false, "it would hide that the nodes disagree")
-        : null;
+        experiment.target().quality());
   }
 
   /** Returns the request of the L-BFGS run that finds the optimum of a comparison. */
-  Request ofOptimum(
-      boolean isModelParallel,
-      Aggregation aggregation,
-      int localPasses,
-      double maxPasses,
-      double tolerance) {
+  Request ofOptimum(Settings lbfgs) {
+    // Many validation rows rule out all-reduce.
     boolean isValidated =
         ofProblem.hasValidationRows()
             || Objects.requireNonNullElse(ofProblem.validationFraction(), 0.0) > 0;
-    return new Request(
-        options(false),
-        Methods.sync(SyncSettings.Algorithm.LBFGS, isModelParallel),
-        null,
-        experiment.run().steps(),
-        limits(maxPasses, tolerance, null),
-        localPasses,
-        // Many validation rows rule out all-reduce.
-        isValidated ? null : aggregation.optionName(),
-        null,
-        generalization(),
-        null,
-        experiment.run().workers);
-  }
-
-  private Request.Limits limits(
-      @Nullable Double epochs, double tolerance, @Nullable Double target) {
-    return new Request.Limits(
-        epochs,
-        RunOptions.DEFAULT_EPOCHS,
-        new StopRule(Integer.MAX_VALUE, tolerance),
-        experiment.sync().tolerance != null,
-        target);
+    return ModeRunner.of(isValidated ? lbfgs.without(Keys.AGGREGATION) : lbfgs)
+        .request(options(false), generalization(), null, null, experiment.workers());
   }
 
   private Set<Option> options(boolean takesServerSteps) {
@@ -171,9 +113,7 @@ record Requests(Experiment experiment, Generalization ofProblem) {
     if (takesServerSteps) {
       options.add(Option.SERVER_STEPS);
     }
-    if (experiment.async().pinRows) {
-      options.add(Option.PINNED_ROWS);
-    }
+
     return options;
   }
 }

@@ -4,6 +4,7 @@ import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.settings.Keys;
 import dev.triptych.report.Level;
 import java.util.HashMap;
 import java.util.Map;
@@ -60,12 +61,12 @@ final class RunLimits {
 
   /** Returns the user's target or the objective at a level; null if neither is known. */
   @Nullable Double objectiveAt(double share) {
-    return goal == null ? experiment.run().target() : (Double) goal.objective(share);
+    return goal == null ? experiment.target().objective() : (Double) goal.objective(share);
   }
 
   /** Returns the end of a run that may take {@code maxSeconds} of training time, or infinity. */
   Budget of(Variant variant, boolean isDeep, double maxSeconds) {
-    Budget asked = experiment.run().settings().budget();
+    Budget asked = experiment.run().budget();
     boolean ranksHeldOut = heldOut == HeldOutUse.RANKING;
     Double end = objectiveAt(isDeep || ranksHeldOut ? Level.FINEST : Level.HEADLINE);
     boolean races = experiment.isRace() && (end != null || ranksHeldOut);
@@ -88,7 +89,7 @@ final class RunLimits {
   }
 
   private int snapshots(Budget asked) {
-    if (experiment.run().snapshots != null) {
+    if (experiment.settings().isSet(Keys.SNAPSHOTS)) {
       return asked.snapshots();
     }
     boolean isCostly =
@@ -102,7 +103,7 @@ final class RunLimits {
     Double level = objectiveAt(Level.HEADLINE);
     Double seconds = level == null ? null : run.secondsTo(level);
     if (heldOut == HeldOutUse.RANKING) {
-      boolean stopsEarly = level == null && !experiment.run().hasTarget();
+      boolean stopsEarly = level == null && !experiment.hasTarget();
       boolean hasSucceeded =
           run.stopReason() == StopReason.TARGET_REACHED
               || (stopsEarly && run.stopReason() == StopReason.COMPLETED);

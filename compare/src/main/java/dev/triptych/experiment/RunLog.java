@@ -3,8 +3,8 @@ package dev.triptych.experiment;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
-import dev.triptych.gossip.train.GossipGraph;
-import dev.triptych.ml.training.ReplicaTraining;
+import dev.triptych.ml.settings.Settings;
+import dev.triptych.ml.training.GossipRunner;
 import dev.triptych.report.Contest;
 import dev.triptych.report.GraphPicture;
 import dev.triptych.report.Level;
@@ -135,15 +135,12 @@ final class RunLog {
       @Nullable Recipe recipe) {
     RunsFile.Graph graph = null;
     if (variant.mode() == Mode.GOSSIP && !run.trace().isEmpty()) {
-      int numNodes = run.workers().size();
-      GossipGraph used =
-          run.hasReplicas()
-              ? ReplicaTraining.graph(numNodes)
-              : experiment.gossip().graph(numNodes, variant.way());
-      graph = GraphPicture.of(used.mixing());
+      Settings asked = variant.settings(experiment);
+      Settings used = run.hasReplicas() ? GossipRunner.ofReplicas(asked) : asked;
+      graph = GraphPicture.of(GossipRunner.graph(used, run.workers().size()).mixing());
     }
     Map<String, Double> metrics = TestMetrics.of(problem, run, tested);
-    return Runs.of(run, experiment.run().target(), metrics, graph, slowdown, recipe);
+    return Runs.of(run, experiment.target().objective(), metrics, graph, slowdown, recipe);
   }
 
   boolean hasFailed(Variant variant) {
@@ -204,7 +201,7 @@ final class RunLog {
   /** Returns the held-out loss that the runs so far make the level, or null if none ranks them. */
   @Nullable Double nearBestLoss() {
     Level level = verdict().level();
-    return level == null || level.objective() != null || experiment.run().hasTarget()
+    return level == null || level.objective() != null || experiment.hasTarget()
         ? null
         : (Double) level.value();
   }
@@ -260,7 +257,7 @@ final class RunLog {
       Costs.Network network = costs.network();
       String hosts =
           RunsFile.Environment.simulated(
-                  experiment.run().workers, network.bandwidth() * Byte.SIZE, network.latency())
+                  experiment.workers(), network.bandwidth() * Byte.SIZE, network.latency())
               .master();
       int perHost = problem.layout().replicas() == null ? network.workersPerHost() : 1;
       return new RunsFile.Environment(

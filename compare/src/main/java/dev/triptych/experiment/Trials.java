@@ -96,7 +96,7 @@ final class Trials {
     Double constant =
         experiment.compares() ? runner.prepare(BEFORE_ANY_RUN, problem::constantObjective) : null;
     RunsFile.Problem facts = problem.problem().withConstant(constant, null);
-    this.goal = experiment.compares() && !experiment.run().hasTarget() ? goal(facts) : null;
+    this.goal = experiment.compares() && !experiment.hasTarget() ? goal(facts) : null;
     this.variants = (chosen != null ? chosen : lineup()).stream().filter(this::canPlan).toList();
     if (variants.isEmpty()) {
       throw log.noResult();
@@ -169,7 +169,7 @@ final class Trials {
     if (plans.isEmpty() || !plans.stream().allMatch(Training::hasHeldOutRows)) {
       return RunLimits.HeldOutUse.NONE;
     }
-    return plans.get(0).isValidated() && experiment.run().target() == null
+    return plans.get(0).isValidated() && experiment.target().objective() == null
         ? RunLimits.HeldOutUse.RANKING
         : RunLimits.HeldOutUse.CURVES;
   }
@@ -213,7 +213,7 @@ final class Trials {
   }
 
   private void runFixedSeeds() {
-    int seeds = Objects.requireNonNull(experiment.run().seeds);
+    int seeds = Objects.requireNonNull(experiment.settings().find(ComparisonKeys.SEEDS));
     int total = seeds * variants.size();
     int done = 0;
     for (int repetition = 0; repetition < seeds; repetition++) {
@@ -392,7 +392,7 @@ final class Trials {
               Run.CONSTANT_METRIC,
               Recipes.plain(new BigDecimal(metricOfConstant, new MathContext(4)).doubleValue()));
     }
-    QualityTarget target = experiment.run().qualityTarget();
+    QualityTarget target = experiment.target().quality();
     return heldOut == RunLimits.HeldOutUse.RANKING
         ? result.withSetting(Run.RANKED_BY, target == null ? Run.NEAR_BEST : target.toString())
         : result;
@@ -418,6 +418,6 @@ final class Trials {
   private String title(Variant variant, Round round) {
     return round.repetition() == 0
         ? variant.title()
-        : variant.title() + ", seed " + (experiment.run().seed + round.repetition());
+        : variant.title() + ", seed " + (experiment.seed() + round.repetition());
   }
 }

@@ -2,14 +2,15 @@ package dev.triptych.experiment;
 
 import dev.triptych.async.train.Transport;
 import dev.triptych.core.OptionName;
-import dev.triptych.gossip.algorithm.GossipAlgorithm;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.settings.Settings;
 import dev.triptych.report.Question;
 import dev.triptych.report.RunsFile.Protocol;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.Parallelism;
+import dev.triptych.sync.SyncSettings;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One way to train that an experiment times.
@@ -29,12 +30,30 @@ record Variant(Mode mode, String way, String label, boolean slowed, Question que
     return mode == Mode.SYNC && way.equals(MODEL);
   }
 
-  /** Returns null if the planner chooses. */
-  @Nullable Aggregation aggregation() {
-    if (way.isEmpty()) {
-      return null;
+  /** Returns the settings of this candidate among those of an experiment. */
+  Settings settings(Experiment experiment) {
+    Settings own = select(experiment.settings());
+    if (mode == Mode.MLLIB || isExtra()) {
+      own = own.with(Keys.SYNC_ALGORITHM, SyncSettings.Algorithm.SGD);
     }
-    return isModelParallel() ? Aggregation.ALL_REDUCE : OptionName.parse(Aggregation.class, way);
+    if (mode != Mode.SYNC || !experiment.compares()) {
+      return own;
+    } else if (isModelParallel()) {
+      return own.with(Keys.AGGREGATION, Aggregation.ALL_REDUCE);
+    }
+    return own.with(Keys.AGGREGATION, way.isEmpty() ? null : Keys.AGGREGATION.parse(way));
+  }
+
+  /** Keeps this variant's value of each option that takes several. */
+  Settings select(Settings all) {
+    Settings own =
+        all.with(Keys.MODE, mode.architecture())
+            .replacing(Keys.PARALLELISM, isModelParallel() ? Parallelism.MODEL : Parallelism.DATA);
+    return switch (mode) {
+      case ASYNC -> own.replacing(Keys.TRANSPORT, transport());
+      case GOSSIP -> own.replacing(Keys.GOSSIP_ALGORITHM, way);
+      case SYNC, MLLIB -> own;
+    };
   }
 
   /** Returns true if it runs only to compare the architectures, and keeps no model. */
@@ -65,10 +84,11 @@ record Variant(Mode mode, String way, String label, boolean slowed, Question que
 
   /** Returns all best-effort variants, mode by mode; a straggler follows its control. */
   static List<Variant> all(Experiment experiment) {
-    boolean hasControl = experiment.compares() && !experiment.comparison().noControl;
+    boolean hasControl =
+        experiment.compares() && !experiment.settings().isSet(ComparisonKeys.NO_CONTROL);
     boolean anySlow =
-        experiment.run().stragglers.anySlow()
-            || (experiment.isRace() && experiment.run().workers > 1 && hasControl);
+        experiment.stragglers().anySlow()
+            || (experiment.isRace() && experiment.workers() > 1 && hasControl);
     List<Boolean> slowed = anySlow && hasControl ? List.of(false, true) : List.of(anySlow);
     List<Variant> all = new ArrayList<>();
     for (Mode mode : experiment.modes()) {
@@ -76,9 +96,10 @@ record Variant(Mode mode, String way, String label, boolean slowed, Question que
           switch (mode) {
             case SYNC -> syncWays(experiment);
             case ASYNC ->
-                experiment.async().transports.stream().map(OptionName::optionName).toList();
-            case GOSSIP ->
-                experiment.gossip().algorithms().stream().map(GossipAlgorithm::name).toList();
+                experiment.settings().all(Keys.TRANSPORT).stream()
+                    .map(OptionName::optionName)
+                    .toList();
+            case GOSSIP -> experiment.settings().all(Keys.GOSSIP_ALGORITHM);
             case MLLIB -> List.of("");
           };
       for (String way : ways) {
@@ -95,19 +116,35 @@ record Variant(Mode mode, String way, String label, boolean slowed, Question que
   }
 
   private static List<String> syncWays(Experiment experiment) {
-    SyncOptions sync = experiment.sync();
-    List<String> ways = new ArrayList<>();
+    List<Parallelism> kinds = experiment.settings().all(Keys.PARALLELISM);
     boolean plansAggregation =
-        experiment.estimator() != null
-            || (experiment.isPlannedRace() && !experiment.simulatesWorkers());
-    if (sync.has(Parallelism.DATA) && sync.aggregation == null && plansAggregation) {
-      ways.add("");
-    } else if (sync.has(Parallelism.DATA)) {
-      sync.aggregations(experiment.isRace()).forEach(each -> ways.add(each.optionName()));
+        !experiment.settings().isSet(Keys.AGGREGATION)
+            && (experiment.estimator() != null
+                || (experiment.isPlannedRace() && !experiment.simulatesWorkers()));
+    List<String> ways = new ArrayList<>();
+    if (kinds.contains(Parallelism.DATA)) {
+      ways.addAll(
+          plansAggregation
+              ? List.of("")
+              : aggregations(experiment).stream().map(Aggregation::optionName).toList());
     }
-    if (sync.has(Parallelism.MODEL)) {
+    if (kinds.contains(Parallelism.MODEL)) {
       ways.add(MODEL);
     }
     return ways;
+  }
+
+  /**
+   * Returns the data-parallel aggregations. A simulated or checkpointed race adds all-reduce, which
+   * shows the cost of Spark jobs.
+   */
+  static List<Aggregation> aggregations(Experiment experiment) {
+    Settings settings = experiment.settings();
+    if (settings.isSet(Keys.AGGREGATION)) {
+      return settings.all(Keys.AGGREGATION);
+    }
+    return experiment.isRace() && settings.get(Keys.SYNC_ALGORITHM) == SyncSettings.Algorithm.LBFGS
+        ? List.of(Aggregation.TREE, Aggregation.ALL_REDUCE)
+        : List.of(Aggregation.TREE);
   }
 }

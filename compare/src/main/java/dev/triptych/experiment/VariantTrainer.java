@@ -1,10 +1,6 @@
 package dev.triptych.experiment;
 
-import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.AsyncSettings.WeightsSink;
-import dev.triptych.async.train.AsyncTrainer;
-import dev.triptych.async.train.Durability;
-import dev.triptych.async.train.Transport;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
@@ -18,29 +14,25 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.core.virtual.Costs;
-import dev.triptych.gossip.train.GossipTrainer;
-import dev.triptych.gossip.train.VirtualGossipTrainer;
+import dev.triptych.ml.settings.Key;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.settings.Settings;
+import dev.triptych.ml.training.ModeRunner;
 import dev.triptych.ml.training.ModelFootprint;
 import dev.triptych.ml.training.PlannedRun;
+import dev.triptych.ml.training.ResumedRun;
 import dev.triptych.ml.training.Training;
-import dev.triptych.ml.training.TrainingMethod;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile.Run;
 import dev.triptych.spark.ProgressListener;
-import dev.triptych.spark.Trainer;
-import dev.triptych.spark.checkpoint.CheckpointDirectory;
-import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.spark.worker.NetworkMeasurement;
-import dev.triptych.sync.Parallelism;
+import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
-import dev.triptych.sync.SyncTrainer;
-import dev.triptych.sync.VirtualSyncTrainer;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,7 +67,7 @@ final class VariantTrainer {
 
   /** Returns true if every step reads all rows, which also yields the objective. */
   boolean takesFullPasses(Variant variant) {
-    SyncSettings.Algorithm algorithm = experiment.sync().algorithm(variant);
+    SyncSettings.Algorithm algorithm = variant.settings(experiment).get(Keys.SYNC_ALGORITHM);
     Training planned = previews.get(variant.label());
     Plan plan = planned == null ? null : planned.plan();
     boolean replacesLbfgs =
@@ -86,7 +78,7 @@ final class VariantTrainer {
 
   /** Returns the plan of a variant in a race; the first call prepares the data. */
   Training preview(Variant variant) {
-    RunSettings settings = experiment.run().settings();
+    RunSettings settings = experiment.run();
     return previews.computeIfAbsent(
         variant.label(),
         label ->
@@ -96,7 +88,7 @@ final class VariantTrainer {
 
   /** Runs a variant untimed, with its real steps, for about {@code seconds} at most. */
   void warmUp(Variant variant, double seconds, ProgressListener progress) {
-    RunSettings settings = experiment.run().settings().with(Stragglers.none());
+    RunSettings settings = experiment.run().with(Stragglers.none());
     Training planned = plan(variant, settings, false);
     Plan plan = planned.plan();
     int batchSize = plan == null ? 0 : plan.steps().batchSize().value();
@@ -129,13 +121,13 @@ final class VariantTrainer {
 
   /** Returns the delays of a run; a comparison adds a straggler if the user named none. */
   Stragglers stragglers(Variant variant, int repetition) {
-    Stragglers asked = experiment.run().stragglers;
+    Stragglers asked = experiment.stragglers();
     Map<Integer, Double> factors =
         !variant.slowed()
             ? Map.of()
             : asked.anySlow()
                 ? asked.factors()
-                : Map.of(experiment.run().workers - 1, DEFAULT_SLOWDOWN);
+                : Map.of(experiment.workers() - 1, DEFAULT_SLOWDOWN);
     return variant.mode() == Mode.MLLIB
         ? Stragglers.none()
         : asked.withSlowWorkers(factors).withSeed(asked.seed() + repetition);
@@ -153,10 +145,9 @@ final class VariantTrainer {
     RunSettings settings =
         experiment
             .run()
-            .settings()
             .with(budget)
             .with(stragglers(variant, repetition))
-            .withSeed(experiment.run().seed + repetition);
+            .withSeed(experiment.seed() + repetition);
     if (variant.mode() == Mode.MLLIB) {
       Model model = problem.objective().model();
       new ModelFootprint(CostModel.LBFGS_VECTORS, 1, 0).check("mllib", model, problem.data());
@@ -183,11 +174,11 @@ final class VariantTrainer {
         new Requests(experiment, problem.training().generalization())
             .of(variant, settings.budget(), null);
     if (problem.alternates(variant)) {
-      Durability saved = durability(keep);
+      Settings saved = settings(variant, keep);
       return Objects.requireNonNull(problem.training().ownSolver())
-          .plan(request, settings, saved.checkpoints(), saved.resumeFrom());
+          .plan(request, settings, saved.checkpoints(), saved.find(Keys.RESUME));
     }
-    PlannedRun planned = session.plan(request, method(variant, keep), settings);
+    PlannedRun planned = session.plan(request, runner(variant, settings.budget(), keep), settings);
     ModelMemory.check(experiment, variant, planned.plan(), problem);
     return planned;
   }
@@ -228,38 +219,48 @@ final class VariantTrainer {
     return run.trainSeconds() / Math.max(1e-9, run.trace().get(run.trace().size() - 1).epochs());
   }
 
-  private TrainingMethod method(Variant variant, boolean keep) {
-    Durability durability = durability(keep);
-    Costs costs = experiment.simulated();
+  private ModeRunner runner(Variant variant, Budget budget, boolean keep) {
+    Settings settings = settings(variant, keep);
     // Saving can wait until after the timed runs, because the non-zero weights are on the driver.
     boolean isSavedSparse = keep && experiment.savesModels() && !hasFewWeights();
-    return switch (variant.mode()) {
-      case SYNC ->
-          new TrainingMethod.Sync(
-              syncTrainer(
-                  variant.isModelParallel(),
-                  isSavedSparse ? weights -> sparseWeights = weights : null),
-              run -> syncSettings(variant, run, keep));
-      case ASYNC ->
-          new TrainingMethod.Async(
-              costs == null ? new AsyncTrainer() : AsyncTrainer.simulated(costs),
-              run -> asyncSettings(variant, run, keep));
-      case GOSSIP ->
-          new TrainingMethod.Gossip(
-              costs == null ? new GossipTrainer() : new VirtualGossipTrainer(costs),
-              run -> experiment.gossip().settings(run, variant.way(), durability));
-      case MLLIB -> throw new IllegalArgumentException("MLlib chooses its own method");
-    };
+    return ModeRunner.of(
+        variant.mode() == Mode.SYNC ? inOwnFolder(settings) : settings,
+        new ModeRunner.Backend(
+            experiment.simulated(),
+            variant.isModelParallel()
+                ? session.modelParallelTrainer(
+                    isSavedSparse ? weights -> sparseWeights = weights : null)
+                : null,
+            variant.mode() == Mode.SYNC
+                ? syncSink(variant, keep)
+                : asyncSink(variant, budget, keep)));
   }
 
-  /** The sink receives the weights of model parallelism, which are not collected. */
-  Trainer<SyncSettings> syncTrainer(
-      boolean isModelParallel, @Nullable Consumer<SparseWeights> sparse) {
-    Costs costs = experiment.simulated();
-    if (costs != null) {
-      return new VirtualSyncTrainer(costs, isModelParallel ? Parallelism.MODEL : Parallelism.DATA);
+  /** Warm-ups and control runs are neither saved nor resumed. */
+  private Settings settings(Variant variant, boolean keep) {
+    Settings settings = variant.settings(experiment);
+    return keep ? settings : settings.withoutCheckpoints();
+  }
+
+  /** A race has a second sync run, which must not write to the first one's folder. */
+  private Settings inOwnFolder(Settings given) {
+    Aggregation first = Variant.aggregations(experiment).get(0);
+    Aggregation own = Objects.requireNonNullElse(given.find(Keys.AGGREGATION), first);
+    Settings settings = given;
+    for (Key<String> key : List.of(Keys.CHECKPOINT_DIR, Keys.RESUME)) {
+      if (given.isSet(key) && own != first) {
+        settings = settings.with(key, given.get(key) + "/" + own.optionName());
+      }
     }
-    return isModelParallel ? session.modelParallelTrainer(sparse) : new SyncTrainer();
+    // Sync often ends before its first checkpoint, and must not keep other modes from resuming.
+    if (settings.isSet(Keys.RESUME)
+        && experiment.compares()
+        && ResumedRun.manifest(settings, HadoopConf.of(problem.data().blocks().context()))
+            .isEmpty()) {
+      LOG.warn("--resume: sync has no checkpoint and starts from the beginning");
+      return settings.without(Keys.RESUME);
+    }
+    return settings;
   }
 
   /** Returns true if the last phases of {@code train} may need the weights on the driver. */
@@ -272,58 +273,20 @@ final class VariantTrainer {
   }
 
   /** Synchronous weights come to the driver when they are few, or are saved from there. */
-  private SyncSettings syncSettings(Variant variant, RunSettings settings, boolean keep) {
-    SyncSettings all =
-        experiment.sync().settings(settings, variant, experiment.gossip().localSteps);
-    all = withDurability(all, durability(keep));
+  private @Nullable WeightsSink syncSink(Variant variant, boolean keep) {
     boolean isSaved = experiment.savesModels() && !variant.isModelParallel();
-    return checksWeights() || (keep && (isSaved || hasFewWeights())) ? all : all.withoutWeights();
-  }
-
-  private SyncSettings withDurability(SyncSettings settings, Durability durability) {
-    // A race has a second sync run, which must not write to the first one's folder.
-    boolean isFirst = settings.aggregation() == experiment.sync().aggregations(false).get(0);
-    String subfolder = isFirst ? "" : "/" + settings.aggregation().optionName();
-    Checkpoints saving = durability.checkpoints();
-    String from = durability.resumeFrom() == null ? null : durability.resumeFrom() + subfolder;
-    // Sync often ends before its first checkpoint, and must not keep other modes from resuming.
-    if (from != null && experiment.compares() && !hasSyncCheckpoint(from)) {
-      LOG.warn("--resume: sync has no checkpoint and starts from the beginning");
-      from = null;
-    }
-    return settings.withDurability(
-        saving == null ? null : saving.in(saving.directory() + subfolder), from);
-  }
-
-  private boolean hasSyncCheckpoint(String directory) {
-    return !CheckpointDirectory.newestFingerprint(
-            SyncSettings.checkpointFolder(directory),
-            HadoopConf.of(problem.data().blocks().context()))
-        .isEmpty();
+    return checksWeights() || (keep && (isSaved || hasFewWeights())) ? null : WeightsSink.none();
   }
 
   /** Asynchronous weights come to the driver when somebody wants them and they are few. */
-  private AsyncSettings asyncSettings(Variant variant, RunSettings settings, boolean keep) {
-    AsyncSettings all = experiment.async().settings(settings, variant.transport());
-    if (variant.transport() == Transport.SOCKET) {
-      all = all.withDurability(durability(keep));
-    }
-    Model model = problem.objective().model();
+  private @Nullable WeightsSink asyncSink(Variant variant, Budget budget, boolean keep) {
     WeightsSink served = sink.servedWeights(variant.label());
     boolean wanted = served != null || (hasFewWeights() && problem.facts().testRows() != null);
-    boolean isChecked = checksWeights() || (settings.budget().checksTrace() && hasFewWeights());
+    boolean isChecked = checksWeights() || (budget.checksTrace() && hasFewWeights());
     if (!isChecked && (!keep || !wanted)) {
-      return all.withWeightsTo(WeightsSink.none());
+      return WeightsSink.none();
     }
-    if (served == null || hasFewWeights() || !ModelFamily.of(model).has(ModelFamily.Trait.LINEAR)) {
-      return all; // Saved or evaluated on the driver.
-    }
-    return all.withWeightsTo(served);
-  }
-
-  /** Warm-ups and control runs are neither saved nor resumed. */
-  private Durability durability(boolean keep) {
-    Durability all = experiment.async().durability();
-    return keep ? all : all.withoutCheckpoints();
+    boolean isLinear = ModelFamily.of(problem.objective().model()).has(ModelFamily.Trait.LINEAR);
+    return hasFewWeights() || !isLinear ? null : served;
   }
 }

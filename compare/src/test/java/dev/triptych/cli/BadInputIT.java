@@ -102,7 +102,7 @@ class BadInputIT {
         "--modes async --transport memory --consistency bsp | expected --consistency asp, got bsp",
         "--modes async --transport locked --optimizer adam | expected --optimizer sgd or adagrad",
         "--modes async --transport memory --delay-rule inverse | no delay rules in shared memory",
-        "--push-every 0 | --push-every: expected a number of at least 1",
+        "--push-every 0 | --push-every: expected at least 1",
         "--push-every many | --push-every",
         "--modes async --push-every 2 --batch 0 | --push-every",
         "--modes async --push-every 9 --batch 1 --workers 2 | --push-every 9: worker 0 has",
@@ -152,7 +152,7 @@ class BadInputIT {
         "standalone | localhost:7171,localhost:7171 | named twice",
         "driver | localhost:7171 | --servers: needs --deployment standalone, got driver",
         "stand-alone | localhost:7171 | did you mean standalone",
-        "standalone | localhost:7171 --shards 0 | --shards: expected a number of at least 1",
+        "standalone | localhost:7171 --shards 0 | --shards: expected at least 1",
         "standalone | localhost:7171 --shards none | --shards",
         "standalone | localhost:7171 --spare-servers localhost:7171 | is one of --servers already",
       })

@@ -72,7 +72,7 @@ class ExperimentIT {
 
     assertThat(experiment.isAdaptive()).isEqualTo(repeats);
     assertThat(experiment.budget()).isEqualTo(seconds == null ? null : Duration.ofSeconds(seconds));
-    assertThat(experiment.run().stragglers.isNone()).isTrue();
+    assertThat(experiment.stragglers().isNone()).isTrue();
   }
 
   @ParameterizedTest

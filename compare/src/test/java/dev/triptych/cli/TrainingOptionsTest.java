@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.experiment.ComparisonKeys;
 import dev.triptych.experiment.Experiment;
-import dev.triptych.experiment.GossipOptions;
-import dev.triptych.experiment.Scope;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.ml.classification.LogisticRegression;
+import dev.triptych.ml.settings.Key;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.settings.Settings;
+import dev.triptych.ml.training.GossipRunner;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -22,7 +25,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
-import picocli.CommandLine.Model.CommandSpec;
 
 class TrainingOptionsTest {
   private static final Path RELEASE = Path.of("src/test/resources/released/35fa6eb3");
@@ -30,7 +32,8 @@ class TrainingOptionsTest {
   private final StringWriter err = new StringWriter();
 
   @ParameterizedTest
-  @ValueSource(strings = {"--classes 1", "--servers 2"})
+  @ValueSource(
+      strings = {"--classes 1", "--servers 2", "--wire float16", "--push-every 0", "--workers x"})
   void badValuesAreRejected(String flags) {
     assertThatThrownBy(() -> check(("train " + flags).split(" ")))
         .isInstanceOf(InvalidInputException.class)
@@ -54,15 +57,15 @@ class TrainingOptionsTest {
     "train --mode=gossip --topology=torus:2x2, 4"
   })
   void theFewestWorkersFollowFromTheOptions(String command, int expected) {
-    var run = check(command.split(" ")).experiment(null).run();
-
-    assertThat(run.followsSlots).isTrue();
-    assertThat(run.workers).isEqualTo(expected);
+    Experiment experiment = check(command.split(" ")).experiment(null);
+    assertThat(experiment.settings().get(ComparisonKeys.FOLLOWS_SLOTS)).isTrue();
+    assertThat(experiment.workers()).isEqualTo(expected);
   }
 
   @Test
   void int8InAComparisonAppliesOnlyToAsync() {
-    assertThat(check("compare", "--wire", "int8").gossip.wire).isEqualTo(ValueFormat.FLOAT64);
+    assertThat(GossipRunner.algorithm(check("compare", "--wire", "int8").settings()).inWords())
+        .doesNotContainKey("wire");
     assertThat(err.toString()).containsOnlyOnce("--wire int8 applies only to async");
   }
 
@@ -74,39 +77,68 @@ class TrainingOptionsTest {
   })
   void resumeRestoresFormerGossipDefaultsUnlessOverridden(
       String flag, String algorithm, String topology) {
-    GossipOptions gossip =
+    Settings gossip =
         check("train", "--mode=gossip", "--resume=" + RELEASE.resolve("gossip-libsvm"), flag)
-            .gossip;
+            .settings();
 
-    assertThat(gossip.algorithmNames).containsExactly(algorithm);
-    assertThat(gossip.topology).isEqualTo(topology);
+    assertThat(gossip.all(Keys.GOSSIP_ALGORITHM)).containsExactly(algorithm);
+    assertThat(gossip.get(Keys.TOPOLOGY)).isEqualTo(topology);
   }
 
   @Test
   void resumeTakesTheWorkersOfTheCheckpointUnlessTheyAreSet() {
     String resume = "--resume=" + RELEASE.resolve("async-bsp");
 
-    assertThat(check("train", "--mode=async", resume).run.workers).isEqualTo(2);
-    assertThat(check("train", "--mode=async", resume, "--workers=3").run.workers).isEqualTo(3);
+    assertThat(check("train", "--mode=async", resume).settings().get(Keys.WORKERS)).isEqualTo(2);
+    assertThat(check("train", "--mode=async", resume, "--workers=3").settings().get(Keys.WORKERS))
+        .isEqualTo(3);
   }
 
   @Test
-  void everyOptionOfAModeHasAScopeWhoseParamAndAlgorithmExist() {
-    TrainingOptions options = check("compare");
-    Map<String, Scope> scopes = CommandText.scopes(options.spec);
-
-    for (Object group : List.of(options.sync, options.async, options.gossip)) {
-      assertThat(CommandSpec.forAnnotatedObject(group).optionsMap().keySet())
-          .filteredOn(name -> !name.equals("--no-refinement"))
-          .isSubsetOf(scopes.keySet());
-    }
-    assertThat(scopes.values())
-        .extracting(Scope::param)
-        .allMatch(param -> param.isEmpty() || new LogisticRegression().hasParam(param));
-    assertThat(scopes.values())
-        .extracting(Scope::algorithm)
-        .filteredOn(name -> !name.isEmpty() && !name.equals(Scope.ROUNDS))
+  void everyParamAndAlgorithmOfAKeyExists() {
+    assertThat(Keys.params())
+        .extracting(Key::paramName)
+        .allMatch(new LogisticRegression()::hasParam);
+    assertThat(Keys.all())
+        .extracting(Key::algorithm)
+        .filteredOn(name -> !name.isEmpty() && !name.equals(Key.ROUNDS))
         .isSubsetOf(GossipAlgorithms.names());
+  }
+
+  @Test
+  void theOptionsOfTheWireReachTheSettings() {
+    Settings usual = check("train").settings();
+    Settings set = check("train", "--wire=int8", "--kkt-filter", "--push-every=3").settings();
+    List<Key<?>> keys = List.of(Keys.WIRE, Keys.KKT_FILTER, Keys.PUSH_EVERY);
+    assertThat(keys).<Object>map(usual::get).containsExactly(ValueFormat.FLOAT64, false, 1);
+    assertThat(keys).<Object>map(set::get).containsExactly(ValueFormat.INT8, true, 3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "async, --consistency=asp, false",
+    "async, --consistency=bsp, true",
+    "async, --push-every=1, false",
+    "async, --push-every=2, true",
+    "async, --kkt-filter, true",
+    "async, --shards=2, false",
+    "sync, --partition=iid, false",
+    "sync, --partition=by-label, true",
+    "sync, --topology=ring, false",
+    "async, --wire=int8, false",
+    "async, --wire=float32, true",
+    "gossip, --wire=float32, false",
+    "gossip, --wire=float64, true",
+    "sync, --aggregation=all-reduce, false",
+    "sync, --aggregation=tree, true",
+    "gossip, --gossip-algorithm=dpsgd-atc, false",
+    "gossip, --topology=one-peer-exponential, false",
+    "gossip, --topology=ring, true",
+    "gossip, --gossip-algorithm=gradient-tracking, true"
+  })
+  void onlyWhatReplicasCannotHonorRulesThemOut(String mode, String option, boolean conflicts) {
+    assertThat(check("train", "--mode=" + mode, option).experiment(null).conflictWithReplicas())
+        .isEqualTo(conflicts ? option.split("=")[0] : null);
   }
 
   @Test
@@ -115,13 +147,14 @@ class TrainingOptionsTest {
         check("compare", "--workers=8", "--topology=ring", "--budget=1m").experiment(null);
 
     assertThat(given.ofSweep(2).budget()).hasSeconds(30);
-    assertThat(given.real(2, Duration.ofSeconds(5)).gossip().topology).isEqualTo("exponential");
-    assertThat(given.withOnlyStragglers(Map.of(1, 2.0)).run().stragglers.anySlow()).isTrue();
+    assertThat(given.real(2, Duration.ofSeconds(5)).settings().get(Keys.TOPOLOGY))
+        .isEqualTo("exponential");
+    assertThat(given.withOnlyStragglers(Map.of(1, 2.0)).stragglers().anySlow()).isTrue();
 
     assertThat(given.budget()).hasSeconds(60);
-    assertThat(given.run().workers).isEqualTo(8);
-    assertThat(given.run().stragglers.anySlow()).isFalse();
-    assertThat(given.gossip().topology).isEqualTo("ring");
+    assertThat(given.workers()).isEqualTo(8);
+    assertThat(given.stragglers().anySlow()).isFalse();
+    assertThat(given.settings().get(Keys.TOPOLOGY)).isEqualTo("ring");
     assertThat(given.savesModels()).isTrue();
   }
 
@@ -130,7 +163,7 @@ class TrainingOptionsTest {
     TrainingOptions options =
         (TrainingOptions)
             root.parseArgs(args).subcommand().commandSpec().mixins().get("options").userObject();
-    options.check();
+    Settings unused = options.settings();
     return options;
   }
 }

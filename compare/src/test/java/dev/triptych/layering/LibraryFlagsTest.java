@@ -29,7 +29,7 @@ class LibraryFlagsTest {
   private static final Pattern EXEMPT_FILES =
       Pattern.compile(
           "/spark/(read|table)/|/(FeedbackPlan|LibsvmParser|InputLoader|ServerSettings"
-              + "|Transport|Virtual\\w+|WorkerSettings)\\.java");
+              + "|Transport|Virtual\\w+|Keys)\\.java");
 
   /** A message that starts with one of these rejects a setting that estimators do not have. */
   private static final Pattern EXEMPT_MESSAGES =

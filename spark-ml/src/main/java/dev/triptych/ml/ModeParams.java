@@ -1,30 +1,21 @@
 package dev.triptych.ml;
 
-import dev.triptych.core.optimizer.Optimizers;
-import dev.triptych.core.optimizer.StepSize;
-import dev.triptych.core.training.RunSettings;
-import dev.triptych.gossip.algorithm.GossipAlgorithms;
-import dev.triptych.gossip.mixing.MixingRules;
-import dev.triptych.sync.Aggregation;
-import dev.triptych.sync.Parallelism;
-import dev.triptych.sync.SyncSettings;
-import java.util.Arrays;
+import dev.triptych.ml.settings.Keys;
 import java.util.List;
 import org.apache.spark.ml.param.BooleanParam;
 import org.apache.spark.ml.param.DoubleParam;
 import org.apache.spark.ml.param.IntParam;
 import org.apache.spark.ml.param.LongParam;
 import org.apache.spark.ml.param.Param;
-import org.apache.spark.ml.param.ParamValidators;
+import org.apache.spark.ml.param.Params;
 
 /**
- * What our estimators have beyond MLlib's: the mode, and what belongs to it. Names and meanings are
- * those of the command line's options. Each call makes a new {@code Param}; Spark compares them by
- * owner and name.
+ * What our estimators have beyond MLlib's: the mode, and what belongs to it. {@link Keys} declares
+ * them. Each call makes a new {@code Param}; Spark compares them by owner and name.
  *
  * @param <E> the estimator, returned by every setter
  */
-public interface ModeParams<E> extends ValidationParams<E> {
+public interface ModeParams<E> extends Params {
   /**
    * Sets the defaults; every estimator's constructor calls this.
    *
@@ -57,11 +48,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> mode() {
-    return choice(
-        "mode",
-        "training mode: sync (bulk-synchronous), async (parameter server) or gossip"
-            + " (decentralized)",
-        List.of("sync", "async", "gossip"));
+    return KeyParams.of(this, Keys.MODE);
   }
 
   /** Number of logical workers; not set: replicas, or at most one worker per task slot. */
@@ -74,12 +61,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default IntParam numWorkers() {
-    return new IntParam(
-        this,
-        "numWorkers",
-        "number of logical workers (1 to 100000) that exchange every gradient; if not set, the"
-            + " plan chooses replicas, or at most one worker per task slot",
-        ParamValidators.inRange(1, RunSettings.MAX_WORKERS));
+    return KeyParams.of(this, Keys.WORKERS);
   }
 
   /** Copies of the model that take local steps, usually one per executor; not set: planned. */
@@ -92,11 +74,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default IntParam numReplicas() {
-    return new IntParam(
-        this,
-        "numReplicas",
-        "number of model replicas (1 to 100000) that take local steps on several cores; if not set, at most one per executor; not used with numWorkers, batchSize or an algorithm of workers",
-        ParamValidators.inRange(1, RunSettings.MAX_WORKERS));
+    return KeyParams.of(this, Keys.MODEL_REPLICAS);
   }
 
   /** Seed of the data order and of everything else that is drawn. */
@@ -109,7 +87,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default LongParam seed() {
-    return new LongParam(this, "seed", "random seed");
+    return KeyParams.of(this, Keys.SEED);
   }
 
   /** Algorithm of mode sync; not set: planned. */
@@ -122,12 +100,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> syncAlgorithm() {
-    return choice(
-        "syncAlgorithm",
-        "algorithm for sync mode; lbfgs uses maxIter and tol, the others epochs and stepSize; if not set, factorization machines and networks with enough rows use sgd",
-        Arrays.stream(SyncSettings.Algorithm.values())
-            .map(SyncSettings.Algorithm::optionName)
-            .toList());
+    return KeyParams.of(this, Keys.SYNC_ALGORITHM);
   }
 
   /** What the workers of mode sync divide: {@code data} (rows, the default) or {@code model}. */
@@ -140,11 +113,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> syncParallelism() {
-    return choice(
-        "syncParallelism",
-        "what sync mode partitions: data (rows; if not set) or model (columns and their weights;"
-            + " linear and softmax models only)",
-        Arrays.stream(Parallelism.values()).map(Parallelism::optionName).toList());
+    return KeyParams.of(this, Keys.PARALLELISM);
   }
 
   /** Returns true in mode sync, unless the params name another algorithm than L-BFGS. */
@@ -168,11 +137,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> aggregation() {
-    return choice(
-        "aggregation",
-        "gradient aggregation for sync mode; if not set, all-reduce for lbfgs in local mode or"
-            + " with one worker, else tree",
-        Arrays.stream(Aggregation.values()).map(Aggregation::optionName).toList());
+    return KeyParams.of(this, Keys.AGGREGATION);
   }
 
   /** Passes of local SGD that warm-start L-BFGS, in addition to maxIter; not set: none. */
@@ -185,12 +150,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default IntParam localPasses() {
-    return new IntParam(
-        this,
-        "localPasses",
-        "maximum passes of local SGD (>= 0) that warm-start lbfgs, in addition to maxIter;"
-            + " if not set, none",
-        ParamValidators.gtEq(0));
+    return KeyParams.of(this, Keys.LOCAL_PASSES);
   }
 
   /**
@@ -207,12 +167,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default DoubleParam epochs() {
-    return new DoubleParam(
-        this,
-        "epochs",
-        "passes over the data (> 0), counted over all workers together; not used by lbfgs;"
-            + " setting it turns off the default early stopping and refinement",
-        ParamValidators.gt(0));
+    return KeyParams.of(this, Keys.EPOCHS);
   }
 
   /**
@@ -228,11 +183,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default BooleanParam refinement() {
-    return new BooleanParam(
-        this,
-        "refinement",
-        "whether synchronous L-BFGS finishes a convex model after mini-batch training;"
-            + " if not set, it does in async and gossip modes unless epochs or optimizer is set");
+    return KeyParams.of(this, Keys.REFINEMENT);
   }
 
   /** Examples per worker and mini-batch, 0 for all; not set: chosen by the size of the data. */
@@ -245,12 +196,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default IntParam batchSize() {
-    return new IntParam(
-        this,
-        "batchSize",
-        "mini-batch size per worker (>= 0), 0 for full batch; if not set, chosen from the"
-            + " number of examples",
-        ParamValidators.gtEq(0));
+    return KeyParams.of(this, Keys.BATCH);
   }
 
   /** Initial step size; not set: found by short trainings on a sample. */
@@ -263,11 +209,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default DoubleParam stepSize() {
-    return new DoubleParam(
-        this,
-        "stepSize",
-        "initial step size (> 0); if not set, tuned on the data",
-        ParamValidators.gt(0));
+    return KeyParams.of(this, Keys.STEP_SIZE);
   }
 
   /** How the step size falls; not set: as the optimizer needs it. */
@@ -280,10 +222,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> schedule() {
-    return choice(
-        "schedule",
-        "step-size decay; if not set, constant for adagrad and ftrl, else inverse-sqrt",
-        Arrays.stream(StepSize.Schedule.values()).map(StepSize.Schedule::optionName).toList());
+    return KeyParams.of(this, Keys.SCHEDULE);
   }
 
   /** Rule that applies gradients of mini-batches; not set: AdaGrad with averaged weights. */
@@ -296,10 +235,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> optimizer() {
-    return choice(
-        "optimizer",
-        "optimizer for mini-batch updates; if not set, AdaGrad with averaged weights",
-        Optimizers.names());
+    return KeyParams.of(this, Keys.OPTIMIZER);
   }
 
   /** {@code bsp}, {@code ssp} or {@code asp} (the default). */
@@ -312,11 +248,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> consistency() {
-    return choice(
-        "consistency",
-        "consistency model for async mode: bsp (bulk-synchronous), ssp (bounded by"
-            + " staleness) or asp (fully asynchronous)",
-        List.of("bsp", "ssp", "asp"));
+    return KeyParams.of(this, Keys.CONSISTENCY);
   }
 
   /** Bound of consistency {@code ssp}. */
@@ -329,11 +261,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default IntParam staleness() {
-    return new IntParam(
-        this,
-        "staleness",
-        "steps a worker may be ahead of the slowest (>= 0) under consistency ssp",
-        ParamValidators.gtEq(0));
+    return KeyParams.of(this, Keys.STALENESS);
   }
 
   /**
@@ -349,10 +277,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default BooleanParam pinRows() {
-    return new BooleanParam(
-        this,
-        "pinRows",
-        "whether workers of async mode and ad-psgd train only on their own rows; if not set, fast workers take over the rows of slow ones");
+    return KeyParams.of(this, Keys.PIN_ROWS);
   }
 
   /** Parameter servers of mode async; not set: planned. */
@@ -365,11 +290,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default IntParam numServers() {
-    return new IntParam(
-        this,
-        "numServers",
-        "number of parameter servers in async mode (>= 1)",
-        ParamValidators.gtEq(1));
+    return KeyParams.of(this, Keys.SHARDS);
   }
 
   /**
@@ -385,10 +306,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> deployment() {
-    return choice(
-        "deployment",
-        "where parameter servers run in async mode; auto leaves it to the plan unless numServers is set",
-        List.of("auto", "driver", "executors"));
+    return KeyParams.of(this, Keys.DEPLOYMENT);
   }
 
   /** Graph of mode gossip; not set: planned. */
@@ -401,11 +319,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> topology() {
-    return StringParams.of(
-        this,
-        "topology",
-        "communication graph for gossip mode, such as ring, torus, exponential,"
-            + " one-peer-exponential or complete");
+    return KeyParams.of(this, Keys.TOPOLOGY);
   }
 
   /** Averaging weights of mode gossip; not set: the usual ones of the topology. */
@@ -418,10 +332,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> mixing() {
-    return choice(
-        "mixing",
-        "mixing weights for gossip mode; if not set, the topology's default",
-        MixingRules.names());
+    return KeyParams.of(this, Keys.MIXING);
   }
 
   /** Algorithm of mode gossip; not set: planned. */
@@ -434,10 +345,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> gossipAlgorithm() {
-    return choice(
-        "gossipAlgorithm",
-        "algorithm for gossip mode; if not set, dpsgd-atc for replicas and gradient-tracking for workers",
-        GossipAlgorithms.names());
+    return KeyParams.of(this, Keys.GOSSIP_ALGORITHM);
   }
 
   /** Points of the trace of modes async and gossip; 4. */
@@ -450,12 +358,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default IntParam tracePoints() {
-    return new IntParam(
-        this,
-        "tracePoints",
-        "number of trace points (>= 4) in async and gossip modes; each costs an"
-            + " evaluation of the objective after training",
-        ParamValidators.gtEq(4));
+    return KeyParams.of(this, Keys.SNAPSHOTS);
   }
 
   /** Seconds that workers wait for each other before {@code fit} fails and says for whom. */
@@ -468,12 +371,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default DoubleParam maxWait() {
-    return new DoubleParam(
-        this,
-        "maxWait",
-        "timeout in seconds (> 0) for waits between workers; if not set, three times"
-            + " spark.network.timeout",
-        ParamValidators.gt(0));
+    return KeyParams.of(this, Keys.MAX_WAIT);
   }
 
   /** Directory for checkpoints on any Hadoop file system; concurrent fits need one each. */
@@ -486,8 +384,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> checkpointDir() {
-    return StringParams.of(
-        this, "checkpointDir", "directory for checkpoints; if not set, none are written");
+    return KeyParams.of(this, Keys.CHECKPOINT_DIR);
   }
 
   /** Seconds between two checkpoints; if not set, 60. */
@@ -500,11 +397,7 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default DoubleParam checkpointSeconds() {
-    return new DoubleParam(
-        this,
-        "checkpointSeconds",
-        "seconds (> 0) between two checkpoints; if not set, 60",
-        ParamValidators.gt(0));
+    return KeyParams.of(this, Keys.CHECKPOINT_EVERY);
   }
 
   /** The {@code checkpointDir} of an earlier fit with the same data and params, to continue. */
@@ -517,8 +410,43 @@ public interface ModeParams<E> extends ValidationParams<E> {
   }
 
   default Param<String> resumeFrom() {
-    return StringParams.of(
-        this, "resumeFrom", "checkpointDir of an earlier fit to continue; if not set, fit anew");
+    return KeyParams.of(this, Keys.RESUME);
+  }
+
+  /** A boolean column that is true for validation rows, as in MLlib's gradient-boosted trees. */
+  default E setValidationIndicatorCol(String value) {
+    return with(validationIndicatorCol(), value);
+  }
+
+  default String getValidationIndicatorCol() {
+    return getOrDefault(validationIndicatorCol());
+  }
+
+  default Param<String> validationIndicatorCol() {
+    return KeyParams.of(this, Keys.VALIDATION_COLUMN);
+  }
+
+  /** The share of the rows to hold out at random; 0 turns off the default validation. */
+  default E setValidationFraction(double value) {
+    return with(validationFraction(), value);
+  }
+
+  default double getValidationFraction() {
+    return (double) getOrDefault(validationFraction());
+  }
+
+  default DoubleParam validationFraction() {
+    return KeyParams.of(this, Keys.VALIDATION_FRACTION);
+  }
+
+  /** Returns MLlib's params that no plan of this estimator uses; a fit warns if they are set. */
+  default List<String> unusedParams() {
+    return List.of("miniBatchFraction", "maxBlockSizeInMB");
+  }
+
+  /** Returns true if {@code maxIter} counts epochs unless {@code epochs} is set. */
+  default boolean iteratesInEpochs() {
+    return false;
   }
 
   /** Some of what MLlib can do only MLlib itself does. */
@@ -530,14 +458,6 @@ public interface ModeParams<E> extends ValidationParams<E> {
       throw new IllegalArgumentException(
           uid() + ": " + what + " need syncParallelism data, not model");
     }
-  }
-
-  private Param<String> choice(String name, String doc, List<String> allowed) {
-    return StringParams.of(
-        this,
-        name,
-        doc + ". Supported options: " + String.join(", ", allowed) + ".",
-        ParamValidators.inArray(allowed));
   }
 
   @SuppressWarnings("unchecked")

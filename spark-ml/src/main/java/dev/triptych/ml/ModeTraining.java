@@ -2,68 +2,47 @@ package dev.triptych.ml;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.train.AsyncSettings;
-import dev.triptych.async.train.AsyncTrainer;
-import dev.triptych.async.train.Deployment;
-import dev.triptych.async.train.Durability;
-import dev.triptych.async.train.ShardPlacement;
-import dev.triptych.async.train.Transport;
-import dev.triptych.core.OptionName;
 import dev.triptych.core.Setting;
 import dev.triptych.core.incremental.IncrementalPlan;
-import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.WeightDecay;
-import dev.triptych.core.optimizer.AdaGrad;
-import dev.triptych.core.optimizer.Optimizers;
-import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
-import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.ModelFamily;
+import dev.triptych.core.plan.Planner;
+import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Request.Option;
 import dev.triptych.core.plan.Sharding;
-import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Phase;
-import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.StopReason;
-import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.gossip.algorithm.GossipAlgorithm;
-import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.mixing.MixingSequences;
-import dev.triptych.gossip.train.GossipGraph;
-import dev.triptych.gossip.train.GossipSettings;
-import dev.triptych.gossip.train.GossipTrainer;
-import dev.triptych.ml.training.Methods;
+import dev.triptych.ml.settings.Key;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.settings.Settings;
+import dev.triptych.ml.training.ModeRunner;
 import dev.triptych.ml.training.ModelFootprint;
 import dev.triptych.ml.training.PlannedRun;
-import dev.triptych.ml.training.TrainingMethod;
+import dev.triptych.ml.training.ResumedRun;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.Trainer;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.cluster.Timeouts;
 import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.sync.Aggregation;
+import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.sync.ModelParallelTrainer;
 import dev.triptych.sync.ShardedTrainer;
 import dev.triptych.sync.SyncSettings;
-import dev.triptych.sync.SyncTrainer;
-import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.spark.SparkContext;
-import org.apache.spark.ml.param.Param;
-import org.apache.spark.ml.recommendation.ALS;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -78,7 +57,9 @@ import org.slf4j.LoggerFactory;
 public record ModeTraining(
     ModeParams<?> params, @Nullable ShardedTrainer sharded, int @Nullable [] features) {
   private static final Logger LOG = LoggerFactory.getLogger(ModeTraining.class);
-  private static final double DEFAULT_EPOCHS = 10;
+
+  /** For tests only, whose data is too small for the planner to choose several cores. */
+  private static final String TEST_CORES = "spark.triptych.testing.replicaCores";
 
   public ModeTraining(ModeParams<?> params) {
     this(params, null, null);
@@ -109,15 +90,18 @@ public record ModeTraining(
     TrainingData data = input.data();
     try (TrainingSession session =
         problem.session(input, params.getSeed()).withFeatures(features)) {
-      TrainingMethod method =
-          switch (params.getMode()) {
-            case "sync" -> params.isModelParallel() ? modelParallel(session, objective) : sync();
-            case "gossip" -> gossip();
-            default -> async();
-          };
-      PlannedRun planned =
-          session.plan(
-              request, method, settings(data.numWorkers(), epochs(), data.blocks().context()));
+      Settings settings = settings();
+      if (params.isModelParallel()) {
+        ModelParallelTrainer.check(objective.model());
+        require(
+            params.getLocalPasses() == 0,
+            "syncParallelism model: local passes need whole rows on each worker; clear localPasses");
+      }
+      Trainer<SyncSettings> sync =
+          params.isModelParallel() ? session.modelParallelTrainer(null) : sharded;
+      ModeRunner mode = ModeRunner.of(settings, new ModeRunner.Backend(null, sync, null));
+
+      PlannedRun planned = session.plan(request, mode, settings.run(data.numWorkers()));
       ModelFootprint.of(planned.plan(), true).check(params.getMode(), objective.model(), data);
       return action.apply(planned);
     }
@@ -153,35 +137,55 @@ public record ModeTraining(
     return run;
   }
 
-  /** Translates the params. */
+  /** Returns the params as they are now. */
+  public Settings settings() {
+    Settings given =
+        KeyParams.settings(params)
+            .withDefault(Keys.MAX_WAIT, Timeouts.defaultMaxWait(SparkContext.getOrCreate().conf()))
+            .withDefault(
+                Keys.EPOCHS,
+                params.iteratesInEpochs() ? (Double) (double) params.getMaxIter() : null)
+            .withDefault(Keys.TOLERANCE, params.getTol())
+            .with(Keys.TOLERANCE, isSet("tol") ? (Double) params.getTol() : null)
+            .with(Keys.MAX_ITERATIONS, params.getMaxIter())
+            .with(Keys.MANIFEST_LINES, Map.of(Checkpoints.ESTIMATOR, params.uid()));
+    boolean hasOwnWeights = MixingSequences.isName(given.get(Keys.TOPOLOGY));
+    return hasOwnWeights ? given.without(Keys.MIXING) : given;
+  }
+
+  /** Returns the manifest of the checkpoint that the fit resumes, or an empty map. */
+  public Map<String, String> manifest() {
+    return ResumedRun.manifest(settings(), HadoopConf.of(SparkContext.getOrCreate()));
+  }
+
   public Request request(Generalization generalization) {
-    Method method =
-        switch (params.getMode()) {
-          case "sync" -> Methods.sync(algorithm(), params.isModelParallel());
-          case "gossip" -> Methods.gossip(GossipAlgorithms.byName(gossipAlgorithm()));
-          default -> Methods.async(consistency(), Transport.SOCKET, 1);
-        };
-    return new Request(
-        params.getPinRows()
-            ? Set.of(Option.MLLIB_PARAMS, Option.PINNED_ROWS)
-            : Set.of(Option.MLLIB_PARAMS),
-        method,
-        ReplicaParams.workers(params, SparkContext.getOrCreate()),
-        steps(),
-        new Request.Limits(
-            params.isSet(params.epochs()) ? (Double) params.getEpochs() : null,
-            epochs(),
-            new StopRule(params.getMaxIter(), params.getTol()),
-            isSet("tol"),
-            null),
-        params.isDefined(params.localPasses()) ? (Integer) params.getLocalPasses() : null,
-        params.isDefined(params.aggregation()) ? params.getAggregation() : null,
-        params.isDefined(params.refinement())
-            ? new Choice<>(params.getRefinement(), Choice.SET)
-            : null,
-        generalization,
-        ReplicaParams.request(params, SparkContext.getOrCreate()),
-        0);
+    return ModeRunner.of(settings())
+        .request(Set.of(Option.MLLIB_PARAMS), generalization, workers(), replicas(), 0);
+  }
+
+  /** Returns null to leave the workers to the planner. A checkpoint of mini-batches fixes them. */
+  @Nullable Choice<Integer> workers() {
+    if (params.isDefined(params.numWorkers())) {
+      return new Choice<>(params.getNumWorkers(), Choice.SET);
+    }
+    Map<String, String> saved = manifest();
+    return saved.containsKey("workers") && !ResumedRun.isOfReplicas(saved)
+        ? new Choice<>(Integer.valueOf(saved.get("workers")), Planner.RESUMED)
+        : null;
+  }
+
+  /** Returns null for model parallelism, and for a checkpoint of workers. */
+  private @Nullable ReplicaRequest replicas() {
+    Key<?> conflict = settings().conflictWithReplicas();
+    if (conflict != null) {
+      return params.isModelParallel() ? null : ReplicaRequest.ruledOutBy(conflict.paramName());
+    }
+    ReplicaRequest request = ResumedRun.replicas(settings(), manifest());
+    int cores = SparkContext.getOrCreate().conf().getInt(TEST_CORES, 0);
+    return request == null || cores < 1
+        ? request
+        : new ReplicaRequest(
+            request.count(), request.saved(), null, new Choice<>(cores, "set by " + TEST_CORES));
   }
 
   /**
@@ -205,150 +209,7 @@ public record ModeTraining(
             null);
   }
 
-  private double epochs() {
-    return params instanceof ALS && !params.isSet(params.epochs())
-        ? params.getMaxIter()
-        : (double) valueOr(params.epochs(), DEFAULT_EPOCHS);
-  }
-
-  /** Returns the algorithm of workers; a plan with replicas replaces it. */
-  String gossipAlgorithm() {
-    return valueOr(params.gossipAlgorithm(), "gradient-tracking");
-  }
-
-  private <T> T valueOr(Param<T> param, T otherwise) {
-    return params.isDefined(param) ? params.getOrDefault(param) : otherwise;
-  }
-
   private boolean isSet(String name) {
     return params.hasParam(name) && params.isSet(params.getParam(name));
-  }
-
-  /** The plan replaces the aggregation; an explicit one is only checked here. */
-  private TrainingMethod sync() {
-    Aggregation aggregation =
-        params.isDefined(params.aggregation())
-            ? OptionName.parse(Aggregation.class, params.getAggregation())
-            : Aggregation.TREE;
-    return new TrainingMethod.Sync(
-        sharded != null ? sharded : new SyncTrainer(),
-        run ->
-            new SyncSettings(run, algorithm())
-                .with(aggregation)
-                .withDurability(checkpoints(), resumeFrom()));
-  }
-
-  private SyncSettings.Algorithm algorithm() {
-    return OptionName.parse(SyncSettings.Algorithm.class, valueOr(params.syncAlgorithm(), "lbfgs"));
-  }
-
-  private TrainingMethod modelParallel(TrainingSession session, Objective objective) {
-    ModelParallelTrainer.check(objective.model());
-    ModelParallelTrainer.check(algorithm(), 0, checkpoints() != null || resumeFrom() != null);
-    require(
-        params.getLocalPasses() == 0,
-        "syncParallelism model: local passes need whole rows on each worker; clear localPasses");
-    require(
-        !params.isDefined(params.aggregation()) || params.getAggregation().equals("all-reduce"),
-        "syncParallelism model: scores are always summed by all-reduce; clear aggregation");
-    return new TrainingMethod.Sync(
-        session.modelParallelTrainer(null), run -> new SyncSettings(run, algorithm()));
-  }
-
-  private TrainingMethod async() {
-    Consistency consistency = consistency();
-    boolean isAutomatic = params.getDeployment().equals("auto");
-    ShardPlacement placement =
-        isAutomatic && !params.isSet(params.numServers())
-            ? ShardPlacement.planned()
-            : new ShardPlacement(
-                (int) valueOr(params.numServers(), 1),
-                isAutomatic
-                    ? Deployment.DRIVER
-                    : OptionName.parse(Deployment.class, params.getDeployment()),
-                List.of(),
-                List.of());
-
-    return new TrainingMethod.Async(
-        new AsyncTrainer(),
-        run ->
-            AsyncSettings.of(run, placement, consistency)
-                .withDurability(Durability.of(checkpoints(), resumeFrom())));
-  }
-
-  private Consistency consistency() {
-    return switch (params.getConsistency()) {
-      case "bsp" -> Consistency.bsp();
-      case "ssp" -> {
-        if (!params.isDefined(params.staleness())) {
-          throw new IllegalArgumentException(
-              params.uid() + ": consistency ssp needs the param staleness");
-        }
-        yield Consistency.ssp(params.getStaleness());
-      }
-      default -> Consistency.asp();
-    };
-  }
-
-  private TrainingMethod gossip() {
-    GossipAlgorithm algorithm = GossipAlgorithms.byName(gossipAlgorithm());
-    String topology = valueOr(params.topology(), "exponential");
-    boolean namesMixing =
-        params.isDefined(params.mixing()) && !MixingSequences.isName(topology); // Has its own.
-    String mixing = namesMixing ? params.getMixing() : null;
-    return new TrainingMethod.Gossip(
-        new GossipTrainer(),
-        run ->
-            new GossipSettings(
-                run,
-                GossipGraph.of(topology, run.numWorkers(), mixing, algorithm),
-                algorithm,
-                false,
-                checkpoints(),
-                resumeFrom()));
-  }
-
-  public @Nullable Checkpoints checkpoints() {
-    if (!params.isDefined(params.checkpointDir())) {
-      return null;
-    }
-    Duration every = Duration.ofNanos((long) Math.ceil(1e9 * params.getCheckpointSeconds()));
-    return new Checkpoints(
-        params.getCheckpointDir(), every, 0, Map.of(Checkpoints.ESTIMATOR, params.uid()));
-  }
-
-  public @Nullable String resumeFrom() {
-    return params.isDefined(params.resumeFrom()) ? params.getResumeFrom() : null;
-  }
-
-  /** Steps as the params ask for them. */
-  private Request.StepSettings steps() {
-    return new Request.StepSettings(
-        params.isSet(params.optimizer())
-            ? Optimizers.byName(params.getOptimizer()).orElseThrow()
-            : null,
-        params.isSet(params.stepSize()) ? params.getStepSize() : null,
-        params.isSet(params.schedule())
-            ? OptionName.parse(StepSize.Schedule.class, params.getSchedule())
-            : null,
-        params.isSet(params.batchSize()) ? params.getBatchSize() : null);
-  }
-
-  /** A run whose steps are still to be chosen. */
-  public RunSettings settings(int numWorkers, double epochs, SparkContext spark) {
-    return new RunSettings(
-        numWorkers,
-        Budget.of(epochs, params.getTracePoints()),
-        new Steps(0, StepSize.constant(1), new AdaGrad()),
-        params.getSeed(),
-        Stragglers.none(),
-        maxWait(spark));
-  }
-
-  private Duration maxWait(SparkContext spark) {
-    if (params.isDefined(params.maxWait())) {
-      return Duration.ofMillis((long) Math.ceil(1000 * params.getMaxWait()));
-    }
-    return Timeouts.defaultMaxWait(spark.conf());
   }
 }

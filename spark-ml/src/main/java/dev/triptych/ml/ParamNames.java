@@ -2,30 +2,18 @@ package dev.triptych.ml;
 
 import dev.triptych.core.Setting;
 import dev.triptych.core.SettingMessage;
+import dev.triptych.ml.settings.Key;
+import dev.triptych.ml.settings.Keys;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 
 /** Makes library errors name the estimators' params. */
 final class ParamNames {
   static final Map<Setting, String> NAMES =
-      Map.ofEntries(
-          Map.entry(Setting.AGGREGATION, "aggregation"),
-          Map.entry(Setting.CHECKPOINT_DIR, "checkpointDir"),
-          Map.entry(Setting.DEPLOYMENT, "deployment"),
-          Map.entry(Setting.EPOCHS, "epochs"),
-          Map.entry(Setting.GOSSIP_ALGORITHM, "gossipAlgorithm"),
-          Map.entry(Setting.MIXING, "mixing"),
-          Map.entry(Setting.MODEL_REPLICAS, "numReplicas"),
-          Map.entry(Setting.OPTIMIZER, "optimizer"),
-          Map.entry(Setting.PARALLELISM, "syncParallelism"),
-          Map.entry(Setting.RESUME, "resumeFrom"),
-          Map.entry(Setting.SCHEDULE, "schedule"),
-          Map.entry(Setting.SERVERS, "numServers"),
-          Map.entry(Setting.STEP_SIZE, "stepSize"),
-          Map.entry(Setting.SYNC_ALGORITHM, "syncAlgorithm"),
-          Map.entry(Setting.TOPOLOGY, "topology"),
-          Map.entry(Setting.VALIDATION, "validationFraction"),
-          Map.entry(Setting.WORKERS, "numWorkers"));
+      Keys.params().stream()
+          .filter(key -> key.name() != null)
+          .collect(Collectors.toUnmodifiableMap(Key::name, Key::paramName));
 
   private ParamNames() {}
 

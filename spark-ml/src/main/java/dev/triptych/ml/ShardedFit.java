@@ -25,8 +25,7 @@ record ShardedFit(Sharding sharding, int @Nullable [] kept) {
 
   static boolean suits(ModeParams<?> params) {
     ModeTraining training = new ModeTraining(params);
-    return training.checkpoints() == null
-        && training.resumeFrom() == null
+    return !training.settings().usesCheckpoints()
         && Sharding.suits(training.request(Generalization.NONE));
   }
 

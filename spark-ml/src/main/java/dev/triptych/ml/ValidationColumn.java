@@ -14,29 +14,29 @@ public final class ValidationColumn {
   private ValidationColumn() {}
 
   /** Returns the rows that are not for validation. */
-  public static Dataset<?> training(ValidationParams<?> params, Dataset<?> dataset) {
+  public static Dataset<?> training(ModeParams<?> params, Dataset<?> dataset) {
     return isSet(params) ? dataset.filter(functions.not(indicator(params, dataset))) : dataset;
   }
 
   /** Returns null if the param is not set. */
-  public static @Nullable Dataset<?> validation(ValidationParams<?> params, Dataset<?> dataset) {
+  public static @Nullable Dataset<?> validation(ModeParams<?> params, Dataset<?> dataset) {
     return isSet(params) ? dataset.filter(indicator(params, dataset)) : null;
   }
 
-  static boolean isSet(ValidationParams<?> params) {
+  static boolean isSet(ModeParams<?> params) {
     return params.isDefined(params.validationIndicatorCol())
         && !params.getValidationIndicatorCol().isEmpty();
   }
 
   /** Rejects a column that marks no row. */
-  public static void requireRows(ValidationParams<?> params, long numRows) {
+  public static void requireRows(ModeParams<?> params, long numRows) {
     require(
         numRows > 0,
         "validationIndicatorCol: expected some rows in which %s is true, got none; clear the param to train without validation",
         params.getValidationIndicatorCol());
   }
 
-  private static Column indicator(ValidationParams<?> params, Dataset<?> dataset) {
+  private static Column indicator(ModeParams<?> params, Dataset<?> dataset) {
     String name = params.getValidationIndicatorCol();
     require(
         !params.isDefined(params.validationFraction()),

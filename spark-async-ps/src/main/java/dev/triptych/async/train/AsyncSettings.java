@@ -9,7 +9,6 @@ import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.worker.Traffic;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
-import dev.triptych.core.SettingMessage;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Ftrl;
 import dev.triptych.core.optimizer.Optimizer;
@@ -85,9 +84,8 @@ public record AsyncSettings(
   public static void check(int shards, int numParameters) {
     require(
         shards <= numParameters,
-        "%s%s: %d shards are more than the model's %d weights",
-        Setting.SERVERS,
-        new SettingMessage(", %s", Setting.SHARDS),
+        "%s: %d shards are more than the model's %d weights",
+        Setting.SHARDS,
         shards,
         numParameters);
   }

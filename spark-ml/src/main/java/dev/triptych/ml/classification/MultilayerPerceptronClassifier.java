@@ -16,6 +16,7 @@ import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.ValidationColumn;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.Supplier;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationModel;
 import org.apache.spark.ml.classification.MultilayerPerceptronClassificationTrainingSummaryImpl;
@@ -152,6 +153,11 @@ public class MultilayerPerceptronClassifier
       MultilayerPerceptronClassificationModel model) {
     initialModel = model;
     return this;
+  }
+
+  @Override
+  public List<String> unusedParams() {
+    return List.of("solver", "blockSize");
   }
 
   @Override

@@ -5,6 +5,7 @@ import dev.triptych.ml.Fitting;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.WordFits;
+import java.util.List;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.feature.Word2VecModel;
 import org.apache.spark.ml.param.DoubleParam;
@@ -63,6 +64,11 @@ public class Word2Vec extends Estimator<Word2VecModel>
   @Override
   public StructType transformSchema(StructType schema) {
     return mllib().transformSchema(schema);
+  }
+
+  @Override
+  public List<String> unusedParams() {
+    return List.of("numPartitions");
   }
 
   @Override

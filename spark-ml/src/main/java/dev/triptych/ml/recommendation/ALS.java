@@ -11,6 +11,7 @@ import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Trainable;
 import dev.triptych.spark.checkpoint.Checkpoints;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.spark.ml.param.BooleanParam;
@@ -133,6 +134,22 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
   public ALS setInitialModel(ALSModel model) {
     initialModel = model;
     return this;
+  }
+
+  @Override
+  public List<String> unusedParams() {
+    return List.of(
+        "numUserBlocks",
+        "numItemBlocks",
+        "checkpointInterval",
+        "intermediateStorageLevel",
+        "finalStorageLevel",
+        getImplicitPrefs() ? "validationFraction" : "");
+  }
+
+  @Override
+  public boolean iteratesInEpochs() {
+    return true;
   }
 
   @Override

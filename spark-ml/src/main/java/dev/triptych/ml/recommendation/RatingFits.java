@@ -16,11 +16,11 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Request;
 import dev.triptych.ml.ModeTraining;
-import dev.triptych.ml.ResumedManifest;
 import dev.triptych.ml.RunSummary;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.ml.ValidationColumn;
+import dev.triptych.ml.settings.Keys;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Ratings;
@@ -76,7 +76,7 @@ final class RatingFits implements AutoCloseable {
     Request request =
         training.request(
             training.generalization(new ItemFactors(als.loss(), 1, als.getRank(), 1), null));
-    Map<String, String> manifest = ResumedManifest.of(als, spark());
+    Map<String, String> manifest = training.manifest();
     Choice<RatingsPlan.Solver> choice =
         als.getMode().equals("sync")
             ? RatingProblem.syncSolver(training(), als.getRank(), initialModel != null)
@@ -145,10 +145,12 @@ final class RatingFits implements AutoCloseable {
         new AlternatingRun(
             ratings,
             request,
-            training.settings(
-                ratings.layout.workers().value(), Math.max(1, als.getMaxIter()), spark()),
-            training.checkpoints(),
-            training.resumeFrom());
+            training
+                .settings()
+                .with(Keys.EPOCHS, Math.max(1.0, als.getMaxIter()))
+                .run(ratings.layout.workers().value()),
+            training.settings().checkpoints(),
+            training.settings().find(Keys.RESUME));
     return Solver.own(als, planned, () -> ratings.problem(request.generalization()))
         .map(run -> RunSummary.remembered(planned.mllibModel(dataset.sparkSession()), run));
   }

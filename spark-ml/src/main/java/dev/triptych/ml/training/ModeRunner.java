@@ -1,25 +1,24 @@
 package dev.triptych.ml.training;
 
-import dev.triptych.async.train.AsyncSettings;
-import dev.triptych.async.train.Deployment;
-import dev.triptych.async.train.Durability;
-import dev.triptych.async.train.ShardPlacement;
-import dev.triptych.core.OptionName;
+import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.core.Setting;
-import dev.triptych.core.model.Objective;
-import dev.triptych.core.optimizer.AdaGrad;
-import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.MemoryPlan;
+import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.Plan;
+import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
-import dev.triptych.core.plan.ServerPlan;
 import dev.triptych.core.plan.Workload;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.gossip.train.GossipSettings;
+import dev.triptych.core.virtual.Costs;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.settings.Settings;
 import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.Trainer;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.checkpoint.RunDirectory;
@@ -27,8 +26,9 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.files.UrlPasswords;
 import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.SyncSettings;
+import java.util.HashSet;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.SparkContext;
@@ -37,49 +37,135 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes the decisions of a plan to the trainer of its mode.
- *
- * @param checkpoints where the run is saved, or null
- * @param resumeFrom the checkpoint directory that the user named, or null
- * @param resumeFolder the mode's own folder in it
+ * Stands between the settings, the planner and the trainer of one mode. It describes the settings
+ * to the planner, and builds the trainer's own from the finished plan. Immutable.
  */
-record ModeRunner(
-    TrainingMethod method,
-    @Nullable Checkpoints checkpoints,
-    @Nullable String resumeFrom,
-    @Nullable String resumeFolder) {
-
+public abstract sealed class ModeRunner permits SyncRunner, AsyncRunner, GossipRunner {
   private static final Logger LOG = LoggerFactory.getLogger(ModeRunner.class);
 
-  /** Returns settings from which a mode's own can be built before the steps are planned. */
-  static RunSettings withPlaceholderSteps(RunSettings run, Request.StepSettings steps) {
-    return run.with(
-        new Steps(
-            1, StepSize.constant(1), Objects.requireNonNullElse(steps.optimizer(), new AdaGrad())));
+  /**
+   * What replaces the usual trainers and their results.
+   *
+   * @param simulated the costs of a simulated cluster, or null for the real one
+   * @param sync a synchronous trainer of a model's slices, or null
+   * @param weights takes the final weights from the servers, and keeps synchronous ones in their
+   *     tasks; null if the driver collects them
+   */
+  public record Backend(
+      @Nullable Costs simulated,
+      @Nullable Trainer<SyncSettings> sync,
+      @Nullable WeightsSink weights) {
+    public static final Backend USUAL = new Backend(null, null, null);
   }
 
-  static ModeRunner of(TrainingMethod method, RunSettings run, Request.StepSettings steps) {
-    RunSettings probe = withPlaceholderSteps(run, steps);
-    if (method instanceof TrainingMethod.Sync sync) {
-      SyncSettings settings = sync.settings().apply(probe);
-      String from = settings.resumeFrom();
-      return new ModeRunner(
-          method,
-          settings.checkpoints(),
-          from,
-          from == null ? null : SyncSettings.checkpointFolder(from));
-    } else if (method instanceof TrainingMethod.Async async) {
-      AsyncSettings settings = async.settings().apply(probe);
-      String from = settings.durability().resumeFrom();
-      return new ModeRunner(method, settings.durability().checkpoints(), from, from);
+  final Settings settings;
+  final Backend backend;
+
+  ModeRunner(Settings settings, Backend backend) {
+    this.settings = settings;
+    this.backend = backend;
+  }
+
+  public static ModeRunner of(Settings settings) {
+    return of(settings, Backend.USUAL);
+  }
+
+  public static ModeRunner of(Settings settings, Backend backend) {
+    return switch (settings.mode()) {
+      case SYNC -> new SyncRunner(settings, backend);
+      case ASYNC -> new AsyncRunner(settings, backend);
+      case GOSSIP -> new GossipRunner(settings, backend);
+    };
+  }
+
+  /** Throws {@link InvalidInputException} unless the settings can work with so many workers. */
+  public abstract void check(int numWorkers);
+
+  /** Returns the algorithm, as far as the planner must know it. */
+  abstract Method method();
+
+  /** Returns the folder that holds this mode's checkpoints within a checkpoint directory. */
+  abstract String folder(String directory);
+
+  /** Runs the warm start, if any, and the main run. */
+  abstract TrainingRun train(
+      Plan plan, TrainingData data, RunSettings run, ProgressListener progress);
+
+  /** Returns the runner with what {@link ReplicaPlan} assumes in place of the workers' defaults. */
+  ModeRunner forReplicas() {
+    return this;
+  }
+
+  /** Adds the parameter servers to a plan, unless the user has placed them. */
+  Plan placed(Plan plan, Workload work, Resources resources, @Nullable Integer savedShards) {
+    return plan;
+  }
+
+  /** Estimates the memory of a {@linkplain #placed placed} plan. */
+  MemoryPlan memory(Plan plan, Resources resources) {
+    return MemoryPlan.of(plan, resources);
+  }
+
+  /** Returns the request for the planner; the arguments are components of a {@link Request}. */
+  public Request request(
+      Set<Request.Option> options,
+      Generalization generalization,
+      @Nullable Choice<Integer> workers,
+      @Nullable ReplicaRequest replicas,
+      int minWorkers) {
+    Set<Request.Option> all = new HashSet<>(options);
+    if (settings.get(Keys.PIN_ROWS)) {
+      all.add(Request.Option.PINNED_ROWS);
     }
-    GossipSettings settings = ((TrainingMethod.Gossip) method).settings().apply(probe);
-    String from = settings.resumeFrom();
-    return new ModeRunner(
-        method,
-        settings.checkpoints(),
-        from,
-        from == null ? null : GossipSettings.checkpointFolder(from, settings.algorithm()));
+    Aggregation aggregation = settings.find(Keys.AGGREGATION);
+    return new Request(
+        all,
+        method(),
+        workers,
+        settings.steps(),
+        new Request.Limits(
+            settings.explicit(Keys.EPOCHS),
+            settings.without(Keys.EPOCHS).get(Keys.EPOCHS),
+            new StopRule(settings.get(Keys.MAX_ITERATIONS), settings.get(Keys.TOLERANCE)),
+            settings.isSet(Keys.TOLERANCE),
+            settings.get(Keys.TARGET).objective()),
+        settings.find(Keys.LOCAL_PASSES),
+        aggregation == null ? null : aggregation.optionName(),
+        refinement(),
+        generalization,
+        replicas,
+        minWorkers);
+  }
+
+  private @Nullable Choice<Boolean> refinement() {
+    if (settings.isSet(Keys.REFINEMENT)) {
+      return new Choice<>(settings.get(Keys.REFINEMENT), Choice.SET);
+    }
+    return settings.get(Keys.ALLOW_DISCONNECTED)
+        ? new Choice<>(false, "it would hide that the nodes disagree")
+        : null;
+  }
+
+  /** Returns where the run is saved, or null. */
+  @Nullable Checkpoints checkpoints() {
+    return settings.checkpoints();
+  }
+
+  /** Returns the same with the lines of a plan in their manifests. */
+  @Nullable Checkpoints checkpoints(Plan plan, TrainingData data) {
+    return settings.isSet(Keys.CHECKPOINT_DIR)
+        ? saving(SavedPlan.words(plan, data)).checkpoints()
+        : null;
+  }
+
+  /** Returns the checkpoint directory that the run resumes, or null. */
+  @Nullable String resumeFrom() {
+    return settings.find(Keys.RESUME);
+  }
+
+  /** Returns the mode's own folder in it. */
+  @Nullable String resumeFolder() {
+    return settings.isSet(Keys.RESUME) ? folder(settings.get(Keys.RESUME)) : null;
   }
 
   /**
@@ -87,137 +173,42 @@ record ModeRunner(
    * that the same settings serve a first attempt and a restart.
    */
   ModeRunner resumingIfSaved(Configuration conf) {
-    if (checkpoints == null
-        || resumeFolder == null
-        || !RunDirectory.isSame(checkpoints.directory(), resumeFrom, conf)) {
+    String directory = settings.find(Keys.CHECKPOINT_DIR);
+    String own = resumeFolder();
+    if (directory == null || own == null || !RunDirectory.isSame(directory, resumeFrom(), conf)) {
       return this;
     }
-    String refinement =
-        SyncSettings.checkpointFolder(Checkpoints.refinementDirectory(checkpoints.directory()));
-    if (!Stream.of(resumeFolder, refinement)
+    String refinement = SyncSettings.checkpointFolder(Checkpoints.refinementDirectory(directory));
+    if (!Stream.of(own, refinement)
         .allMatch(folder -> CheckpointDirectory.at(Setting.RESUME, folder, "", conf).isEmpty())) {
       return this;
     }
-    LOG.warn(
-        "no checkpoint in {} yet; starting from the beginning", UrlPasswords.hidden(resumeFolder));
+    LOG.warn("no checkpoint in {} yet; starting from the beginning", UrlPasswords.hidden(own));
     return withoutResuming();
   }
 
   /** Returns the runner whose manifests have these further lines. */
   ModeRunner saving(Map<String, String> lines) {
-    return checkpoints == null
-        ? this
-        : new ModeRunner(method, checkpoints.withPlan(lines), resumeFrom, resumeFolder);
+    Checkpoints given = checkpoints();
+    return given == null ? this : saving(given.withPlan(lines));
+  }
+
+  private ModeRunner saving(Checkpoints other) {
+    return of(
+        settings
+            .with(Keys.CHECKPOINT_DIR, other.directory())
+            .with(Keys.MANIFEST_LINES, other.plan()),
+        backend);
   }
 
   /** Returns the runner whose trainer begins with the weights of its objective. */
   ModeRunner withoutResuming() {
-    return new ModeRunner(method, checkpoints, null, null);
+    return of(settings.without(Keys.RESUME), backend);
   }
 
   /** Returns the runner with the directory that {@link RunDirectory#claim} grants a fit. */
   ModeRunner claimingDirectory(SparkContext spark) {
-    return checkpoints == null
-        ? this
-        : new ModeRunner(
-            method, RunDirectory.claim(checkpoints, resumeFrom, spark), resumeFrom, resumeFolder);
-  }
-
-  /** Adds the parameter servers to a plan, unless the user has placed them. */
-  Plan placed(
-      Plan plan,
-      Workload work,
-      Resources resources,
-      RunSettings run,
-      @Nullable Integer savedShards) {
-    if (!(method instanceof TrainingMethod.Async async)) {
-      return plan;
-    }
-    AsyncSettings settings =
-        async.settings().apply(withPlaceholderSteps(run, plan.request().steps()));
-    return settings.placement().isPlanned()
-        ? plan.with(
-            ServerPlan.of(
-                plan, work, resources, savedShards, settings.durability().automaticBackups()))
-        : plan;
-  }
-
-  /** Estimates the memory of a {@linkplain #placed placed} plan. */
-  MemoryPlan memory(Plan plan, Resources resources, RunSettings run) {
-    if (plan.servers() != null || !(method instanceof TrainingMethod.Async async)) {
-      return MemoryPlan.of(plan, resources);
-    }
-    AsyncSettings settings =
-        async.settings().apply(withPlaceholderSteps(run, plan.request().steps()));
-    ShardPlacement placement = settings.placement();
-    if (placement.deployment() == Deployment.STANDALONE) {
-      return MemoryPlan.of(plan, resources);
-    }
-    boolean areOnExecutors = placement.deployment() == Deployment.EXECUTORS;
-    boolean hasBackups =
-        areOnExecutors
-            && resources.numExecutors() > 1
-            && (settings.durability().replicas() > 1 || settings.durability().automaticBackups());
-    return MemoryPlan.of(
-        plan.with(
-            ServerPlan.given(plan, areOnExecutors, placement.shards(), hasBackups, resources)),
-        resources);
-  }
-
-  /** Runs the warm start, if any, and the main run. */
-  TrainingRun train(Plan plan, TrainingData data, RunSettings run, ProgressListener progress) {
-    Objective objective = plan.tracedObjective();
-    Checkpoints saving =
-        checkpoints == null ? null : checkpoints.withPlan(SavedPlan.words(plan, data));
-    if (method instanceof TrainingMethod.Sync sync) {
-      SyncSettings settings =
-          sync.settings()
-              .apply(run)
-              .with(
-                  OptionName.parse(
-                      Aggregation.class, Objects.requireNonNull(plan.aggregation()).value()))
-              .withDurability(saving, resumeFrom);
-      boolean replacesLbfgs =
-          settings.algorithm() == SyncSettings.Algorithm.LBFGS
-              && !plan.request().method().isLbfgs();
-      settings =
-          settings.withPlan(
-              replacesLbfgs ? SyncSettings.Algorithm.SGD : settings.algorithm(),
-              plan.request().maxLocalPasses(),
-              plan.main().lbfgs(),
-              plan.lbfgs());
-      return sync.trainer().train(objective, data, settings, progress);
-    } else if (method instanceof TrainingMethod.Async async) {
-      AsyncSettings settings = async.settings().apply(run);
-      Durability given = settings.durability();
-      ServerPlan servers = plan.servers();
-      if (servers != null) {
-        settings =
-            settings.withPlacement(
-                ShardPlacement.planned(
-                        servers.numShards(),
-                        plan.hasServersOnExecutors() ? Deployment.EXECUTORS : Deployment.DRIVER)
-                    .withMinServers(servers.minServers()));
-      }
-      settings =
-          settings
-              .withTraffic(
-                  settings
-                      .traffic()
-                      .withSparseMessages(
-                          Objects.requireNonNull(plan.steps().sparseMessages()).value()))
-              .withDurability(
-                  new Durability(
-                      given.replicas(),
-                      saving,
-                      resumeFrom,
-                      servers == null ? given.automaticBackups() : servers.hasBackups().value()));
-      return async.trainer().train(objective, data, settings, progress);
-    }
-    TrainingMethod.Gossip gossip = (TrainingMethod.Gossip) method;
-    GossipSettings settings = gossip.settings().apply(run);
-    return gossip
-        .trainer()
-        .train(objective, data, settings.withDurability(saving, resumeFrom), progress);
+    Checkpoints given = checkpoints();
+    return given == null ? this : saving(RunDirectory.claim(given, resumeFrom(), spark));
   }
 }

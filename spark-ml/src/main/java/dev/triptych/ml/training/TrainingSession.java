@@ -5,7 +5,6 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.Setting;
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
@@ -24,6 +23,9 @@ import dev.triptych.core.plan.Safeguards;
 import dev.triptych.core.plan.Workload;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.ml.settings.Architecture;
+import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.settings.Settings;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.ColumnPartitions;
 import dev.triptych.spark.data.PartitionLabels;
@@ -135,7 +137,7 @@ public final class TrainingSession implements AutoCloseable {
    *
    * @param settings their steps are ignored, and so are their epochs unless the run is timed
    */
-  public PlannedRun plan(Request given, TrainingMethod method, RunSettings settings) {
+  public PlannedRun plan(Request given, ModeRunner method, RunSettings settings) {
     Layout layout = input.summary().layout();
     if (layout.replicas() == null) {
       return planFor(given, method, settings);
@@ -144,16 +146,16 @@ public final class TrainingSession implements AutoCloseable {
     Request request = safeguards(given).request();
     return layout.replicasOf(request) == null
         ? planFor(given, method, settings.withWorkers(layout.workers().value()))
-        : planFor(
-            given, ReplicaTraining.method(method), settings.withWorkers(layout.numTrainers()));
+        : planFor(given, method.forReplicas(), settings.withWorkers(layout.numTrainers()));
   }
 
-  private PlannedRun planFor(Request given, TrainingMethod method, RunSettings settings) {
+  private PlannedRun planFor(Request given, ModeRunner method, RunSettings settings) {
+    method.check(settings.numWorkers());
     int numWeights = objective.model().numParameters();
     input = input.profiled(given.statistics(numWeights));
     SparkContext spark = input.data().blocks().context();
     Configuration hadoop = HadoopConf.of(spark);
-    ModeRunner mode = ModeRunner.of(method, settings, given.steps()).resumingIfSaved(hadoop);
+    ModeRunner mode = method.resumingIfSaved(hadoop);
     SavedPlan saved = savedPlan(given, mode, hadoop);
     mode = mode.saving(saved.inherited());
     Safeguards safeguards = safeguards(saved.restrict(given));
@@ -205,10 +207,10 @@ public final class TrainingSession implements AutoCloseable {
             validation == null ? null : validation.size());
     // Long-running synchronous tasks leave no slot to evaluate rows elsewhere.
     boolean isTraced = test != null && test.size().fitsDriver() && test.size().numRows() > 0;
-    Plan placed = mode.placed(plan, problem.work, resources, settings, saved.numShards());
+    Plan placed = mode.placed(plan, problem.work, resources, saved.numShards());
     return new PlannedRun(
         placed,
-        mode.memory(placed, resources, settings),
+        mode.memory(placed, resources),
         problem.data,
         validation,
         isTraced ? test : null,
@@ -322,20 +324,14 @@ public final class TrainingSession implements AutoCloseable {
   /**
    * Returns the objective in the user's variables, with the start that runs with these steps share.
    */
-  public Objective objective(Request.StepSettings steps) {
+  public Objective objective(Settings steps) {
     Request request =
-        new Request(
-            Set.of(Request.Option.TIMED),
-            Methods.sync(SyncSettings.Algorithm.SGD, false),
-            null,
-            steps,
-            new Request.Limits(null, 1, new StopRule(0, 0), false, null),
-            null,
-            null,
-            null,
-            Generalization.NONE,
-            null,
-            0);
+        ModeRunner.of(
+                steps
+                    .with(Keys.MODE, Architecture.SYNC)
+                    .with(Keys.SYNC_ALGORITHM, SyncSettings.Algorithm.SGD)
+                    .without(Keys.PARALLELISM))
+            .request(Set.of(Request.Option.TIMED), Generalization.NONE, null, null, 0);
     input = input.profiled(request.statistics(objective.model().numParameters()));
     return Planner.prepare(request, objective, factors, input.summary())
         .transform()
