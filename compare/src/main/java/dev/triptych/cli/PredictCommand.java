@@ -77,7 +77,7 @@ final class PredictCommand extends Subcommand {
       RawTable raw =
           InputLoader.openForPrediction(
               session, DataSource.of(data), reading, saved.schema(), notes);
-      Predictions predictions = Predictions.of(saved.load(), saved.schema(), raw, reading, notes);
+      Predictions predictions = new Predictions(saved.load(), saved.schema(), raw, reading, notes);
       if (saved.schema().classes().size() == 2) {
         notes.add(
             "Classes", new ClassLabels(saved.schema().classes()).description(LabelKind.BINARY));

@@ -2,6 +2,7 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.Suggestion;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.experiment.Scope;
@@ -136,20 +137,17 @@ final class TableOptions {
   }
 
   ColumnOptions columns(@Nullable String label, boolean keepsNumbers) {
-    return new ColumnOptions(
-        label,
-        positiveClass,
-        weight,
-        ignored,
-        categorical,
-        numHashed,
-        user,
-        item,
-        text,
-        exposure,
-        times,
-        keepsNumbers ? List.of(ColumnOptions.ALL) : numeric,
-        false);
+    return new ColumnOptions(Map.of(), positiveClass, numHashed, false)
+        .with(Setting.IGNORE_COLUMNS, ignored)
+        .with(Setting.CATEGORICAL_COLUMNS, categorical)
+        .with(Setting.TEXT_COLUMNS, text)
+        .with(Setting.UNIX_TIME_COLUMNS, times)
+        .with(Setting.NUMERIC_COLUMNS, keepsNumbers ? List.of(ColumnOptions.ALL) : numeric)
+        .with(Setting.LABEL_COLUMN, label)
+        .with(Setting.WEIGHT_COLUMN, weight)
+        .with(Setting.EXPOSURE_COLUMN, exposure)
+        .with(Setting.USER_COLUMN, user)
+        .with(Setting.ITEM_COLUMN, item);
   }
 
   @Nullable Holdout holdout(long seed) {

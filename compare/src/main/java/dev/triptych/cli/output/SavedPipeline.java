@@ -7,14 +7,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.spark.read.RawTable.Notation;
-import dev.triptych.spark.table.CellRules;
-import dev.triptych.spark.table.DateParts;
 import dev.triptych.spark.table.InputSchema;
-import dev.triptych.spark.table.Words;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import org.apache.spark.ml.PipelineModel;
 import org.jspecify.annotations.Nullable;
 
@@ -37,27 +32,15 @@ public record SavedPipeline(Location folder, InputSchema schema) {
               DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
 
   // The values of the fields that a file of an earlier version lacks.
-  private static final JsonNode SCHEMA_DEFAULTS =
-      JSON.valueToTree(Map.of("exposure", "", "notation", Notation.USUAL));
-  private static final JsonNode FEATURE_DEFAULTS =
-      JSON.valueToTree(
-          Map.of(
-              "inUtc",
-              false,
-              "unit",
-              "",
-              "date",
-              DateParts.NONE,
-              "words",
-              Words.NONE,
-              "refusesInstants",
-              false,
-              "separator",
-              "",
-              "path",
-              List.of(),
-              "rules",
-              CellRules.NONE));
+  private static final String SCHEMA_DEFAULTS =
+      """
+      {"exposure": "", "notation": {"separator": ",", "encoding": "UTF-8"}}""";
+  private static final String FEATURE_DEFAULTS =
+      """
+      {"inUtc": false, "unit": "", "refusesInstants": false, "separator": "", "path": [],
+       "date": {"parts": [], "order": [], "center": 0, "halfSpan": 0},
+       "words": {"idf": [], "length": 0},
+       "rules": {"ignoresCase": false, "aliases": {}, "markers": [], "readsRanges": false}}""";
 
   /** Writes the schema. Call it last: it marks the pipeline as complete. */
   void writeSchema() throws IOException {
@@ -92,8 +75,9 @@ public record SavedPipeline(Location folder, InputSchema schema) {
           folder.resolve(SCHEMA_FILE),
           VERSION,
           file.path("version").asText());
-      addDefaults(file.get("schema"), SCHEMA_DEFAULTS);
-      file.at("/schema/features").forEach(feature -> addDefaults(feature, FEATURE_DEFAULTS));
+      addDefaults(file.get("schema"), JSON.readTree(SCHEMA_DEFAULTS));
+      JsonNode defaults = JSON.readTree(FEATURE_DEFAULTS);
+      file.at("/schema/features").forEach(feature -> addDefaults(feature, defaults));
       return new SavedPipeline(folder, JSON.treeToValue(file.get("schema"), InputSchema.class));
     } catch (IOException e) {
       throw InvalidInputException.because("--model: cannot read " + model, e);

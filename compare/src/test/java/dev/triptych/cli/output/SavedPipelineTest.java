@@ -7,7 +7,9 @@ import dev.triptych.spark.table.FeatureColumn;
 import dev.triptych.spark.table.InputSchema;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.apache.spark.SparkConf;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,8 +51,10 @@ class SavedPipelineTest {
 
     assertThat(schema.exposure()).isEqualTo("years");
     assertThat(schema.features().get(0).unit()).isEqualTo("%");
-    assertThat(schema.features().get(1).date().order()).containsExactly(DateOrder.DMY);
-    assertThat(schema.features().get(2).words().idf()).hasSize(8);
+    assertThat(schema.features().get(1)).extracting("date.order").isEqualTo(List.of(DateOrder.DMY));
+    assertThat(schema.features().get(2))
+        .extracting("words.idf", InstanceOfAssertFactories.LIST)
+        .hasSize(8);
   }
 
   @Test

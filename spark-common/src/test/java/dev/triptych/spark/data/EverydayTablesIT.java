@@ -3,6 +3,7 @@ package dev.triptych.spark.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InputNotes;
@@ -13,7 +14,6 @@ import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,7 +35,7 @@ class EverydayTablesIT {
     return InputFolder.loader(
         LabelKind.REAL,
         ReadOptions.DETECT,
-        new ColumnOptions(null, null, null, List.of(), List.of(), null, user, item),
+        ColumnOptions.ofLabel(null).with(Setting.USER_COLUMN, user).with(Setting.ITEM_COLUMN, item),
         null);
   }
 

@@ -6,6 +6,7 @@ import static dev.triptych.spark.data.InputFolder.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelRule;
@@ -78,7 +79,10 @@ class TableEncodingIT {
         loader(
             LabelKind.CLASS,
             new ReadOptions(null, null, false, null, null, null, null, List.of("-999"), null, null),
-            new ColumnOptions("5", null, "2", List.of("1"), List.of("3"), null, null, null),
+            ColumnOptions.ofLabel("5")
+                .with(Setting.WEIGHT_COLUMN, "2")
+                .with(Setting.IGNORE_COLUMNS, "1")
+                .with(Setting.CATEGORICAL_COLUMNS, "3"),
             null);
     Path file = files.write("f.csv", "11,1,7,2,cat\n12,3,7.0,-999.0,dog\n13,2,8,4,ant");
     assertThat(rows(load(loader, file, null).data().blocks()))

@@ -3,6 +3,7 @@ package dev.triptych.spark.table;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
@@ -191,7 +192,7 @@ class SessionSettingsIT {
                 List.of(UNKNOWN, "nicht verfügbar"),
                 null,
                 null),
-            new ColumnOptions(null, null, null, List.of(), List.of(categorical), null, null, null),
+            ColumnOptions.ofLabel(null).with(Setting.CATEGORICAL_COLUMNS, List.of(categorical)),
             LabelKind.REAL,
             new InputNotes())
         .fit(RawTable.of("rows", rows), null)

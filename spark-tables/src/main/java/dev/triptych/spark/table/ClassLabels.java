@@ -2,6 +2,7 @@ package dev.triptych.spark.table;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.Cells;
@@ -102,9 +103,11 @@ public final class ClassLabels implements Serializable {
               && !(numeric
                   && names.size() > Math.max(MAX_RARE_FRACTIONS, numRows / MIN_ROWS_PER_CODE)
                   && names.stream().anyMatch(name -> number(name) % 1 != 0)),
-          "%s: expected classes, got too many different values: %s; check --label-column, or use --problem linear",
+          "%s: expected classes, got too many different values: %s; check %s, or use %s linear",
           place,
-          InputNotes.list(names));
+          InputNotes.list(names),
+          Setting.LABEL_COLUMN,
+          Setting.PROBLEM);
       if (areIndices
           && names.stream()
               .allMatch(
@@ -116,15 +119,17 @@ public final class ClassLabels implements Serializable {
     }
     require(
         names.size() >= 2,
-        "%s: expected at least two label values, got only %s; check --label-column",
+        "%s: expected at least two label values, got only %s; check %s",
         place,
-        InputNotes.list(names));
+        InputNotes.list(names),
+        Setting.LABEL_COLUMN);
     if (kind == LabelKind.BINARY) {
       require(
           names.size() == 2,
-          "%s: expected two label values, got %s; check the label, or use --problem softmax%s",
+          "%s: expected two label values, got %s; check the label, or use %s softmax%s",
           place,
           InputNotes.list(names),
+          Setting.PROBLEM,
           numeric ? " or linear" : "");
       int chosen =
           positive == null
@@ -132,7 +137,8 @@ public final class ClassLabels implements Serializable {
               : new ClassLabels(names).indexOf(positive);
       require(
           chosen >= 0,
-          "--positive-class: expected one of %s, got \"%s\"",
+          "%s: expected one of %s, got \"%s\"",
+          Setting.POSITIVE_CLASS,
           InputNotes.list(names),
           positive);
       Collections.swap(names, chosen, 1);

@@ -43,7 +43,7 @@ final class ColumnProfile implements Serializable {
     final Occurrences zero = new Occurrences();
     final Occurrences invalid = new Occurrences();
 
-    /** The invalid cells other than {@link Ranges}. */
+    /** The invalid cells other than ranges. */
     final Occurrences unreadable = new Occurrences();
 
     /** Returns the value, the midpoint of a range, or NaN. */
@@ -51,7 +51,7 @@ final class ColumnProfile implements Serializable {
       if (!(Math.abs(value) <= LibsvmParser.MAX_VALUE)) {
         String cell = text == null ? String.valueOf(value) : text;
         invalid.add(at, cell);
-        double midpoint = Ranges.midpoint(cell, decimal);
+        double midpoint = NumberReader.midpoint(cell, decimal);
         if (Math.abs(midpoint) <= LibsvmParser.MAX_VALUE) {
           sumOfMidpoints += midpoint;
           return midpoint;

@@ -2,128 +2,149 @@ package dev.triptych.spark.table;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.core.family.ratings.FeedbackPlan;
+import dev.triptych.core.Setting;
 import dev.triptych.spark.read.FileFormat;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.table.TableProfile.Shape;
-import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
+import java.util.TreeSet;
+import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
- * The roles that follow from the options and the column names, before any cell is read.
- *
- * @param weight -1 if there is none, as for the exposure and the label of a ratings table
- * @param dropped the reason, by column
- * @param ids user and item of a ratings table; otherwise empty
+ * The roles of a table's columns. They start from the options and the names, before any cell is
+ * read.
  */
-record ColumnRoles(
-    int label,
-    int weight,
-    int exposure,
-    Map<Integer, String> dropped,
-    Set<Integer> categorical,
-    Set<Integer> text,
-    Set<Integer> times,
-    List<Integer> ids) {
-  static final String UNUSED = "not used by mf";
-
+final class ColumnRoles {
   private static final Pattern INDEX = Pattern.compile("__index_level_\\d+__|Unnamed: 0(\\.\\d+)*");
   private static final Set<String> FIRST_COLUMN_INDEX =
       Set.of("_c0", "rownames", "row.names", "...1");
 
-  static ColumnRoles of(RawTable table, ColumnOptions options, boolean isRatings) {
-    Map<Integer, String> dropped = new TreeMap<>();
-    Set<Integer> categorical =
-        options.categorical().stream()
-            .map(name -> find(table, name, "--categorical-columns"))
-            .collect(Collectors.toSet());
-    Set<Integer> text =
-        options.text().stream()
-            .map(name -> find(table, name, "--text-columns"))
-            .collect(Collectors.toSet());
-    require(
-        Collections.disjoint(categorical, text),
-        "%s: expected different columns for --categorical-columns and --text-columns",
-        table.name());
-    Set<Integer> times =
-        options.times().stream()
-            .map(name -> find(table, name, "--unix-time-columns"))
-            .collect(Collectors.toSet());
-    require(
-        Collections.disjoint(times, categorical) && Collections.disjoint(times, text),
-        "%s: expected columns for --unix-time-columns that are not listed as categories or text",
-        table.name());
+  /** The reason, by column. */
+  final Map<Integer, String> dropped = new TreeMap<>();
+
+  private final RawTable table;
+  private final Map<Setting, Set<Integer>> bySetting = new HashMap<>();
+
+  /** Finds the named columns, and drops the ignored ones and row indices. */
+  ColumnRoles(RawTable table, ColumnOptions options) {
+    this.table = table;
+    for (Setting role : options.named().keySet()) {
+      options.names(role).forEach(name -> of(role).add(find(table, name, role)));
+    }
     Set<Integer> named =
         options.expectedNames().stream().map(table::indexOf).collect(Collectors.toSet());
     for (int c = 0; c < table.width(); c++) {
-      if (isIndex(table, c) && !named.contains(c)) {
+      if (has(c, Setting.IGNORE_COLUMNS)) {
+        dropped.put(c, "ignored");
+      } else if (isIndex(table, c) && !named.contains(c)) {
         dropped.put(c, "row index");
       }
     }
-    options
-        .ignored()
-        .forEach(name -> dropped.put(find(table, name, "--ignore-columns"), "ignored"));
-    int label = label(table, options, isRatings, dropped);
-    int weight = options.weight() == null ? -1 : find(table, options.weight(), "--weight-column");
-    require(
-        (label < 0 || label != weight)
-            && !dropped.containsKey(label)
-            && !dropped.containsKey(weight),
-        "%s: expected different columns for the label, --weight-column and --ignore-columns",
-        table.name());
-    int exposure =
-        options.exposure() == null ? -1 : find(table, options.exposure(), "--exposure-column");
-    require(
-        exposure < 0 || (exposure != label && exposure != weight && !dropped.containsKey(exposure)),
-        "%s: expected a column for --exposure-column that is not the label, the weight or ignored",
-        table.name());
-    ColumnRoles roles =
-        new ColumnRoles(label, weight, exposure, dropped, categorical, text, times, List.of());
-    List<Integer> others = roles.features(table);
-    require(
-        !others.isEmpty(),
-        "%s: expected feature columns, got the label only%s",
-        table.name(),
-        table.width() == 1 && table.format() == FileFormat.CSV ? "; set --separator" : "");
-    if (isRatings) {
-      List<Integer> ids = IdColumns.of(table, options, others);
-      others.stream().filter(c -> !ids.contains(c)).forEach(c -> dropped.put(c, UNUSED));
-      return new ColumnRoles(label, weight, exposure, dropped, categorical, text, times, ids);
+  }
+
+  /** Returns the roles in a table with a label and features. */
+  static ColumnRoles ofFeatures(RawTable table, ColumnOptions options) {
+    ColumnRoles roles = new ColumnRoles(table, options);
+    if (roles.label() < 0) {
+      boolean isNamed =
+          table.hasHeader() || table.indexOf("label") >= 0 || roles.dropped.containsKey(0);
+      roles.of(Setting.LABEL_COLUMN).add(isNamed ? find(table, "label", Setting.LABEL_COLUMN) : 0);
     }
+    roles.check();
+    List<Integer> others = roles.features();
     int assembled = featuresColumn(table);
     if (others.contains(assembled)) {
       others.stream()
+          .filter(c -> c != assembled && !roles.has(c, Setting.CATEGORICAL_COLUMNS))
           .filter(
-              c ->
-                  c != assembled
-                      && !categorical.contains(c)
-                      && !text.contains(c)
-                      && !times.contains(c))
-          .forEach(c -> dropped.put(c, "the table has a features column"));
+              c -> !roles.has(c, Setting.TEXT_COLUMNS) && !roles.has(c, Setting.UNIX_TIME_COLUMNS))
+          .forEach(c -> roles.dropped.put(c, "the table has a features column"));
     }
     return roles;
+  }
+
+  /** Rejects conflicting roles, and a table without features. Call it once the label is known. */
+  void check() {
+    requireDifferent(
+        Setting.CATEGORICAL_COLUMNS,
+        Setting.TEXT_COLUMNS,
+        Setting.UNIX_TIME_COLUMNS,
+        Setting.NUMERIC_COLUMNS);
+    requireDifferent(
+        Setting.LABEL_COLUMN,
+        Setting.WEIGHT_COLUMN,
+        Setting.EXPOSURE_COLUMN,
+        Setting.IGNORE_COLUMNS);
+    require(
+        !features().isEmpty(),
+        "%s: expected feature columns, got the label only%s",
+        table.name(),
+        table.width() == 1 && table.format() == FileFormat.CSV ? "; set " + Setting.SEPARATOR : "");
+  }
+
+  private void requireDifferent(Setting... roles) {
+    Map<Integer, Setting> seen = new HashMap<>();
+    for (Setting role : roles) {
+      for (int c : of(role)) {
+        Setting other = seen.put(c, role);
+        require(
+            other == null,
+            "%s: expected different columns for %s and %s",
+            table.name(),
+            other,
+            role);
+      }
+    }
+  }
+
+  /** Returns the modifiable set of the columns with a role. */
+  Set<Integer> of(Setting role) {
+    return bySetting.computeIfAbsent(role, unused -> new TreeSet<>());
+  }
+
+  boolean has(int c, Setting role) {
+    return of(role).contains(c);
+  }
+
+  /** Returns the one column with a role, or -1. */
+  int column(Setting role) {
+    return of(role).stream().findFirst().orElse(-1);
+  }
+
+  int label() {
+    return column(Setting.LABEL_COLUMN);
+  }
+
+  boolean weightsRows(int c) {
+    return has(c, Setting.WEIGHT_COLUMN) || has(c, Setting.EXPOSURE_COLUMN);
+  }
+
+  /** Returns the candidates for features. */
+  List<Integer> features() {
+    return IntStream.range(0, table.width())
+        .filter(c -> !has(c, Setting.LABEL_COLUMN) && !weightsRows(c) && !dropped.containsKey(c))
+        .boxed()
+        .toList();
+  }
+
+  /** Lists the dropped columns with their reasons. */
+  List<String> describeDropped() {
+    IntFunction<String> name =
+        c -> table.names().get(c).equals("_c" + c) ? "column " + (c + 1) : table.shownName(c);
+    return dropped.keySet().stream().map(c -> name.apply(c) + " (" + dropped.get(c) + ")").toList();
   }
 
   /** Returns the index of the array or vector column called {@code features}, or -1. */
   static int featuresColumn(RawTable table) {
     int c = table.names().indexOf(InputSchema.FEATURES);
     return c >= 0 && Shape.of(table.type(c)).isMultivalued() ? c : -1;
-  }
-
-  /** Returns the candidates for features. */
-  List<Integer> features(RawTable table) {
-    return IntStream.range(0, table.width())
-        .filter(c -> c != label && c != weight && c != exposure && !dropped.containsKey(c))
-        .boxed()
-        .toList();
   }
 
   /** Recognizes the row index that pandas and R write. */
@@ -137,32 +158,7 @@ record ColumnRoles(
             && table.indexOf("_c1") < 0);
   }
 
-  private static int label(
-      RawTable table, ColumnOptions options, boolean isRatings, Map<Integer, String> dropped) {
-    String requested = options.label();
-    if (requested != null) {
-      return find(table, requested, "--label-column");
-    }
-    if (!isRatings) {
-      return table.hasHeader() || table.indexOf("label") >= 0 || dropped.containsKey(0)
-          ? find(table, "label", "--label-column")
-          : 0;
-    }
-    Set<Integer> taken =
-        options.otherColumns().stream().map(table::indexOf).collect(Collectors.toSet());
-    return Stream.<Predicate<String>>of(
-            "rating"::equalsIgnoreCase,
-            FeedbackPlan::namesRatings,
-            FeedbackPlan::namesCounts,
-            name -> !table.hasHeader() && name.equals("_c2") && table.width() - dropped.size() > 2)
-        .flatMapToInt(
-            rule -> IntStream.range(0, table.width()).filter(c -> rule.test(table.names().get(c))))
-        .filter(c -> !taken.contains(c))
-        .findFirst()
-        .orElse(-1);
-  }
-
-  static int find(RawTable table, String name, String option) {
+  static int find(RawTable table, String name, Setting role) {
     int c = table.indexOf(name);
     require(
         c >= 0,
@@ -170,7 +166,7 @@ record ColumnRoles(
         table.name(),
         name,
         table.shownNames(),
-        option);
+        role);
     return c;
   }
 }

@@ -1,13 +1,14 @@
 package dev.triptych.spark.table;
 
+import dev.triptych.core.Setting;
 import dev.triptych.spark.read.InputNotes;
-import dev.triptych.spark.read.ReadOptions.DateOrder;
+import dev.triptych.spark.table.FeatureColumn.Kind;
+import dev.triptych.spark.table.FeatureColumn.Rules;
 import dev.triptych.spark.table.TableProfile.Shape;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import org.apache.spark.sql.types.TimestampNTZType;
+import java.util.Objects;
 import org.apache.spark.sql.types.TimestampType;
 import org.jspecify.annotations.Nullable;
 
@@ -16,102 +17,74 @@ final class ColumnTypes {
   private ColumnTypes() {}
 
   /**
-   * Returns the features by column, and adds the other columns to {@code roles.dropped()}.
-   * Categories and undeclared free text are all one-hot here; {@link FeatureFitting} completes
-   * them.
-   *
-   * @param numeric the columns that the user declared as numbers
+   * Returns the features, and drops the other columns. Categories and undeclared free text are all
+   * one-hot here; {@link FeatureFitting} completes them.
    */
-  static Map<Integer, FeatureColumn> choose(
-      ProfiledTable table, ColumnRoles roles, Set<Integer> numeric, InputNotes notes) {
-    Map<Integer, FeatureColumn> features = new LinkedHashMap<>();
-    for (int c : roles.features(table.raw())) {
-      String name = table.raw().names().get(c);
-      String reason =
-          roles.categorical().contains(c) ? null : reasonToDrop(table, c, numeric.contains(c));
-      if (Tags.isArray(table.raw().type(c)) && !roles.categorical().contains(c)) {
-        features.put(c, FeatureColumn.ofTags(name, "", List.of()));
-      } else if (reason != null) {
-        roles.dropped().put(c, reason);
-      } else if (numeric.contains(c)) {
-        features.put(c, numbers(table, c));
-      } else if (roles.times().contains(c)) {
-        FeatureColumn times = UnixTimes.feature(table, c, UnixTimes.unit(table.numbers(c)));
-        if (times.size() == 0) {
-          roles.dropped().put(c, "dates that do not vary");
-        } else {
-          features.put(c, times);
-        }
-      } else if (roles.text().contains(c)) {
-        table.requireType(c, table.shape(c) == Shape.TEXT, "text for --text-columns");
-        features.put(c, FeatureColumn.ofText(name, Words.NONE));
-      } else if (!roles.categorical().contains(c)
-          && (table.shape(c) == Shape.DATE || table.column(c).dates.areMostCells())) {
-        DateOrder order =
-            table.column(c).dates.ambiguous.count == 0 ? null : table.dateOrder(c, null);
-        DateParts parts = table.column(c).dates.parts(order);
-        table.reject(
-            c,
-            table.column(c).dates.misfits(order),
-            "one order of day and month",
-            "repair the cell, or check --date-order");
-        table.checkDates(c, order, notes);
-        if (parts.size() == 0) {
-          roles.dropped().put(c, "dates that do not vary");
-        } else {
-          DateProfile dates = table.column(c).dates;
-          boolean inUtc =
-              table.raw().type(c) instanceof TimestampType
-                  || dates.zones.contains(DateSpelling.Zone.OFFSET);
-          // PySpark makes instants of local times in the session's zone or, without Arrow, the
-          // system's.
-          boolean refusesInstants =
-              table.raw().type(c) instanceof TimestampNTZType || dates.hasUnclearZones();
-          features.put(c, FeatureColumn.ofDates(name, parts, "", inUtc, refusesInstants));
-        }
-      } else if (roles.categorical().contains(c)
-          || (table.shape(c) == Shape.TEXT && !table.column(c).looksNumeric())) {
-        table.requireType(
-            c, !table.shape(c).isMultivalued(), "single values for --categorical-columns");
-        boolean inUtc = table.raw().type(c) instanceof TimestampType;
-        features.put(
-            c, new FeatureColumn(name, FeatureColumn.Kind.ONE_HOT, 0, 0, List.of(), inUtc));
-      } else if (table.shape(c).isMultivalued()) {
-        features.put(
-            c,
-            FeatureColumn.of(
-                name,
-                table.shape(c) == Shape.ARRAY
-                    ? FeatureColumn.Kind.ARRAY
-                    : FeatureColumn.Kind.VECTOR,
-                table.requireVectors(c)));
+  static List<FeatureDraft> choose(ProfiledTable table, ColumnRoles roles, InputNotes notes) {
+    List<FeatureDraft> features = new ArrayList<>();
+    for (int c : roles.features()) {
+      String reason = reasonToDrop(table.column(c), roles);
+      FeatureDraft feature = reason == null ? choose(table.column(c), roles, notes) : null;
+      if (feature == null || (feature.kind == Kind.DATE && feature.date.size() == 0)) {
+        roles.dropped.put(c, Objects.requireNonNullElse(reason, "dates that do not vary"));
       } else {
-        features.put(c, numbers(table, c));
+        features.add(feature);
       }
     }
     return features;
   }
 
-  private static FeatureColumn numbers(ProfiledTable table, int c) {
-    table.requireNumbers(
-        c,
-        true,
-        "repair the cell, or use --missing-values, --categorical-columns or --ignore-columns");
-    ColumnProfile.Numbers numbers = table.numbers(c);
-    return FeatureColumn.ofNumbers(
-        table.raw().names().get(c),
-        numbers.mean(),
-        table.column(c).unit(),
-        numbers.numRanges() > 0);
+  private static FeatureDraft choose(ProfiledColumn column, ColumnRoles roles, InputNotes notes) {
+    int c = column.index();
+    Shape shape = column.shape();
+    boolean isCategorical = roles.has(c, Setting.CATEGORICAL_COLUMNS);
+    if (Tags.isArray(column.type()) && !isCategorical) {
+      return new FeatureDraft(column, Kind.TAGS);
+    } else if (roles.has(c, Setting.NUMERIC_COLUMNS)) {
+      return numbers(column);
+    } else if (roles.has(c, Setting.UNIX_TIME_COLUMNS)) {
+      return NumericDates.fit(column, NumericDates.unit(column.numbers()));
+    } else if (roles.has(c, Setting.TEXT_COLUMNS)) {
+      column.requireType(shape == Shape.TEXT, "text for " + Setting.TEXT_COLUMNS);
+      return new FeatureDraft(column, Kind.TEXT);
+    } else if (!isCategorical && (shape == Shape.DATE || column.profile().dates.areMostCells())) {
+      return WrittenDates.fit(column, notes);
+    } else if (isCategorical || (shape == Shape.TEXT && !column.profile().looksNumeric())) {
+      column.requireType(
+          !shape.isMultivalued(), "single values for " + Setting.CATEGORICAL_COLUMNS);
+      FeatureDraft feature = new FeatureDraft(column, Kind.ONE_HOT);
+      feature.inUtc = column.type() instanceof TimestampType;
+      return feature;
+    } else if (shape.isMultivalued()) {
+      column.requireVectors();
+      return new FeatureDraft(column, shape == Shape.ARRAY ? Kind.ARRAY : Kind.VECTOR);
+    }
+    return numbers(column);
   }
 
-  private static @Nullable String reasonToDrop(ProfiledTable table, int c, boolean isNumeric) {
-    if (table.shape(c) == Shape.OTHER) {
-      return "type " + table.raw().type(c).typeName();
-    }
-    if (table.column(c).numPresent == 0) {
+  private static FeatureDraft numbers(ProfiledColumn column) {
+    column.requireNumbers(
+        true,
+        "repair the cell, or use %s, %s or %s",
+        Setting.MISSING_VALUES,
+        Setting.CATEGORICAL_COLUMNS,
+        Setting.IGNORE_COLUMNS);
+    FeatureDraft feature = new FeatureDraft(column, Kind.NUMERIC);
+    feature.mean = column.numbers().mean();
+    feature.unit = column.profile().unit();
+    feature.rules = new Rules(false, Map.of(), List.of(), column.numbers().numRanges() > 0);
+    return feature;
+  }
+
+  private static @Nullable String reasonToDrop(ProfiledColumn column, ColumnRoles roles) {
+    if (roles.has(column.index(), Setting.CATEGORICAL_COLUMNS) || Tags.isArray(column.type())) {
+      return null;
+    } else if (column.shape() == Shape.OTHER) {
+      return "type " + column.type().typeName();
+    } else if (column.profile().numPresent == 0) {
       return "empty";
     }
-    return !isNumeric && RowCounters.isNamedIndex(table, c) ? "row index" : null;
+    boolean isNumeric = roles.has(column.index(), Setting.NUMERIC_COLUMNS);
+    return !isNumeric && RowCounters.isNamedIndex(column) ? "row index" : null;
   }
 }

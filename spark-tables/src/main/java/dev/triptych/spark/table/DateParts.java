@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * @param center seconds since 1970 at which the trend is 0
  * @param halfSpan seconds from there to the last training date, where the trend is 1
  */
-public record DateParts(List<Part> parts, List<DateOrder> order, double center, double halfSpan) {
+record DateParts(List<Part> parts, List<DateOrder> order, double center, double halfSpan) {
   /** Of a column that holds no dates. */
-  public static final DateParts NONE = new DateParts(List.of(), List.of(), 0, 0);
+  static final DateParts NONE = new DateParts(List.of(), List.of(), 0, 0);
 
   static final List<Part> CYCLES = List.of(Part.HOUR, Part.WEEKDAY, Part.MONTH);
 
@@ -24,7 +24,7 @@ public record DateParts(List<Part> parts, List<DateOrder> order, double center, 
   private static final int MAX_TREND = 3;
 
   /** The trend is one number, and the other parts are one-hot. */
-  public enum Part implements OptionName {
+  enum Part implements OptionName {
     HOUR(24, ChronoField.HOUR_OF_DAY),
     WEEKDAY(7, ChronoField.DAY_OF_WEEK),
     MONTH(12, ChronoField.MONTH_OF_YEAR),
@@ -39,7 +39,7 @@ public record DateParts(List<Part> parts, List<DateOrder> order, double center, 
     }
   }
 
-  public DateParts {
+  DateParts {
     parts = List.copyOf(parts);
     order = List.copyOf(order);
   }

@@ -66,8 +66,7 @@ final class DateSpelling {
     }
 
     String sql(String text) {
-      return "regexp_replace(%s, %s, %s)"
-          .formatted(text, CleaningSql.literal(from.pattern()), CleaningSql.literal(to));
+      return CleaningSql.replace(text, from.pattern(), to);
     }
   }
 

@@ -5,6 +5,7 @@ import java.io.Serializable;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.spark.unsafe.types.UTF8String;
 
 /** The distinct values of a column: exact up to a limit, and optionally estimated beyond it. */
@@ -59,6 +60,10 @@ final class DistinctValues implements Serializable {
   /** Returns all values if {@link #isExact}, else one more than the limit. */
   Map<String, Occurrences> values() {
     return values;
+  }
+
+  Stream<Occurrences> byPosition() {
+    return values.values().stream().sorted(Occurrences.BY_POSITION);
   }
 
   /** Returns the number of values, beyond the limit by linear counting, which saturates at 7e6. */

@@ -1,7 +1,9 @@
 package dev.triptych.spark.table;
 
-import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * How one input column becomes features.
@@ -26,11 +28,11 @@ public record FeatureColumn(
     boolean inUtc,
     String unit,
     DateParts date,
-    Words words,
+    WordFeatures words,
     boolean refusesInstants,
     String separator,
     List<String> path,
-    CellRules rules) {
+    Rules rules) {
   /** The encodings. The two kinds of id are for the users and items of a ratings table. */
   public enum Kind {
     NUMERIC,
@@ -50,9 +52,28 @@ public record FeatureColumn(
       return this == ONE_HOT || this == HASHED || this == TEXT_ID;
     }
 
-    /** Returns true if the features are parts of a cell. */
-    boolean hasParts() {
-      return this == TEXT || this == DATE || this == TAGS;
+    /** Returns true if the features are the input's own numbers. */
+    boolean isMeasured() {
+      return this == NUMERIC || this == ARRAY || this == VECTOR;
+    }
+  }
+
+  /**
+   * What training has learned about reading the cells.
+   *
+   * @param ignoresCase whether categories are read in lower case
+   * @param aliases the category of other spellings, because Spark SQL cannot normalize Unicode
+   * @param markers numbers that stand for a gap
+   * @param readsRanges whether 190 - 200 is read as its midpoint
+   */
+  public record Rules(
+      boolean ignoresCase, Map<String, String> aliases, List<Double> markers, boolean readsRanges) {
+    /** Takes the cells as they are. */
+    static final Rules NONE = new Rules(false, Map.of(), List.of(), false);
+
+    public Rules {
+      aliases = Collections.unmodifiableMap(new TreeMap<>(aliases));
+      markers = List.copyOf(markers);
     }
   }
 
@@ -61,28 +82,13 @@ public record FeatureColumn(
     path = List.copyOf(path);
   }
 
-  /** Creates a column without a unit, date parts or words. */
-  public FeatureColumn(
-      String name, Kind kind, int size, double mean, List<String> categories, boolean inUtc) {
-    this(
-        name,
-        kind,
-        size,
-        mean,
-        categories,
-        inUtc,
-        "",
-        DateParts.NONE,
-        Words.NONE,
-        false,
-        "",
-        List.of(),
-        CellRules.NONE);
-  }
-
   /** Returns true if it has categories such as 1.1 and 1.10, which are equal as numbers. */
   public boolean keepsSpelling() {
-    return kind.isCategorical() && Spellings.of(categories) != Spellings.BY_VALUE;
+    return kind.isCategorical() && spellings() != Spellings.BY_VALUE;
+  }
+
+  Spellings spellings() {
+    return Spellings.of(categories);
   }
 
   /** Returns the categories as the cleaned column spells them. */
@@ -92,118 +98,13 @@ public record FeatureColumn(
         : categories;
   }
 
-  /** Returns true for dates that are numbers: Unix times, or digits such as 20240131. */
-  public boolean hasUnixTimes() {
+  /** Returns true for {@link NumericDates}. */
+  boolean hasNumericDates() {
     return kind == Kind.DATE && !unit.isEmpty();
   }
 
-  static FeatureColumn ofNumbers(String name, double mean, String unit, boolean readsRanges) {
-    return of(name, Kind.NUMERIC, 1)
-        .with(Kind.NUMERIC, 1, mean, List.of(), unit, CellRules.ofNumbers(List.of(), readsRanges));
-  }
-
-  static FeatureColumn ofDates(
-      String name, DateParts date, String unit, boolean inUtc, boolean refusesInstants) {
-    return new FeatureColumn(
-        name,
-        Kind.DATE,
-        date.size(),
-        0,
-        List.of(),
-        inUtc,
-        unit,
-        date,
-        Words.NONE,
-        refusesInstants,
-        "",
-        List.of(),
-        CellRules.NONE);
-  }
-
-  static FeatureColumn ofText(String name, Words words) {
-    return new FeatureColumn(
-        name,
-        Kind.TEXT,
-        words.idf().size(),
-        0,
-        List.of(),
-        false,
-        "",
-        DateParts.NONE,
-        words,
-        false,
-        "",
-        List.of(),
-        CellRules.NONE);
-  }
-
-  static FeatureColumn ofTags(String name, String separator, List<String> tags) {
-    return new FeatureColumn(
-        name,
-        Kind.TAGS,
-        tags.size(),
-        0,
-        tags,
-        false,
-        "",
-        DateParts.NONE,
-        Words.NONE,
-        false,
-        separator,
-        List.of(),
-        CellRules.NONE);
-  }
-
-  static FeatureColumn of(String name, Kind kind, int size) {
-    return new FeatureColumn(name, kind, size, 0, List.of(), false);
-  }
-
-  /** Returns this column with what was learned from the training rows. */
-  FeatureColumn fitted(Kind newKind, int newSize, double newMean, List<String> newCategories) {
-    return with(newKind, newSize, newMean, newCategories, unit, rules);
-  }
-
-  FeatureColumn withRules(CellRules newRules) {
-    return with(kind, size, mean, categories, unit, newRules);
-  }
-
-  /** Returns the indicators of these values of a numeric column. */
-  FeatureColumn levels(Collection<Double> values) {
-    return fitted(Kind.LEVELS, values.size(), 0, values.stream().map(String::valueOf).toList());
-  }
-
-  private FeatureColumn with(
-      Kind kind, int size, double mean, List<String> categories, String unit, CellRules rules) {
-    return new FeatureColumn(
-        name,
-        kind,
-        size,
-        mean,
-        categories,
-        inUtc,
-        unit,
-        date,
-        words,
-        refusesInstants,
-        separator,
-        path,
-        rules);
-  }
-
-  FeatureColumn at(List<String> names) {
-    return new FeatureColumn(
-        name,
-        kind,
-        size,
-        mean,
-        categories,
-        inUtc,
-        unit,
-        date,
-        words,
-        refusesInstants,
-        separator,
-        names,
-        rules);
+  /** Returns SQL that refers to the column in a served table. */
+  String identifier() {
+    return CleaningSql.identifier(path.isEmpty() ? List.of(name) : path);
   }
 }

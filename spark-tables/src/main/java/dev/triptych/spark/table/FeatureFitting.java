@@ -1,14 +1,16 @@
 package dev.triptych.spark.table;
 
+import dev.triptych.core.Setting;
 import dev.triptych.spark.read.InputNotes;
-import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.table.FeatureColumn.Kind;
+import dev.triptych.spark.table.FeatureColumn.Rules;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.apache.commons.lang3.StringUtils;
 import org.apache.spark.sql.Column;
@@ -18,12 +20,11 @@ import org.apache.spark.sql.functions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The categories, words and means of the training rows. One pass with bounded memory replaces a fit
- * of each transformer: {@code StringIndexer} would collect every distinct value on the driver.
- *
- * @param features by column, in the order of the model's features
+ * Learns the categories, words and means of the training rows. One pass with bounded memory
+ * replaces a fit of each transformer: {@code StringIndexer} would collect every distinct value on
+ * the driver.
  */
-record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
+final class FeatureFitting {
   static final int MAX_ONE_HOT = 1000;
   private static final int MAX_DEFAULT_HASHED = 1 << 18;
   private static final int MIN_ROWS_OF_IDENTIFIER = 20;
@@ -31,179 +32,145 @@ record FeatureFitting(Map<Integer, FeatureColumn> features, int numHashed) {
   /** Phrases that occur more often than this on average are categories, not free text. */
   private static final int MAX_REPEATS_OF_TEXT = 5;
 
-  /** Completes the features, and adds identifier columns to {@code roles.dropped()}. */
-  static FeatureFitting of(
-      ProfiledTable table,
-      Dataset<Row> trainingRows,
-      Map<Integer, FeatureColumn> chosen,
-      ColumnRoles roles,
-      @Nullable Integer numHashed,
-      InputNotes notes) {
-    FeatureFitting counted = ofValues(table, trainingRows, chosen, roles, numHashed, notes);
-    Map<Integer, FeatureColumn> fitted = new LinkedHashMap<>(counted.features);
-    fitted.replaceAll(
-        (c, feature) ->
-            feature.kind() == FeatureColumn.Kind.TEXT
-                ? FeatureColumn.ofText(
-                    feature.name(),
-                    WordFeatures.fit(trainingRows, table.cleaned(c, feature), numHashed))
-                : feature);
-    counted.features.forEach(
-        (c, feature) -> {
-          if (feature.kind() == FeatureColumn.Kind.TAGS) {
-            List<String> tags = Tags.fit(trainingRows, table.cleaned(c, feature));
-            fitted.put(c, FeatureColumn.ofTags(feature.name(), feature.separator(), tags));
-            if (tags.isEmpty()) {
-              fitted.remove(c);
-              roles.dropped().put(c, "no tag occurs twice");
-            }
-          }
-        });
-    return new FeatureFitting(fitted, counted.numHashed);
+  private final ColumnRoles roles;
+  private final List<String> merged = new ArrayList<>();
+  private long numHashedValues;
+
+  private FeatureFitting(ColumnRoles roles) {
+    this.roles = roles;
   }
 
-  private static FeatureFitting ofValues(
-      ProfiledTable table,
-      Dataset<Row> trainingRows,
-      Map<Integer, FeatureColumn> chosen,
+  /**
+   * Completes the features, and drops identifiers.
+   *
+   * @return the number of features that the hashed columns share
+   */
+  static int complete(
+      List<FeatureDraft> features,
+      Dataset<Row> rows,
       ColumnRoles roles,
       @Nullable Integer numHashed,
       InputNotes notes) {
-    List<Map.Entry<Integer, FeatureColumn>> open =
-        chosen.entrySet().stream()
-            .filter(
-                each ->
-                    each.getValue().kind().isCategorical()
-                        || (each.getValue().kind() == FeatureColumn.Kind.NUMERIC
-                            && each.getValue().rules().markers().isEmpty()
-                            && table.column(each.getKey()).missing.count > 0))
-            .toList();
-    if (open.isEmpty()) {
-      return new FeatureFitting(chosen, 0);
-    }
-    Dataset<Row> cleaned =
-        trainingRows.select(
-            open.stream()
-                .map(
-                    each ->
-                        each.getValue().kind().isCategorical()
-                            ? table
-                                .written(each.getKey(), each.getValue().inUtc())
-                                .as(RawTable.column(each.getKey()))
-                            : functions.col(RawTable.column(each.getKey())))
-                .toArray(Column[]::new));
-    RawTable training = RawTable.of(table.raw().name(), cleaned);
-    TableProfile profile =
-        TableProfile.of(
-            training,
-            table.cells(),
-            k ->
-                open.get(k).getValue().kind().isCategorical()
-                    ? MAX_ONE_HOT
-                    : ColumnProfile.FEW_VALUES,
-            -1);
-    ProfiledTable counted =
-        new ProfiledTable(training, profile, table.cells(), table.decimal(), null);
-
-    Map<Integer, FeatureColumn> fitted = new LinkedHashMap<>(chosen);
-    Map<Integer, FeatureColumn> hashed = new LinkedHashMap<>();
-    List<String> merged = new ArrayList<>();
-    long numHashedValues = 0;
-    for (int k = 0; k < open.size(); k++) {
-      int c = open.get(k).getKey();
-      FeatureColumn feature = open.get(k).getValue();
-      FeatureColumn.Kind kind = feature.kind();
-      DistinctValues values = profile.columns[k].values;
-      String separator =
-          roles.categorical().contains(c) ? null : Tags.separator(values.values().keySet());
-      if (kind == FeatureColumn.Kind.NUMERIC) {
-        fitted.put(
-            c,
-            feature.fitted(
-                kind,
-                1,
-                counted.numbers(k).mean(),
-                values.values().keySet().stream().sorted().toList()));
-      } else if (separator != null) {
-        fitted.put(c, FeatureColumn.ofTags(feature.name(), separator, List.of()));
-      } else if (!roles.categorical().contains(c)
-          && isFreeText(table, c, values, profile.numRows)) {
-        fitted.put(c, FeatureColumn.ofText(feature.name(), Words.NONE));
-      } else if (!roles.categorical().contains(c)
-          && profile.numRows >= MIN_ROWS_OF_IDENTIFIER
-          && values.count() >= 0.98 * profile.numRows) {
-        fitted.remove(c);
-        roles.dropped().put(c, "a different value in nearly every row");
-      } else if (values.isExact()) {
-        List<String> written = Spellings.categories(values.values().keySet());
-        boolean ignoresCase = ignoresCase(feature, written, roles.categorical().contains(c));
-        List<String> categories = folded(written, ignoresCase);
-        fitted.put(
-            c,
-            feature
-                .fitted(kind, categories.size(), 0, categories)
-                .withRules(CellRules.ofCategories(written, ignoresCase)));
-        if (categories.size() < written.size()) {
-          merged.add(
-              "%s (%s spellings of %s)"
-                  .formatted(
-                      table.raw().shownName(c),
-                      written.size(),
-                      InputNotes.count(categories.size(), "value")));
+    FeatureFitting fitting = new FeatureFitting(roles);
+    fitting.fitValues(features.stream().filter(FeatureFitting::needsValues).toList(), rows);
+    notes.add("Merged", fitting.merged);
+    for (FeatureDraft feature : features) {
+      if (feature.kind == Kind.TEXT) {
+        feature.words = WordFeatures.fit(rows, feature.cleaned(), numHashed);
+      } else if (feature.kind == Kind.TAGS) {
+        feature.categories = Tags.fit(rows, feature.cleaned());
+        if (feature.categories.isEmpty()) {
+          roles.dropped.put(feature.column.index(), "no tag occurs twice");
         }
-      } else {
-        fitted.remove(c);
-        Set<String> some = values.values().keySet();
-        // Only some values are known, and two codes among the others may differ in case alone.
-        boolean ignoresCase =
-            !roles.categorical().contains(c)
-                && ignoresCase(feature, some, false)
-                && 2
-                        * some.stream()
-                            .filter(value -> StringUtils.containsAny(value, "0123456789"))
-                            .count()
-                    < some.size();
-        Occurrences padded = profile.columns[k].paddedFractions;
-        List<String> example =
-            Stream.concat(
-                    Spellings.categories(some).stream()
-                        .filter(Spellings.LEADING_ZERO.asMatchPredicate()),
-                    Stream.of(padded.text).filter(text -> !text.isEmpty()))
-                .limit(1)
-                .toList();
-        hashed.put(
-            c,
-            feature
-                .fitted(FeatureColumn.Kind.HASHED, 0, 0, example)
-                .withRules(CellRules.ofCategories(List.of(), ignoresCase)));
-        numHashedValues += values.count();
       }
     }
-    notes.add("Merged", merged);
-    fitted.putAll(hashed);
-    int roomy = (int) Math.min(MAX_DEFAULT_HASHED, Long.highestOneBit(8 * numHashedValues));
-    return new FeatureFitting(fitted, hashed.isEmpty() || numHashed == null ? roomy : numHashed);
+    features.removeIf(feature -> roles.dropped.containsKey(feature.column.index()));
+    int roomy = (int) Math.min(MAX_DEFAULT_HASHED, Long.highestOneBit(8 * fitting.numHashedValues));
+    return roomy == 0 || numHashed == null ? roomy : numHashed;
   }
 
-  private static boolean isFreeText(
-      ProfiledTable table, int c, DistinctValues values, long numRows) {
+  private static boolean needsValues(FeatureDraft feature) {
+    boolean hasGaps =
+        feature.rules.markers().isEmpty() && feature.column.profile().missing.count > 0;
+    return feature.kind == Kind.ONE_HOT || (feature.kind == Kind.NUMERIC && hasGaps);
+  }
+
+  private void fitValues(List<FeatureDraft> features, Dataset<Row> rows) {
+    if (features.isEmpty()) {
+      return;
+    }
+    IntPredicate isNumeric = k -> features.get(k).kind == Kind.NUMERIC;
+    Column[] selected = new Column[features.size()];
+    for (int k = 0; k < selected.length; k++) {
+      ProfiledColumn column = features.get(k).column;
+      selected[k] =
+          isNumeric.test(k)
+              ? functions.col(column.input())
+              : column.written(features.get(k).inUtc).as(column.input());
+    }
+    ProfiledTable whole = features.get(0).column.table();
+    ProfiledTable training =
+        whole.profileOf(
+            rows.select(selected), k -> isNumeric.test(k) ? ColumnProfile.FEW_VALUES : MAX_ONE_HOT);
+    for (int k = 0; k < selected.length; k++) {
+      if (isNumeric.test(k)) {
+        features.get(k).mean = training.column(k).numbers().mean();
+      } else {
+        fitText(features.get(k), training.column(k).profile(), training.profile().numRows);
+      }
+    }
+  }
+
+  /** Tells tags, free text and identifiers from categories. */
+  private void fitText(FeatureDraft feature, ColumnProfile training, long numRows) {
+    DistinctValues values = training.values;
+    boolean isDeclared = roles.has(feature.column.index(), Setting.CATEGORICAL_COLUMNS);
+    String separator = isDeclared ? null : Tags.separator(values.values().keySet());
+    if (separator != null) {
+      feature.kind = Kind.TAGS;
+      feature.separator = separator;
+    } else if (!isDeclared && isFreeText(feature.column, values, numRows)) {
+      feature.kind = Kind.TEXT;
+    } else if (!isDeclared
+        && numRows >= MIN_ROWS_OF_IDENTIFIER
+        && values.count() >= 0.98 * numRows) {
+      roles.dropped.put(feature.column.index(), "a different value in nearly every row");
+    } else if (values.isExact()) {
+      fitOneHot(feature, Spellings.categories(values.values().keySet()), isDeclared);
+    } else {
+      fitHashed(feature, training, isDeclared);
+    }
+  }
+
+  private void fitOneHot(FeatureDraft feature, List<String> written, boolean isDeclared) {
+    // Values that the user declared as categories are never merged.
+    boolean ignoresCase =
+        ignoresCase(feature, written)
+            && !(isDeclared && folded(written, true).size() < folded(written, false).size());
+    feature.categories = folded(written, ignoresCase);
+    feature.rules =
+        new Rules(ignoresCase, Spellings.aliases(written, ignoresCase), List.of(), false);
+    if (feature.categories.size() < written.size()) {
+      String values = InputNotes.count(feature.categories.size(), "value");
+      merged.add(
+          "%s (%s spellings of %s)".formatted(feature.column.shownName(), written.size(), values));
+    }
+  }
+
+  private void fitHashed(FeatureDraft feature, ColumnProfile training, boolean isDeclared) {
+    Set<String> some = training.values.values().keySet();
+    // Only some values are known, and two codes among the others may differ in case alone.
+    long numCodes =
+        some.stream().filter(value -> StringUtils.containsAny(value, "0123456789")).count();
+    boolean ignoresCase = !isDeclared && ignoresCase(feature, some) && 2 * numCodes < some.size();
+    feature.kind = Kind.HASHED;
+    feature.rules = new Rules(ignoresCase, Map.of(), List.of(), false);
+    feature.categories =
+        Stream.concat(
+                Spellings.categories(some).stream()
+                    .filter(Spellings.LEADING_ZERO.asMatchPredicate()),
+                Stream.of(training.paddedFractions.text).filter(text -> !text.isEmpty()))
+            .limit(1)
+            .toList();
+    numHashedValues += training.values.count();
+  }
+
+  private static boolean isFreeText(ProfiledColumn column, DistinctValues values, long numRows) {
     double numPresent =
-        (double) numRows * (double) table.column(c).numPresent / (double) table.profile().numRows;
-    boolean areTitles =
-        2.0 * (double) values.count() > numPresent
-            && WordFeatures.recurIn(values.values().keySet());
-    return (table.column(c).hasManyWords() || areTitles)
-        && values.count() > ColumnProfile.FEW_VALUES
-        && (double) values.count()
-            >= Math.min(numPresent / MAX_REPEATS_OF_TEXT, MAX_DEFAULT_HASHED);
+        (double) numRows
+            * (double) column.profile().numPresent
+            / (double) column.table().profile().numRows;
+    double count = (double) values.count();
+    boolean areTitles = 2 * count > numPresent && WordFeatures.recurIn(values.values().keySet());
+    return (column.profile().hasManyWords() || areTitles)
+        && count > ColumnProfile.FEW_VALUES
+        && count >= Math.min(numPresent / MAX_REPEATS_OF_TEXT, MAX_DEFAULT_HASHED);
   }
 
-  /** Never merges IDs, nor the values of a column that the user declared as categories. */
-  private static boolean ignoresCase(
-      FeatureColumn feature, Collection<String> values, boolean isDeclared) {
-    return !RowCounters.ID_NAME.matcher(feature.name()).matches()
-        && Spellings.ignoresCase(values)
-        && !(isDeclared && folded(values, true).size() < folded(values, false).size());
+  /** Never merges IDs. */
+  private static boolean ignoresCase(FeatureDraft feature, Collection<String> values) {
+    return !RowCounters.ID_NAME.matcher(feature.column.name()).matches()
+        && Spellings.ignoresCase(values);
   }
 
   /** Returns the first spelling of each value, in Unicode's composed form. */

@@ -2,9 +2,12 @@ package dev.triptych.spark.table;
 
 import dev.triptych.spark.read.DecimalMark;
 import dev.triptych.spark.read.RawTable.Notation;
+import dev.triptych.spark.table.FeatureColumn.Kind;
+import dev.triptych.spark.table.FeatureColumn.Rules;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 
 /**
  * Everything that was learned about the training input and is needed to encode other rows in the
@@ -39,68 +42,63 @@ public record InputSchema(
     missingValues = List.copyOf(missingValues);
   }
 
-  /** Creates a schema without an exposure, of files in the usual notation. */
-  public InputSchema(
-      List<String> columns,
-      boolean hasHeader,
-      String label,
-      List<String> classes,
-      List<FeatureColumn> features,
-      int numHashed,
-      DecimalMark decimal,
-      List<String> missingValues,
-      int indexBase) {
-    this(
+  /** Describes LIBSVM or generated data, with the columns that Spark's LIBSVM reader produces. */
+  public static InputSchema ofVectors(int numFeatures, List<String> classes, int indexBase) {
+    List<FeatureColumn> features = List.of(plain(FEATURES, Kind.VECTOR, numFeatures));
+    return of(List.of("label", FEATURES), features, indexBase).withLabel("label", classes);
+  }
+
+  /** Describes generated ratings. */
+  public static InputSchema ofRatings() {
+    List<FeatureColumn> ids =
+        List.of(plain("user", Kind.INTEGER_ID, 1), plain("item", Kind.INTEGER_ID, 1));
+    return of(List.of("user", "item", "rating"), ids, 1).withLabel("rating", List.of());
+  }
+
+  private static InputSchema of(List<String> columns, List<FeatureColumn> features, int indexBase) {
+    return new InputSchema(
         columns,
-        hasHeader,
-        label,
-        classes,
+        true,
+        "",
+        List.of(),
         features,
-        numHashed,
-        decimal,
-        missingValues,
+        0,
+        DecimalMark.POINT,
+        List.of(),
         indexBase,
         "",
         Notation.USUAL);
   }
 
-  /** Describes LIBSVM or generated data, with the columns that Spark's LIBSVM reader produces. */
-  public static InputSchema ofVectors(int numFeatures, List<String> classes, int indexBase) {
-    return new InputSchema(
-        List.of("label", FEATURES),
-        true,
-        "label",
-        classes,
-        List.of(FeatureColumn.of(FEATURES, FeatureColumn.Kind.VECTOR, numFeatures)),
+  private static FeatureColumn plain(String name, Kind kind, int size) {
+    return new FeatureColumn(
+        name,
+        kind,
+        size,
         0,
-        DecimalMark.POINT,
         List.of(),
-        indexBase);
-  }
-
-  /** Describes generated ratings. */
-  public static InputSchema ofRatings() {
-    return new InputSchema(
-        List.of("user", "item", "rating"),
-        true,
-        "rating",
+        false,
+        "",
+        DateParts.NONE,
+        WordFeatures.NONE,
+        false,
+        "",
         List.of(),
-        Stream.of("user", "item")
-            .map(name -> FeatureColumn.of(name, FeatureColumn.Kind.INTEGER_ID, 1))
-            .toList(),
-        0,
-        DecimalMark.POINT,
-        List.of(),
-        1);
+        Rules.NONE);
   }
 
   /** Returns the schema of a model whose predictions do not estimate the label. */
   public InputSchema withoutLabel() {
+    return withLabel("", classes);
+  }
+
+  /** Returns this schema with another label column and other classes. */
+  public InputSchema withLabel(String name, List<String> values) {
     return new InputSchema(
         columns,
         hasHeader,
-        "",
-        classes,
+        name,
+        values,
         features,
         numHashed,
         decimal,
@@ -119,13 +117,7 @@ public record InputSchema(
     BitSet found = new BitSet();
     int first = 0;
     for (FeatureColumn column : features) {
-      FeatureColumn.Kind kind = column.kind();
-      found.set(
-          first,
-          first + column.size(),
-          kind == FeatureColumn.Kind.NUMERIC
-              || kind == FeatureColumn.Kind.ARRAY
-              || kind == FeatureColumn.Kind.VECTOR);
+      found.set(first, first + column.size(), column.kind().isMeasured());
       first += column.size();
     }
     return found;
@@ -135,10 +127,15 @@ public record InputSchema(
   public boolean hasOnlyNumbers() {
     return exposure.isEmpty()
         && features.stream()
-            .map(FeatureColumn::kind)
-            .noneMatch(
-                kind ->
-                    kind.isCategorical() || kind.hasParts() || kind == FeatureColumn.Kind.LEVELS);
+            .allMatch(each -> each.kind().isMeasured() || each.kind() == Kind.INTEGER_ID);
+  }
+
+  /** Returns the indices of the features of some kinds. */
+  IntStream indicesOf(Kind... kinds) {
+    return Arrays.stream(kinds)
+        .flatMapToInt(
+            kind ->
+                IntStream.range(0, features.size()).filter(f -> features.get(f).kind() == kind));
   }
 
   /** Returns whether all features come from one column called {@code features}. */

@@ -1,18 +1,17 @@
 package dev.triptych.spark.table;
 
-import static dev.triptych.core.InvalidInputException.require;
-
+import dev.triptych.core.Setting;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.Cells;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
-import dev.triptych.spark.table.TableProfile.Shape;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.commons.lang3.StringUtils;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -23,10 +22,25 @@ import org.apache.spark.sql.types.DataTypes;
 import org.jspecify.annotations.Nullable;
 
 /** Checks and converts the label of a table. */
-record LabelColumn(ProfiledTable table, int index) {
+final class LabelColumn {
   private static final Comparator<Occurrences> BY_COUNT =
       Comparator.comparingLong((Occurrences seen) -> -seen.count)
           .thenComparing(Occurrences.BY_POSITION);
+
+  final ProfiledColumn column;
+
+  /** Empty if the labels are numbers. */
+  final List<String> classes;
+
+  /** Class indices or numbers; null where the label is missing. */
+  final Column encoded;
+
+  LabelColumn(ProfiledColumn column, List<String> classes, LabelKind kind) {
+    requireValues(column);
+    this.column = column;
+    this.classes = classes;
+    this.encoded = classes.isEmpty() ? numbers(column, kind) : indices(column, classes);
+  }
 
   /** Returns how many distinct values the profile of such a label must keep. */
   static int maxValues(boolean hasClasses) {
@@ -34,14 +48,18 @@ record LabelColumn(ProfiledTable table, int index) {
   }
 
   /** Finds the classes of a training table. */
-  ClassLabels classes(LabelKind kind, ColumnOptions options, InputNotes notes) {
-    requireValues();
-    ColumnProfile column = table.column(index);
-    Map<String, Occurrences> values = new HashMap<>(column.values.values());
+  static List<String> classes(
+      ProfiledColumn column, LabelKind kind, ColumnOptions options, InputNotes notes) {
+    requireValues(column);
+    RawTable raw = column.table().raw();
+    ColumnProfile profile = column.profile();
+    Map<String, Occurrences> values = new HashMap<>(profile.values.values());
     boolean isAsWritten =
-        options.categorical().stream().anyMatch(name -> table.raw().indexOf(name) == index);
+        options
+            .names(Setting.CATEGORICAL_COLUMNS)
+            .anyMatch(name -> raw.indexOf(name) == column.index());
     if (isAsWritten) {
-      values.putAll(column.gapWords.values());
+      values.putAll(profile.gapWords.values());
     }
     long numFolded =
         values.keySet().stream().map(v -> Spellings.folded(v, true)).distinct().count();
@@ -52,7 +70,16 @@ record LabelColumn(ProfiledTable table, int index) {
     if (!isAsWritten
         && (kind == LabelKind.CLASS || numFolded < 2)
         && !values.keySet().stream().allMatch(Cells::isNumber)) {
-      rejectGapWords();
+      // Among other words, NA may be North America.
+      Occurrences word = profile.gapWords.byPosition().findFirst().orElse(new Occurrences());
+      column.reject(
+          word,
+          "a clear class or gap",
+          "set %s %s if it is a class, or %s %s to leave out its rows",
+          Setting.CATEGORICAL_COLUMNS,
+          column.shownName(),
+          Setting.MISSING_VALUES,
+          word.text);
     }
     // A class has its most frequent spelling.
     Map<String, String> usual = new HashMap<>();
@@ -68,67 +95,49 @@ record LabelColumn(ProfiledTable table, int index) {
     }
     notes.add("Respelled", merged);
     List<Occurrences> byCount = byKey.values().stream().sorted(BY_COUNT).toList();
-    if (kind == LabelKind.BINARY
-        && byCount.size() > 2
-        && byCount.get(0).count + byCount.get(1).count
-            >= Math.min(0.95 * column.numPresent, column.numPresent - 1.0)) {
-      table.reject(
-          index,
-          byCount.get(2),
-          "the label %s or %s"
-              .formatted(
-                  InputNotes.quoted(byCount.get(0).text), InputNotes.quoted(byCount.get(1).text)),
-          "repair the cell, or use --missing-values or --problem softmax");
-    }
-    return ClassLabels.of(
-        table.raw().name() + ": column " + table.raw().shownName(index),
-        usual.values(),
-        kind,
-        options.positiveClass(),
-        column.numPresent,
-        options.labelsAreIndices());
-  }
-
-  /** Among other words, NA may be North America. */
-  private void rejectGapWords() {
-    table.column(index).gapWords.values().values().stream()
-        .min(Occurrences.BY_POSITION)
-        .ifPresent(
-            word ->
-                table.reject(
-                    index,
-                    word,
-                    "a clear class or gap",
-                    "set --categorical-columns %s if it is a class, or --missing-values %s to leave out its rows"
-                        .formatted(table.raw().shownName(index), word.text)));
-  }
-
-  /** Returns class indices, or numbers if there are no classes; null where the label is missing. */
-  Column encoded(List<String> classes, LabelKind kind) {
-    requireValues();
-    if (classes.isEmpty()) {
-      table.requireNumbers(index, "repair the cell, or check --label-column and --problem");
-      if (kind == LabelKind.COUNT) {
-        table.reject(
-            index,
-            table.numbers(index).negative,
-            "a label of at least 0",
-            "repair the cell, or use --problem linear");
+    if (kind == LabelKind.BINARY && byCount.size() > 2) {
+      Occurrences first = byCount.get(0);
+      Occurrences second = byCount.get(1);
+      if (first.count + second.count
+          >= Math.min(0.95 * profile.numPresent, profile.numPresent - 1.0)) {
+        column.reject(
+            byCount.get(2),
+            "the label " + InputNotes.quoted(first.text) + " or " + InputNotes.quoted(second.text),
+            "repair the cell, or use %s or %s softmax",
+            Setting.MISSING_VALUES,
+            Setting.PROBLEM);
       }
-      return table.number(index);
     }
+    String place = raw.name() + ": column " + column.shownName();
+    return ClassLabels.of(
+            place,
+            usual.values(),
+            kind,
+            options.positiveClass(),
+            profile.numPresent,
+            options.labelsAreIndices())
+        .names();
+  }
+
+  private static Column numbers(ProfiledColumn column, LabelKind kind) {
+    column.requireNumbers(
+        false, "repair the cell, or check %s and %s", Setting.LABEL_COLUMN, Setting.PROBLEM);
+    if (kind == LabelKind.COUNT) {
+      String wayOut = "repair the cell, or use %s linear";
+      column.reject(column.numbers().negative, "a label of at least 0", wayOut, Setting.PROBLEM);
+    }
+    return column.number();
+  }
+
+  private static Column indices(ProfiledColumn column, List<String> classes) {
     ClassLabels labels = new ClassLabels(classes);
-    table.column(index).values.values().values().stream()
-        .filter(seen -> labels.indexOf(seen.text) < 0)
-        .min(Occurrences.BY_POSITION)
-        .ifPresent(
-            unknown ->
-                table.reject(
-                    index,
-                    unknown,
-                    "one of the training labels " + InputNotes.list(classes),
-                    "spell the labels as in the training data"));
-    Cells cells = table.cells();
+    Stream<Occurrences> unknown =
+        column.profile().values.byPosition().filter(seen -> labels.indexOf(seen.text) < 0);
+    column.reject(
+        unknown.findFirst().orElse(new Occurrences()),
+        "one of the training labels " + InputNotes.list(classes),
+        "spell the labels as in the training data");
+    Cells cells = column.cells();
     UDF1<@Nullable String, @Nullable Double> classIndex =
         value ->
             value == null || isGap(Cells.trim(value), cells, labels)
@@ -136,42 +145,35 @@ record LabelColumn(ProfiledTable table, int index) {
                 : Double.valueOf(labels.indexOf(value));
     return functions
         .udf(classIndex, DataTypes.DoubleType)
-        .apply(functions.col(RawTable.column(index)).cast("string"));
+        .apply(functions.col(column.input()).cast("string"));
   }
 
   private static boolean isGap(String text, Cells cells, ClassLabels labels) {
     return cells.isMissing(text) && !(StringUtils.isAlpha(text) && labels.names().contains(text));
   }
 
-  /** Leaves out the rows whose {@link #encoded} label is missing. */
-  Dataset<Row> labeled(Dataset<Row> rows, Column encoded) {
-    return table.column(index).missing.count == 0 ? rows : rows.filter(encoded.isNotNull());
+  /** Leaves out the rows whose label is missing. */
+  Dataset<Row> labeled(Dataset<Row> rows) {
+    return column.profile().missing.count == 0 ? rows : rows.filter(encoded.isNotNull());
   }
 
-  void noteMissing(List<String> classes, InputNotes notes) {
-    ColumnProfile column = table.column(index);
-    long count =
-        column.missing.count
-            - column.gapWords.values().values().stream()
-                .filter(seen -> classes.contains(seen.text))
-                .mapToLong(seen -> seen.count)
-                .sum();
-    if (count > 0) {
-      notes.add(
-          "Left out",
-          "%s of %s without a label".formatted(InputNotes.count(count, "row"), table.raw().name()));
-    }
+  void noteMissing(InputNotes notes) {
+    long numClassWords =
+        column
+            .profile()
+            .gapWords
+            .byPosition()
+            .filter(seen -> classes.contains(seen.text))
+            .mapToLong(seen -> seen.count)
+            .sum();
+    column.noteRows(notes, "Left out", column.profile().missing.count - numClassWords, "a label");
   }
 
-  private void requireValues() {
-    table.requireType(
-        index,
-        table.shape(index) == Shape.TEXT || table.shape(index) == Shape.NUMBER,
-        "numbers or text as labels");
-    require(
-        table.column(index).numPresent > 0,
-        "%s: column %s: expected labels, got only missing values; check --label-column",
-        table.raw().name(),
-        table.raw().shownName(index));
+  private static void requireValues(ProfiledColumn column) {
+    column.requireType(column.isTextOrNumber(), "numbers or text as labels");
+    column.require(
+        column.profile().numPresent > 0,
+        "expected labels, got only missing values; check %s",
+        Setting.LABEL_COLUMN);
   }
 }

@@ -1,9 +1,12 @@
 package dev.triptych.spark.table;
 
+import dev.triptych.core.Setting;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.InternalRows;
 import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.table.FeatureColumn.Kind;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -16,39 +19,36 @@ import org.jspecify.annotations.Nullable;
  * quality of forecasts. Rows with the same time stay together, and those without one are trained
  * on.
  */
-record LatestRows(ProfiledTable table, int index, FeatureColumn time) {
+final class LatestRows {
   /** The split falls between periods of at most a day. Their counts are collected. */
   private static final double MIN_PERIODS = 10_000;
 
+  private LatestRows() {}
+
   /** Splits the rows by time if they are sorted by one of the features, and else at random. */
   static Holdout.Parts<RawTable> split(
-      Holdout holdout,
-      RawTable rows,
-      ProfiledTable table,
-      Map<Integer, FeatureColumn> features,
-      InputNotes notes) {
-    return features.entrySet().stream()
-        .map(each -> new LatestRows(table, each.getKey(), each.getValue()))
-        .filter(each -> !holdout.isAlwaysRandom() && each.isSorted())
+      Holdout holdout, RawTable rows, List<FeatureDraft> features, InputNotes notes) {
+    return features.stream()
+        .filter(
+            feature -> !holdout.isAlwaysRandom() && feature.kind == Kind.DATE && isSorted(feature))
         .findFirst()
-        .map(each -> each.split(rows, holdout.share(), notes))
+        .map(time -> split(rows, time, holdout.share(), notes))
         .orElseGet(() -> holdout.split(rows));
   }
 
-  private boolean isSorted() {
-    return time.kind() == FeatureColumn.Kind.DATE
-        && (time.hasUnixTimes()
-            ? table.numbers(index).order.isSorted()
-            : table.column(index).dates.areSorted(time.date().trainedOrder()));
+  private static boolean isSorted(FeatureDraft time) {
+    return time.unit.isEmpty()
+        ? time.column.profile().dates.areSorted(time.date.trainedOrder())
+        : time.column.numbers().order.isSorted();
   }
 
   /** Returns null if all rows are in one period. Runs a Spark job. */
-  private Holdout.@Nullable Parts<RawTable> split(RawTable rows, double share, InputNotes notes) {
-    double seconds = Math.min(86_400, Math.max(1, 2 * time.date().halfSpan() / MIN_PERIODS));
+  private static Holdout.@Nullable Parts<RawTable> split(
+      RawTable rows, FeatureDraft time, double share, InputNotes notes) {
+    double seconds = Math.min(86_400, Math.max(1, 2 * time.date.halfSpan() / MIN_PERIODS));
     Column period =
         functions.coalesce(
-            functions.floor(table.cleaned(index, time).divide(seconds)),
-            functions.lit(Long.MIN_VALUE));
+            functions.floor(time.cleaned().divide(seconds)), functions.lit(Long.MIN_VALUE));
     SortedMap<Long, Long> counts =
         new TreeMap<>(
             InternalRows.of(rows.records().select(period))
@@ -69,8 +69,8 @@ record LatestRows(ProfiledTable table, int index, FeatureColumn time) {
     }
     notes.add(
         "Holdout",
-        "the latest rows by column %s, which is sorted; --random-holdout overrides this"
-            .formatted(table.raw().shownName(index)));
+        "the latest rows by column %s, which is sorted; %s overrides this"
+            .formatted(time.column.shownName(), Setting.RANDOM_HOLDOUT));
     return new Holdout.Parts<>(
         rows.withRecords(rows.records().filter(period.lt(start))),
         rows.withRecords(rows.records().filter(period.geq(start))));

@@ -2,42 +2,80 @@ package dev.triptych.spark.table;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.spark.read.Cells;
-import dev.triptych.spark.read.DecimalMark;
+import dev.triptych.core.Setting;
 import dev.triptych.spark.read.FileFormat;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.table.FeatureColumn.Kind;
 import dev.triptych.spark.table.TableProfile.Shape;
-import dev.triptych.spark.table.stored.EarlierCategories;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
-import java.util.stream.Collectors;
+import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.spark.ml.PipelineModel;
-import org.apache.spark.ml.Transformer;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.functions;
-import org.apache.spark.sql.types.TimestampType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A table whose columns have been matched to those of the training data, and checked.
  *
  * @param sources the table's column for each of the schema's features
- * @param label the table's label column, or -1, as for the exposure
  */
 record MatchedTable(
-    ProfiledTable table, InputSchema schema, List<Integer> sources, int label, int exposure) {
+    ProfiledTable table,
+    InputSchema schema,
+    List<ProfiledColumn> sources,
+    @Nullable ProfiledColumn label,
+    RowWeights weights) {
+  /** Describes a training table by its fitted features. */
+  static MatchedTable ofTraining(
+      ProfiledTable table,
+      ColumnRoles roles,
+      List<String> classes,
+      List<FeatureDraft> drafts,
+      int numHashed,
+      ReadOptions options) {
+    List<ProfiledColumn> sources = new ArrayList<>();
+    List<FeatureColumn> features = new ArrayList<>();
+    BiConsumer<FeatureDraft, FeatureColumn> add =
+        (draft, feature) -> {
+          sources.add(draft.column);
+          features.add(feature);
+        };
+    drafts.stream().filter(d -> d.kind != Kind.HASHED).forEach(d -> add.accept(d, d.build()));
+    drafts.stream().filter(d -> !d.levels.isEmpty()).forEach(d -> add.accept(d, d.buildLevels()));
+    drafts.stream().filter(d -> d.kind == Kind.HASHED).forEach(d -> add.accept(d, d.build()));
+    RawTable raw = table.raw();
+    ProfiledColumn label = table.optionalColumn(roles.label());
+    RowWeights weights = RowWeights.of(table, roles);
+    InputSchema schema =
+        new InputSchema(
+            raw.names(),
+            raw.hasHeader(),
+            label == null ? "" : label.name(),
+            classes,
+            features,
+            numHashed,
+            table.reader().decimal(),
+            options.missingValues(),
+            Objects.requireNonNullElse(options.indexBase(), 1),
+            weights.exposure() == null ? "" : weights.exposure().name(),
+            raw.notation());
+    return new MatchedTable(table, schema, sources, label, weights);
+  }
+
   /** Matches by name, or by position if either table has no header. Other columns are ignored. */
   static MatchedTable of(RawTable raw, InputSchema schema, ReadOptions options, InputNotes notes) {
     Map<String, Integer> columns = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -59,39 +97,25 @@ record MatchedTable(
         InputNotes.list(absent),
         absent.size() == 1 ? "is" : "are",
         raw.shownNames());
-    List<Integer> sources =
-        schema.features().stream()
-            .map(feature -> columns.getOrDefault(feature.name(), -1))
-            .toList();
-    int exposure = schema.exposure().isEmpty() ? -1 : columns.getOrDefault(schema.exposure(), -1);
     int label = columns.getOrDefault(schema.label(), -1);
-
-    Set<Integer> checked =
-        IntStream.range(0, sources.size())
-            .filter(f -> !schema.features().get(f).kind().isCategorical())
-            .filter(f -> schema.features().get(f).kind() != FeatureColumn.Kind.TEXT)
-            .mapToObj(sources::get)
-            .collect(Collectors.toSet());
-    Cells cells =
-        new Cells(
-            Stream.concat(schema.missingValues().stream(), options.missingValues().stream())
-                .toList());
+    int exposure = schema.exposure().isEmpty() ? -1 : columns.getOrDefault(schema.exposure(), -1);
+    ToIntFunction<FeatureColumn> source = feature -> columns.getOrDefault(feature.name(), -1);
+    // Any cell is a category or text, so those columns need no profile.
+    Map<Integer, Integer> maxValues = new HashMap<>(Map.of(exposure, ColumnProfile.FEW_VALUES));
+    schema.features().stream()
+        .filter(feature -> !feature.kind().isCategorical() && feature.kind() != Kind.TEXT)
+        .forEach(feature -> maxValues.put(source.applyAsInt(feature), ColumnProfile.FEW_VALUES));
+    maxValues.put(label, LabelColumn.maxValues(!schema.classes().isEmpty()));
     ProfiledTable table =
-        ProfiledTable.of(
-            raw,
-            cells,
-            c ->
-                c == label
-                    ? LabelColumn.maxValues(!schema.classes().isEmpty())
-                    : checked.contains(c) || c == exposure ? ColumnProfile.FEW_VALUES : 0,
-            -1,
-            options,
-            schema.decimal() == DecimalMark.COMMA);
+        ProfiledTable.of(raw, options, c -> maxValues.getOrDefault(c, 0), -1, schema);
+    List<ProfiledColumn> sources =
+        schema.features().stream().mapToInt(source).mapToObj(table::column).toList();
     for (int f = 0; f < sources.size(); f++) {
-      check(table, sources.get(f), schema.features().get(f), notes);
+      check(sources.get(f), schema.features().get(f), notes);
     }
-    new ExposureColumn(table, exposure).check("repair the cell");
-    return new MatchedTable(table, schema, sources, label, exposure);
+    RowWeights weights = new RowWeights(null, table.optionalColumn(exposure));
+    weights.checkExposure("repair the cell");
+    return new MatchedTable(table, schema, sources, table.optionalColumn(label), weights);
   }
 
   private static List<String> namesByPosition(RawTable raw, InputSchema schema, InputNotes notes) {
@@ -115,199 +139,108 @@ record MatchedTable(
   }
 
   /** Throws if a column cannot be read as this feature. */
-  private static void check(ProfiledTable table, int c, FeatureColumn feature, InputNotes notes) {
+  private static void check(ProfiledColumn column, FeatureColumn feature, InputNotes notes) {
+    boolean isEmpty = column.profile().numPresent == 0;
     switch (feature.kind()) {
       case NUMERIC, INTEGER_ID -> {
-        String wayOut = "repair the cell, or use --missing-values";
-        table.requireUnit(c, feature.unit(), false, "as in the training data", wayOut);
-        table.requireNumbers(c, feature.rules().readsRanges(), wayOut);
-        if (table.column(c).numPresent > 0 && !table.column(c).unit().equals(feature.unit())) {
-          notes.add(
-              "Unit", table.raw().shownName(c) + " in " + feature.unit() + ", as in training");
+        String wayOut = "repair the cell, or use %s";
+        String expected = ProfiledColumn.inUnit(feature.unit()) + " as in the training data";
+        column.reject(
+            column.inOtherUnits(feature.unit()), expected, wayOut, Setting.MISSING_VALUES);
+        column.requireNumbers(feature.rules().readsRanges(), wayOut, Setting.MISSING_VALUES);
+        if (!isEmpty && !column.profile().unit().equals(feature.unit())) {
+          notes.add("Unit", column.shownName() + " in " + feature.unit() + ", as in training");
         }
       }
       case DATE -> {
-        if (feature.hasUnixTimes()) {
-          UnixTimes.check(table, c, feature);
-          return;
+        if (feature.hasNumericDates()) {
+          NumericDates.check(column, feature.unit());
+        } else {
+          WrittenDates.check(column, feature, notes);
         }
-        table.requireType(
-            c,
-            table.shape(c) == Shape.TEXT
-                || table.shape(c) == Shape.DATE
-                || (table.shape(c) == Shape.NUMBER && table.column(c).numPresent == 0),
-            "dates");
-        if (table.raw().type(c) instanceof TimestampType) {
-          // Nothing tells in which zone the training data's local times were written.
-          table.requireType(
-              c, feature.inUtc() && !feature.refusesInstants(), CleaningSql.AS_WRITTEN);
-        }
-        table.checkDates(c, table.dateOrder(c, feature.date().trainedOrder()), notes);
       }
       case LEVELS -> {} // The column is checked as a number.
       case ARRAY, VECTOR -> {
-        int size = table.requireVectors(c);
-        require(
-            size == feature.size()
-                || (size < feature.size()
-                    && feature.name().equals(InputSchema.FEATURES)
-                    && table.shape(c) == Shape.VECTOR),
-            "%s: column %s: expected the length %d as in the training data, got %d",
-            table.raw().name(),
-            table.raw().shownName(c),
+        int size = column.requireVectors();
+        boolean isPadded =
+            feature.name().equals(InputSchema.FEATURES) && column.shape() == Shape.VECTOR;
+        column.require(
+            size == feature.size() || (size < feature.size() && isPadded),
+            "expected the length %d as in the training data, got %d",
             feature.size(),
             size);
       }
-      case TAGS ->
-          table.requireType(
-              c,
-              Tags.isArray(table.raw().type(c))
-                  || ((table.shape(c) == Shape.TEXT || table.shape(c) == Shape.NUMBER)
-                      && (!feature.separator().isEmpty() || table.column(c).numPresent == 0)),
-              "lists of tags as in the training data");
+      case TAGS -> {
+        boolean isText = column.isTextOrNumber() && (!feature.separator().isEmpty() || isEmpty);
+        column.requireType(
+            Tags.isArray(column.type()) || isText, "lists of tags as in the training data");
+      }
       case ONE_HOT, HASHED, TEXT_ID, TEXT -> {
-        table.requireType(c, !table.shape(c).isMultivalued(), "single values");
-        table.requireType(
-            c,
-            !(feature.keepsSpelling()
-                && table
-                    .raw()
-                    .type(c)
-                    .catalogString()
-                    .matches(Spellings.of(feature.categories()).lossyTypes())),
-            CleaningSql.CODES_AS_TEXT);
+        column.requireType(!column.shape().isMultivalued(), "single values");
+        boolean isLossy = column.type().catalogString().matches(feature.spellings().lossyTypes());
+        column.requireType(!isLossy || !feature.keepsSpelling(), CategoryReader.CODES_AS_TEXT);
       }
     }
   }
 
-  /** Returns a feature of {@link #packed} rows, ready for its transformer. */
+  /** Returns a feature of {@link PackedNumbers packed} rows, ready for its transformer. */
   Column cleaned(int f) {
     FeatureColumn feature = schema.features().get(f);
-    return feature.kind() == FeatureColumn.Kind.NUMERIC
+    return feature.kind() == Kind.NUMERIC
         ? functions.col(EncodingStages.input(f))
-        : table.cleaned(sources.get(f), feature);
-  }
-
-  /** Returns the same feature as a saved pipeline spells it. */
-  Column cleanedFor(PipelineModel pipeline, int f, InputNotes notes) {
-    FeatureColumn feature = schema.features().get(f);
-    EarlierCategories earlier =
-        new EarlierCategories(pipeline, schema.numFeatures(), schema.numHashed());
-    if (!feature.kind().isCategorical() || !earlier.areNeeded()) {
-      return cleaned(f);
-    }
-    return feature.kind() == FeatureColumn.Kind.HASHED
-        ? earlier.hashed(cleaned(f), table.raw(), sources.get(f), EncodingStages.input(f), notes)
-        : earlier.listed(cleaned(f), Set.copyOf(feature.categories()));
-  }
-
-  /** Returns the features that have a column of their own once the numbers are packed. */
-  IntStream packedFeatures() {
-    return IntStream.range(0, sources.size()).filter(f -> !PackedNumbers.continuesRun(schema, f));
-  }
-
-  /** Packs the numeric features, and keeps the other features, label, exposure and this weight. */
-  Dataset<Row> packed(Dataset<Row> rows, int weight, boolean keepsRow) {
-    IntStream others =
-        packedFeatures()
-            .filter(f -> schema.features().get(f).kind() != FeatureColumn.Kind.NUMERIC)
-            .map(sources::get);
-    return PackedNumbers.of(
-        rows,
-        this,
-        IntStream.concat(others, IntStream.of(label, exposure, weight))
-            .filter(c -> c >= 0)
-            .distinct()
-            .boxed()
-            .toList(),
-        keepsRow);
-  }
-
-  private long numImputed(int f) {
-    return schema.features().get(f).kind() == FeatureColumn.Kind.NUMERIC
-        ? table.column(sources.get(f)).missing.count
-        : 0;
+        : sources.get(f).cleaned(feature);
   }
 
   /** Lists the columns with imputed cells. */
   List<String> imputed() {
-    return IntStream.range(0, sources.size())
-        .filter(f -> numImputed(f) > 0)
-        .mapToObj(
-            f ->
-                "%s (%s, mean %s)"
-                    .formatted(
-                        table.raw().shownName(sources.get(f)),
-                        InputNotes.count(numImputed(f), "cell"),
-                        BigDecimal.valueOf(schema.features().get(f).mean())
-                            .round(new MathContext(4))
-                            .stripTrailingZeros()
-                            .toPlainString()))
-        .toList();
+    List<String> imputed = new ArrayList<>();
+    for (int f : schema.indicesOf(Kind.NUMERIC).toArray()) {
+      long count = sources.get(f).profile().missing.count;
+      if (count > 0) {
+        BigDecimal mean = BigDecimal.valueOf(schema.features().get(f).mean());
+        String shown = mean.round(new MathContext(4)).stripTrailingZeros().toPlainString();
+        imputed.add(
+            "%s (%s, mean %s)"
+                .formatted(sources.get(f).shownName(), InputNotes.count(count, "cell"), shown));
+      }
+    }
+    return imputed;
   }
 
   /** Lists the columns with categories that training did not see. Runs a Spark job. */
   List<String> unseen(IntFunction<Column> cleaned) {
-    int[] indexed =
-        IntStream.range(0, sources.size())
-            .filter(f -> schema.features().get(f).kind() == FeatureColumn.Kind.ONE_HOT)
-            .toArray();
-    if (indexed.length == 0) {
+    int[] oneHot = schema.indicesOf(Kind.ONE_HOT).toArray();
+    if (oneHot.length == 0) {
       return List.of();
     }
-    Row counts =
-        table
-            .raw()
-            .rows()
-            .select(
-                Arrays.stream(indexed)
-                    .mapToObj(
-                        f ->
-                            functions
-                                .count_if(
-                                    functions.not(
-                                        cleaned
-                                            .apply(f)
-                                            .isInCollection(
-                                                schema.features().get(f).cleanedCategories())))
-                                .as("unseen" + f))
-                    .toArray(Column[]::new))
-            .first();
-    return IntStream.range(0, indexed.length)
-        .filter(k -> counts.getLong(k) > 0)
-        .mapToObj(
-            k ->
-                "%s (%s)"
-                    .formatted(
-                        table.raw().shownName(sources.get(indexed[k])),
-                        InputNotes.count(counts.getLong(k), "cell")))
-        .toList();
-  }
-
-  /** Encodes rows that are not weighted, except by their exposure. */
-  Dataset<Row> encodeTest(Dataset<Row> rows, Column encodedLabel) {
-    return encode(
-        rows, encodedLabel, exposure < 0 ? functions.lit(1.0) : table.number(exposure), -1);
-  }
-
-  /**
-   * Encodes some of the table's rows into the columns of {@link TableEncoder.Encoded}.
-   *
-   * @param weightColumn the column that {@code weight} reads besides the exposure, or -1
-   */
-  Dataset<Row> encode(Dataset<Row> rows, Column encodedLabel, Column weight, int weightColumn) {
-    // A Poisson count with an exposure has the loss of its rate, weighted by the exposure.
-    Column target = exposure < 0 ? encodedLabel : encodedLabel.divide(table.number(exposure));
-    List<Column> cleaned = new ArrayList<>(List.of(target.as("label"), weight.as("weight")));
-    packedFeatures().forEach(f -> cleaned.add(cleaned(f).as(EncodingStages.input(f))));
-    Dataset<Row> encoded = packed(rows, weightColumn, false).select(cleaned.toArray(Column[]::new));
-    EncodingStages encoding =
-        EncodingStages.of(rows.sparkSession(), schema, EncodingStages.Numbers.PACKED);
-    for (Transformer stage : encoding.stages()) {
-      encoded = stage.transform(encoded);
+    Column[] counted = new Column[oneHot.length];
+    for (int k = 0; k < oneHot.length; k++) {
+      List<String> known = schema.features().get(oneHot[k]).cleanedCategories();
+      Column isUnseen = functions.not(cleaned.apply(oneHot[k]).isInCollection(known));
+      counted[k] = functions.count_if(isUnseen).as("unseen" + k);
     }
-    return encoded.select(
-        "label",
-        Stream.concat(Stream.of("weight"), encoding.outputs().stream()).toArray(String[]::new));
+    Row counts = table.raw().rows().select(counted).first();
+    List<String> unseen = new ArrayList<>();
+    for (int k = 0; k < oneHot.length; k++) {
+      if (counts.getLong(k) > 0) {
+        String cells = InputNotes.count(counts.getLong(k), "cell");
+        unseen.add(sources.get(oneHot[k]).shownName() + " (" + cells + ")");
+      }
+    }
+    return unseen;
+  }
+
+  /** Encodes some of the table's rows into the columns of {@link TableEncoder.Encoded}. */
+  Dataset<Row> encode(Dataset<Row> rows, Column encodedLabel, Column weight) {
+    List<Column> cleaned =
+        new ArrayList<>(List.of(weights.rate(encodedLabel).as("label"), weight.as("weight")));
+    PackedNumbers.features(schema)
+        .forEach(f -> cleaned.add(cleaned(f).as(EncodingStages.input(f))));
+    Dataset<Row> packed =
+        PackedNumbers.of(rows, this, false).select(cleaned.toArray(Column[]::new));
+    EncodingStages encoding = new EncodingStages(rows.sparkSession(), schema);
+    String[] others =
+        Stream.concat(Stream.of("weight"), encoding.outputs(true).stream()).toArray(String[]::new);
+    return EncodingStages.apply(encoding.stages, packed).select("label", others);
   }
 }

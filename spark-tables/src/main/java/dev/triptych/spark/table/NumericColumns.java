@@ -1,19 +1,16 @@
 package dev.triptych.spark.table;
 
-import static dev.triptych.core.InvalidInputException.require;
-
+import dev.triptych.core.Setting;
+import dev.triptych.spark.table.FeatureColumn.Kind;
+import dev.triptych.spark.table.FeatureColumn.Rules;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 
 /**
  * Finds the numbers that are no measurements: row counters, times, markers and codes. Where the
@@ -25,77 +22,75 @@ final class NumericColumns {
 
   private static final int MIN_ROWS_PER_CODE = 3;
 
-  private final ProfiledTable table;
-  private final SampleFit fit;
-  private final Map<Integer, FeatureColumn> features;
-  private final Map<Integer, Set<Double>> levels = new TreeMap<>();
+  /** The values of an integer column, and what indicators for them gain. */
+  private record Codes(FeatureDraft feature, Set<Double> values, double gain) {}
 
-  private NumericColumns(ProfiledTable table, SampleFit fit, Map<Integer, FeatureColumn> features) {
-    this.table = table;
-    this.fit = fit;
-    this.features = features;
-  }
+  private NumericColumns() {}
 
   /**
-   * Revises the numeric ones of {@code features}, and moves counters to {@code roles.dropped()}.
+   * Revises the numeric features, and drops counters.
    *
    * @param isPlain tells the columns to leave as they are
-   * @return by column, the indicators that it gets beside its number
    */
-  static Map<Integer, FeatureColumn> revise(
-      ProfiledTable table,
-      Map<Integer, FeatureColumn> features,
+  static void revise(
+      List<FeatureDraft> features,
+      LabelColumn label,
       ColumnRoles roles,
-      IntPredicate isPlain,
-      List<String> classes) {
-    SampleFit fit = new SampleFit(table, classes);
-    NumericColumns columns = new NumericColumns(table, fit, features);
-    if (classes.isEmpty() && !isPlain.test(roles.label())) {
-      columns.checkLabel(roles.label());
+      Predicate<ProfiledColumn> isPlain) {
+    SampleFit fit = new SampleFit(label.column, label.classes);
+    if (label.classes.isEmpty() && !isPlain.test(label.column)) {
+      checkLabel(label.column, fit);
     }
-    List<Integer> counters = new ArrayList<>();
-    List<Integer> others = new ArrayList<>();
-    for (int c : List.copyOf(features.keySet())) {
-      FeatureColumn.Kind kind = columns.feature(c).kind();
-      if (kind == FeatureColumn.Kind.ONE_HOT) {
-        fit.addCategories(c);
-      } else if (kind == FeatureColumn.Kind.NUMERIC && isPlain.test(c)) {
-        fit.addNumber(fit.column(c));
-      } else if (kind == FeatureColumn.Kind.NUMERIC && RowCounters.isCandidate(table, fit, c)) {
-        counters.add(c);
-      } else if (kind == FeatureColumn.Kind.NUMERIC) {
-        others.add(c);
-        columns.separateMarkers(c);
+    List<FeatureDraft> counters = new ArrayList<>();
+    List<FeatureDraft> others = new ArrayList<>();
+    for (FeatureDraft feature : features) {
+      if (feature.kind == Kind.ONE_HOT) {
+        fit.addCategories(feature.column.index());
+      } else if (feature.kind == Kind.NUMERIC && isPlain.test(feature.column)) {
+        fit.addNumber(fit.column(feature.column));
+      } else if (feature.kind == Kind.NUMERIC && RowCounters.isCandidate(feature.column, fit)) {
+        counters.add(feature);
+      } else if (feature.kind == Kind.NUMERIC) {
+        others.add(feature);
+        separateMarkers(feature, fit);
       }
     }
     boolean isOnlyFeature = features.size() == 1;
-    for (int c : counters) {
-      if (RowCounters.isUseless(table, fit, c, isOnlyFeature)) {
-        features.remove(c);
-        roles.dropped().put(c, "row number or ID");
+    for (FeatureDraft counter : counters) {
+      if (RowCounters.isUseless(counter.column, fit, isOnlyFeature)) {
+        features.remove(counter);
+        roles.dropped.put(counter.column.index(), "row number or ID");
       }
     }
-    others.removeIf(columns::becomesDate);
-    columns.addCodes(others);
-    Map<Integer, FeatureColumn> indicators = new TreeMap<>();
-    columns.levels.forEach((c, values) -> indicators.put(c, columns.feature(c).levels(values)));
-    return indicators;
-  }
-
-  private FeatureColumn feature(int c) {
-    return Objects.requireNonNull(features.get(c));
+    List<Codes> codes = new ArrayList<>();
+    for (FeatureDraft feature : others) {
+      String unit = feature.levels.isEmpty() ? NumericDates.detect(feature.column, fit) : null;
+      FeatureDraft dates = unit == null ? null : NumericDates.fit(feature.column, unit);
+      if (dates != null && dates.date.size() > 0) {
+        features.set(features.indexOf(feature), dates);
+      } else if (!feature.column.numbers().hasFractions) {
+        codes.add(codes(feature, fit));
+      }
+    }
+    // Integers stay numbers, and are categories too where that predicts better.
+    codes.stream()
+        .filter(each -> each.gain > 0)
+        .sorted(Comparator.comparingDouble(Codes::gain).reversed())
+        .limit(MAX_CODED_COLUMNS)
+        .forEach(each -> each.feature.levels.addAll(each.values));
   }
 
   /** No feature can stand in for a label, so the user must say what a marker there means. */
-  private void checkLabel(int c) {
+  private static void checkLabel(ProfiledColumn label, SampleFit fit) {
     NavigableMap<Double, Double> counts = fit.counts(fit.labels);
-    for (double marker : Markers.find(table.numbers(c), counts)) {
-      require(
+    for (double marker : Markers.find(label.numbers(), counts)) {
+      label.require(
           !Markers.isNines(marker) || (marker > 0 && counts.getOrDefault(marker, 0.0) < 2),
-          "%1$s: column %2$s: the label %3$s is far from all others; if it marks a gap, set --missing-values=%3$s, else list the column in --numeric-columns",
-          table.raw().name(),
-          table.raw().shownName(c),
-          Markers.plain(marker));
+          "the label %s is far from all others; if it marks a gap, set %s=%s, else list the column in %s",
+          Markers.plain(marker),
+          Setting.MISSING_VALUES,
+          Markers.plain(marker),
+          Setting.NUMERIC_COLUMNS);
     }
   }
 
@@ -103,60 +98,30 @@ final class NumericColumns {
    * A far value gets an indicator instead of its number, unless the label shows that it continues
    * the line. That is also right for a cap or a real extreme, whose effect the indicator learns.
    */
-  private void separateMarkers(int c) {
-    double[] x = fit.column(c);
-    List<Double> far = Markers.find(table.numbers(c), fit.counts(x));
+  private static void separateMarkers(FeatureDraft feature, SampleFit fit) {
+    double[] x = fit.column(feature.column);
+    List<Double> far = Markers.find(feature.column.numbers(), fit.counts(x));
     double[] near = Markers.without(x, far);
     List<Double> markers = far.stream().filter(value -> !fit.liesOnLine(x, value, near)).toList();
     double[] numbers = Markers.without(x, markers);
     fit.addNumber(numbers);
+    for (double marker : markers) {
+      fit.addNumber(Arrays.stream(x).map(value -> value == marker ? 1 : 0).toArray());
+    }
     if (!markers.isEmpty()) {
-      CellRules rules = CellRules.ofNumbers(markers, feature(c).rules().readsRanges());
-      features.put(
-          c,
-          feature(c)
-              .fitted(FeatureColumn.Kind.NUMERIC, 1, fit.mean(numbers), List.of())
-              .withRules(rules));
-      levels.put(c, new TreeSet<>(markers));
-      markers.forEach(
-          marker ->
-              fit.addNumber(Arrays.stream(x).map(value -> value == marker ? 1 : 0).toArray()));
+      feature.mean = fit.mean(numbers);
+      feature.rules = new Rules(false, Map.of(), markers, feature.rules.readsRanges());
+      feature.levels.addAll(markers);
     }
   }
 
-  private boolean becomesDate(int c) {
-    String unit = levels.containsKey(c) ? null : UnixTimes.detect(table, fit, c);
-    FeatureColumn date = unit == null ? null : UnixTimes.feature(table, c, unit);
-    if (date == null || date.size() == 0) {
-      return false;
-    }
-    features.put(c, date);
-    return true;
-  }
-
-  /** Integers stay numbers, and are categories too where that predicts better. */
-  private void addCodes(List<Integer> numeric) {
-    Map<Integer, Double> gains = new TreeMap<>();
-    Map<Integer, NavigableMap<Double, Double>> counts = new HashMap<>();
-    for (int c : numeric.stream().filter(c -> !table.numbers(c).hasFractions).toList()) {
-      double[] x = Markers.without(fit.column(c), feature(c).rules().markers());
-      NavigableMap<Double, Double> byValue = fit.counts(x);
-      double numRows = byValue.values().stream().mapToDouble(count -> count).sum();
-      if (byValue.size() > 2
-          && byValue.size() <= Math.min(FeatureFitting.MAX_ONE_HOT, numRows / MIN_ROWS_PER_CODE)) {
-        gains.put(c, fit.gainOfCategories(x));
-        counts.put(c, byValue);
-      }
-    }
-    gains.entrySet().stream()
-        .filter(gain -> gain.getValue() > 0)
-        .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
-        .limit(MAX_CODED_COLUMNS)
-        .map(Map.Entry::getKey)
-        .forEach(
-            c ->
-                levels
-                    .computeIfAbsent(c, unused -> new TreeSet<>())
-                    .addAll(Objects.requireNonNull(counts.get(c)).keySet()));
+  private static Codes codes(FeatureDraft feature, SampleFit fit) {
+    double[] x = Markers.without(fit.column(feature.column), feature.rules.markers());
+    NavigableMap<Double, Double> counts = fit.counts(x);
+    double numRows = counts.values().stream().mapToDouble(count -> count).sum();
+    double maxCodes = Math.min(FeatureFitting.MAX_ONE_HOT, numRows / MIN_ROWS_PER_CODE);
+    return counts.size() > 2 && counts.size() <= maxCodes
+        ? new Codes(feature, counts.keySet(), fit.gainOfCategories(x))
+        : new Codes(feature, Set.of(), 0);
   }
 }

@@ -3,10 +3,13 @@ package dev.triptych.spark.table;
 import dev.triptych.spark.read.FileFormat;
 import dev.triptych.spark.read.InternalRows;
 import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.table.FeatureColumn.Kind;
+import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.collections4.IteratorUtils;
@@ -22,6 +25,7 @@ import org.apache.spark.sql.catalyst.expressions.UnsafeArrayData;
 import org.apache.spark.sql.catalyst.expressions.UnsafeProjection;
 import org.apache.spark.sql.catalyst.expressions.UnsafeRow;
 import org.apache.spark.sql.functions;
+import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
@@ -40,117 +44,105 @@ final class PackedNumbers implements FlatMapFunction<Iterator<InternalRow>, Inte
   private final StructType input;
   private final NumberReader reader;
   private final int[] kept;
-  private final int[][] fieldsByRun;
-  private final double[][] meansByRun;
-  private final double[][][] markersByRun;
   private final boolean keepsRow;
+  private final Source[][] runs;
+
+  /** Where a numeric feature is in the input, and what fills its gaps. */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  private record Source(int field, double mean, double[] markers) implements Serializable {}
 
   private PackedNumbers(
       StructType input,
       MatchedTable matched,
-      List<Integer> others,
+      List<String> others,
       List<int[]> runs,
       boolean keepsRow) {
     this.input = input;
-    this.reader = matched.table().numberReader();
-    this.kept = others.stream().mapToInt(c -> input.fieldIndex(RawTable.column(c))).toArray();
-    this.fieldsByRun = new int[runs.size()][];
-    this.meansByRun = new double[runs.size()][];
-    this.markersByRun = new double[runs.size()][][];
-    for (int k = 0; k < runs.size(); k++) {
-      fieldsByRun[k] =
-          Arrays.stream(runs.get(k))
-              .map(f -> input.fieldIndex(RawTable.column(matched.sources().get(f))))
-              .toArray();
-      meansByRun[k] =
-          Arrays.stream(runs.get(k))
-              .mapToDouble(f -> matched.schema().features().get(f).mean())
-              .toArray();
-      markersByRun[k] =
-          Arrays.stream(runs.get(k))
-              .mapToObj(f -> matched.schema().features().get(f).rules().markers())
-              .map(markers -> markers.stream().mapToDouble(marker -> marker).toArray())
-              .toArray(double[][]::new);
-    }
+    this.reader = matched.table().reader();
+    this.kept = others.stream().mapToInt(input::fieldIndex).toArray();
     this.keepsRow = keepsRow;
+    IntFunction<Source> source =
+        f -> {
+          FeatureColumn feature = matched.schema().features().get(f);
+          double[] markers = feature.rules().markers().stream().mapToDouble(x -> x).toArray();
+          return new Source(
+              input.fieldIndex(matched.sources().get(f).input()), feature.mean(), markers);
+        };
+    this.runs =
+        runs.stream()
+            .map(run -> Arrays.stream(run).mapToObj(source).toArray(Source[]::new))
+            .toArray(Source[][]::new);
   }
 
-  /** Returns whether a feature is numeric and shares the array of the one before it. */
-  static boolean continuesRun(InputSchema schema, int f) {
-    return f > 0 && isNumeric(schema, f) && isNumeric(schema, f - 1);
+  /** Returns the features that have a column of their own once the numbers are packed. */
+  static IntStream features(InputSchema schema) {
+    return IntStream.range(0, schema.features().size())
+        .filter(f -> f == 0 || !isNumeric(schema, f) || !isNumeric(schema, f - 1));
   }
 
   /**
-   * Returns the columns {@code others} unchanged, and each run under the {@link
-   * EncodingStages#input} name of its first feature.
+   * Returns the columns of other features, label and weights unchanged, and each run under the
+   * {@link EncodingStages#input} name of its first feature.
    *
    * @param keepsRow whether to add {@link #INPUT_ROW}
    */
-  static Dataset<Row> of(
-      Dataset<Row> rows, MatchedTable matched, List<Integer> others, boolean keepsRow) {
-    List<int[]> runs = runs(matched.schema());
+  static Dataset<Row> of(Dataset<Row> rows, MatchedTable matched, boolean keepsRow) {
+    InputSchema schema = matched.schema();
+    List<int[]> runs =
+        features(schema)
+            .filter(f -> isNumeric(schema, f))
+            .mapToObj(
+                first -> IntStream.iterate(first, f -> isNumeric(schema, f), f -> f + 1).toArray())
+            .toList();
     if (runs.isEmpty() && !keepsRow) {
       return rows;
     }
-    Stream<Integer> numeric =
-        runs.stream().flatMapToInt(Arrays::stream).mapToObj(matched.sources()::get);
+    List<ProfiledColumn> unpacked = new ArrayList<>(matched.weights().columns());
+    Stream.ofNullable(matched.label()).forEach(unpacked::add);
+    features(schema)
+        .filter(f -> !isNumeric(schema, f))
+        .forEach(f -> unpacked.add(matched.sources().get(f)));
+    List<String> others = unpacked.stream().map(ProfiledColumn::input).distinct().toList();
+    Stream<String> used =
+        Stream.concat(others.stream(), matched.sources().stream().map(ProfiledColumn::input));
     // Other formats can skip the columns that are not selected.
     Dataset<Row> read =
         keepsRow || matched.table().raw().format() == FileFormat.CSV
             ? rows
-            : rows.select(
-                Stream.concat(others.stream(), numeric)
-                    .distinct()
-                    .map(c -> functions.col(RawTable.column(c)))
-                    .toArray(Column[]::new));
+            : rows.select(used.distinct().map(functions::col).toArray(Column[]::new));
     PackedNumbers packer = new PackedNumbers(read.schema(), matched, others, runs, keepsRow);
     List<StructField> fields = new ArrayList<>();
-    Arrays.stream(packer.kept).forEach(index -> fields.add(packer.input.fields()[index]));
-    for (int[] run : runs) {
-      fields.add(
-          DataTypes.createStructField(
-              EncodingStages.input(run[0]),
-              DataTypes.createArrayType(DataTypes.DoubleType, false),
-              false));
-    }
+    others.forEach(name -> fields.add(packer.input.apply(name)));
+    DataType array = DataTypes.createArrayType(DataTypes.DoubleType, false);
+    runs.forEach(
+        run -> fields.add(DataTypes.createStructField(EncodingStages.input(run[0]), array, false)));
     fields.add(DataTypes.createStructField(INPUT_ROW, DataTypes.BinaryType, true));
-    return InternalRows.toTable(
-        rows.sparkSession(),
-        InternalRows.of(read).mapPartitions(packer),
-        DataTypes.createStructType(fields));
+    JavaRDD<InternalRow> packed = InternalRows.of(read).mapPartitions(packer);
+    return InternalRows.toTable(rows.sparkSession(), packed, DataTypes.createStructType(fields));
   }
 
   /** Replaces the first column, which is {@link #INPUT_ROW}, by the columns of the raw table. */
   static Dataset<Row> unpacked(Dataset<Row> table, RawTable raw) {
     StructField[] own = raw.records().schema().fields();
-    StructField[] added = table.schema().fields();
     int width = raw.width();
-    StructField[] fields = new StructField[width + added.length - 1];
+    StructField[] named = new StructField[width];
     Arrays.setAll(
-        fields,
-        c ->
-            c < width
-                ? DataTypes.createStructField(
-                    raw.names().get(c), own[c].dataType(), true, own[c].metadata())
-                : added[c - width + 1]);
-    int numOwn = own.length;
-    JavaRDD<InternalRow> rows =
-        InternalRows.of(table)
-            .map(
-                row -> {
-                  byte[] bytes = row.getBinary(0);
-                  UnsafeRow cells = new UnsafeRow(numOwn);
-                  cells.pointTo(bytes, bytes.length);
-                  Object[] values = new Object[fields.length];
-                  Arrays.setAll(
-                      values,
-                      c ->
-                          c < width
-                              ? value(cells, c, fields[c])
-                              : value(row, c - width + 1, fields[c]));
-                  return new GenericInternalRow(values);
-                });
+        named,
+        c -> new StructField(raw.names().get(c), own[c].dataType(), true, own[c].metadata()));
+    StructField[] fields = ArrayUtils.addAll(named, ArrayUtils.remove(table.schema().fields(), 0));
+    JavaRDD<InternalRow> rows = InternalRows.of(table).map(row -> unpack(row, width, fields));
     return InternalRows.toTable(table.sparkSession(), rows, new StructType(fields));
+  }
+
+  private static InternalRow unpack(InternalRow row, int width, StructField[] fields) {
+    byte[] bytes = row.getBinary(0);
+    UnsafeRow cells = new UnsafeRow(width + 1); // The last field is the status.
+    cells.pointTo(bytes, bytes.length);
+    Object[] values = new Object[fields.length];
+    for (int c = 0; c < values.length; c++) {
+      values[c] = c < width ? value(cells, c, fields[c]) : value(row, c - width + 1, fields[c]);
+    }
+    return new GenericInternalRow(values);
   }
 
   @Override
@@ -160,16 +152,17 @@ final class PackedNumbers implements FlatMapFunction<Iterator<InternalRow>, Inte
 
   private InternalRow pack(InternalRow row) {
     StructField[] fields = input.fields();
-    Object[] values = new Object[kept.length + fieldsByRun.length + 1];
+    Object[] values = new Object[kept.length + runs.length + 1];
     for (int k = 0; k < kept.length; k++) {
       values[k] = value(row, kept[k], fields[kept[k]]);
     }
-    for (int k = 0; k < fieldsByRun.length; k++) {
-      double[] numbers = new double[fieldsByRun[k].length];
+    for (int k = 0; k < runs.length; k++) {
+      double[] numbers = new double[runs[k].length];
       for (int j = 0; j < numbers.length; j++) {
-        double number = reader.read(value(row, fieldsByRun[k][j], fields[fieldsByRun[k][j]]));
-        boolean isGap = Double.isNaN(number) || ArrayUtils.contains(markersByRun[k][j], number);
-        numbers[j] = isGap ? meansByRun[k][j] : number;
+        Source source = runs[k][j];
+        double number = reader.read(value(row, source.field, fields[source.field]));
+        boolean isGap = Double.isNaN(number) || ArrayUtils.contains(source.markers, number);
+        numbers[j] = isGap ? source.mean : number;
       }
       values[kept.length + k] = UnsafeArrayData.fromPrimitiveArray(numbers);
     }
@@ -185,18 +178,7 @@ final class PackedNumbers implements FlatMapFunction<Iterator<InternalRow>, Inte
     return row.isNullAt(index) ? null : row.get(index, field.dataType());
   }
 
-  private static List<int[]> runs(InputSchema schema) {
-    int size = schema.features().size();
-    return IntStream.range(0, size)
-        .filter(f -> isNumeric(schema, f) && !continuesRun(schema, f))
-        .mapToObj(
-            first ->
-                IntStream.iterate(first, f -> f < size && isNumeric(schema, f), f -> f + 1)
-                    .toArray())
-        .toList();
-  }
-
   private static boolean isNumeric(InputSchema schema, int f) {
-    return schema.features().get(f).kind() == FeatureColumn.Kind.NUMERIC;
+    return f < schema.features().size() && schema.features().get(f).kind() == Kind.NUMERIC;
   }
 }

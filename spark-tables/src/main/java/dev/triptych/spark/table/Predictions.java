@@ -7,7 +7,9 @@ import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.InternalRows;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.table.FeatureColumn.Kind;
 import dev.triptych.spark.table.TableProfile.Shape;
+import dev.triptych.spark.table.stored.EarlierCategories;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -29,6 +31,7 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.api.java.UDF1;
 import org.apache.spark.sql.functions;
+import org.jspecify.annotations.Nullable;
 
 /** The result of applying a {@link ServingPipeline} to a table. */
 public final class Predictions {
@@ -41,154 +44,137 @@ public final class Predictions {
   private final boolean predictsCounts;
   private final String[] fields;
 
-  private Predictions(
-      MatchedTable matched, Dataset<Row> scored, boolean predictsCounts, String[] fields) {
-    this.fields = fields;
-    this.predictsCounts = predictsCounts;
-    this.matched = matched;
-    this.schema = matched.schema();
-    this.scored = scored;
-  }
-
   /**
    * Checks all rows, and prepares their predictions.
    *
    * @throws InvalidInputException if a feature column is absent or a cell cannot be read
    */
-  public static Predictions of(
+  public Predictions(
       PipelineModel pipeline,
       InputSchema schema,
       RawTable given,
       ReadOptions options,
       InputNotes notes) {
     NestedFields nested = NestedFields.appended(given, schema);
-    RawTable raw = nested.table();
-    MatchedTable matched = MatchedTable.of(raw, schema, options, notes);
-    notes.add("Format", matched.table().description());
-    notes.add("Imputed", matched.imputed());
-    new ExposureColumn(matched.table(), matched.exposure()).noteEmptyPredictions(notes);
-    Map<Integer, Column> cleaned = new HashMap<>();
-    matched.packedFeatures().forEach(f -> cleaned.put(f, matched.cleanedFor(pipeline, f, notes)));
-    notes.add("Unseen", matched.unseen(cleaned::get));
+    this.schema = schema;
+    this.fields = nested.names();
+    this.matched = MatchedTable.of(nested.table(), schema, options, notes);
     // The saved stages have a column per number, so only a model of ratings is applied through
     // them.
-    PredictionModel<?, ?> model =
-        Arrays.stream(pipeline.stages())
-            .filter(PredictionModel.class::isInstance)
-            .<PredictionModel<?, ?>>map(stage -> (PredictionModel<?, ?>) stage)
-            .findFirst()
-            .orElse(null);
-    List<Column> columns =
-        new ArrayList<>(
-            List.of(
-                functions.monotonically_increasing_id().as(ORDER),
-                functions.col(PackedNumbers.INPUT_ROW)));
-    cleaned.forEach(
-        (f, column) ->
-            columns.add(
-                input(matched, f, column)
-                    .as(
-                        model == null
-                            ? schema.features().get(f).name()
-                            : EncodingStages.input(f))));
-    if (matched.exposure() >= 0) {
-      columns.add(matched.table().number(matched.exposure()).as(ServingPipeline.EXPOSURE));
-    }
-    if (matched.label() >= 0 && matched.table().column(matched.label()).numPresent > 0) {
-      try {
-        columns.add(
-            new LabelColumn(matched.table(), matched.label())
-                .encoded(schema.classes(), LabelKind.REAL)
-                .as(LABEL));
-      } catch (InvalidInputException e) {
-        notes.add("Metrics", "none; " + e.getMessage());
-      }
-    }
-    Dataset<Row> rows = matched.packed(raw.rows(), -1, true).select(columns.toArray(Column[]::new));
-    notes.add("Unknown", unknownIds(pipeline, schema, rows));
-    Dataset<Row> scored =
-        (model == null ? pipeline : ServingPipeline.ofCleaned(rows.sparkSession(), schema, model))
-            .transform(rows);
+    PredictionModel<?, ?> model = stage(pipeline, PredictionModel.class);
+    ALSModel als = stage(pipeline, ALSModel.class);
+    Dataset<Row> rows = cleanedRows(matched, pipeline, model, notes);
+    notes.add("Unknown", als == null ? List.of() : unknownIds(pipeline, als, schema, rows));
+    Dataset<Row> all =
+        model == null
+            ? pipeline.transform(rows).sort(ORDER)
+            : ServingPipeline.ofCleaned(rows.sparkSession(), schema, model).transform(rows);
     Set<String> kept =
         new HashSet<>(Set.of(LABEL, PackedNumbers.INPUT_ROW, ServingPipeline.EXPOSURE));
     Stream.of("prediction", "probability", "rawPrediction")
         .map(schema::outputName)
         .forEach(kept::add);
-    Dataset<Row> result =
-        (model == null ? scored.sort(ORDER) : scored)
-            .select(
-                Arrays.stream(scored.columns())
-                    .filter(kept::contains)
-                    .map(functions::col)
-                    .toArray(Column[]::new));
+    Stream<String> names = Arrays.stream(all.columns()).filter(kept::contains);
     // The output and the metrics share one plan.
-    return new Predictions(
-        matched,
-        InternalRows.planned(result),
-        model instanceof GeneralizedLinearRegressionModel glm && glm.getFamily().equals("poisson"),
-        nested.names());
+    this.scored =
+        InternalRows.planned(all.select(names.map(functions::col).toArray(Column[]::new)));
+    this.predictsCounts =
+        model instanceof GeneralizedLinearRegressionModel glm && glm.getFamily().equals("poisson");
   }
 
-  /** Counts the users and items that a model of ratings lacks; Spark jobs for such a model. */
+  private static <T> @Nullable T stage(PipelineModel pipeline, Class<T> type) {
+    return Arrays.stream(pipeline.stages())
+        .filter(type::isInstance)
+        .map(type::cast)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /**
+   * Returns the features, and any exposure and label. Without a model, features keep their names.
+   */
+  private static Dataset<Row> cleanedRows(
+      MatchedTable matched,
+      PipelineModel pipeline,
+      @Nullable PredictionModel<?, ?> model,
+      InputNotes notes) {
+    InputSchema schema = matched.schema();
+    notes.add("Format", matched.table().description());
+    notes.add("Imputed", matched.imputed());
+    List<Column> columns = new ArrayList<>();
+    columns.add(functions.monotonically_increasing_id().as(ORDER));
+    columns.add(functions.col(PackedNumbers.INPUT_ROW));
+    ProfiledColumn exposure = matched.weights().exposure();
+    if (exposure != null) {
+      exposure.noteRows(notes, "Unpredicted", exposure.profile().missing.count, "an exposure");
+      columns.add(exposure.number().as(ServingPipeline.EXPOSURE));
+    }
+    EarlierCategories earlier =
+        new EarlierCategories(model, schema.numFeatures(), schema.numHashed());
+    boolean respells = EarlierCategories.areNeeded(pipeline);
+    Map<Integer, Column> cleaned = new HashMap<>();
+    for (int f : PackedNumbers.features(schema).toArray()) {
+      FeatureColumn feature = schema.features().get(f);
+      ProfiledColumn source = matched.sources().get(f);
+      String name = model == null ? feature.name() : EncodingStages.input(f);
+      Column column = matched.cleaned(f);
+      if (respells && feature.kind() == Kind.HASHED) {
+        column = earlier.hashed(column, matched.table().raw(), source.index(), name, notes);
+      } else if (respells && feature.kind().isCategorical()) {
+        column = EarlierCategories.listed(column, Set.copyOf(feature.categories()));
+      }
+      cleaned.put(f, column);
+      columns.add(input(source, feature, column).as(name));
+    }
+    notes.add("Unseen", matched.unseen(cleaned::get));
+    ProfiledColumn label = matched.label();
+    if (label != null && label.profile().numPresent > 0) {
+      try {
+        columns.add(new LabelColumn(label, schema.classes(), LabelKind.REAL).encoded.as(LABEL));
+      } catch (InvalidInputException e) {
+        notes.add("Metrics", "none; " + e.getMessage());
+      }
+    }
+    return PackedNumbers.of(matched.table().raw().rows(), matched, true)
+        .select(columns.toArray(Column[]::new));
+  }
+
+  /** Counts the users and items that a model of ratings lacks. Runs Spark jobs. */
   private static List<String> unknownIds(
-      PipelineModel pipeline, InputSchema schema, Dataset<Row> rows) {
+      PipelineModel pipeline, ALSModel als, InputSchema schema, Dataset<Row> rows) {
     List<Transformer> stages = List.of(pipeline.stages());
-    ALSModel als =
-        (ALSModel) stages.stream().filter(ALSModel.class::isInstance).findFirst().orElse(null);
-    if (als == null) {
-      return List.of();
-    }
-    Dataset<Row> encoded = rows;
-    for (Transformer stage : stages.subList(0, stages.indexOf(als))) {
-      encoded = stage.transform(encoded);
-    }
+    Dataset<Row> encoded = EncodingStages.apply(stages.subList(0, stages.indexOf(als)), rows);
     List<String> counts = new ArrayList<>();
     for (int f = 0; f < 2; f++) {
-      Row found =
-          encoded
-              .select(
-                  functions.col(f == 0 ? als.getUserCol() : als.getItemCol()).cast("int").as("id"),
-                  functions
-                      .expr(CleaningSql.identifier(schema.features().get(f)))
-                      .cast("string")
-                      .as("name"))
-              .join(
-                  (f == 0 ? als.userFactors() : als.itemFactors()).select("id"), "id", "left_anti")
-              .selectExpr("count(DISTINCT coalesce(name, ''))", "count(*)")
-              .first();
+      Column id = functions.col(f == 0 ? als.getUserCol() : als.getItemCol()).cast("int");
+      Column name = functions.expr(schema.features().get(f).identifier()).cast("string");
+      Dataset<Row> known = (f == 0 ? als.userFactors() : als.itemFactors()).select("id");
+      Dataset<Row> unknown =
+          encoded.select(id.as("id"), name.as("name")).join(known, "id", "left_anti");
+      Row found = unknown.selectExpr("count(DISTINCT coalesce(name, ''))", "count(*)").first();
       if (found.getLong(1) > 0) {
-        counts.add(
-            InputNotes.count(found.getLong(0), f == 0 ? "user" : "item")
-                + " in "
-                + InputNotes.count(found.getLong(1), "row"));
+        String ids = InputNotes.count(found.getLong(0), f == 0 ? "user" : "item");
+        counts.add(ids + " in " + InputNotes.count(found.getLong(1), "row"));
       }
     }
     return counts;
   }
 
   /** Converts a column from this table's notation to the type that the pipeline takes. */
-  private static Column input(MatchedTable matched, int f, Column cleaned) {
-    FeatureColumn feature = matched.schema().features().get(f);
-    int c = matched.sources().get(f);
-    if (feature.kind().hasParts()) {
-      return cleaned;
-    }
-    Shape shape = matched.table().shape(c);
-    if (feature.kind() == FeatureColumn.Kind.INTEGER_ID) {
+  private static Column input(ProfiledColumn source, FeatureColumn feature, Column cleaned) {
+    int size = feature.size();
+    if (feature.kind() == Kind.INTEGER_ID) {
       // Without ANSI mode, the SQL of earlier pipelines does not recognize the double 0.
       Column whole = cleaned.try_cast("bigint");
       return functions.when(whole.equalTo(cleaned), whole);
-    }
-    Column column = cleaned;
-    if (shape == Shape.VECTOR && matched.table().requireVectors(c) < feature.size()) {
-      int size = feature.size();
+    } else if (source.shape() == Shape.VECTOR && source.requireVectors() < size) {
       UDF1<Vector, Vector> pad =
           vector -> Vectors.sparse(size, vector.toSparse().indices(), vector.toSparse().values());
-      column = functions.udf(pad, SQLDataTypes.VectorType()).apply(column);
+      return functions.udf(pad, SQLDataTypes.VectorType()).apply(cleaned);
     }
-    return feature.kind() == FeatureColumn.Kind.NUMERIC || shape == Shape.ARRAY
-        ? org.apache.spark.ml.functions.array_to_vector(column)
-        : column;
+    return feature.kind() == Kind.NUMERIC || source.shape() == Shape.ARRAY
+        ? org.apache.spark.ml.functions.array_to_vector(cleaned)
+        : cleaned;
   }
 
   public long numRows() {
@@ -216,7 +202,7 @@ public final class Predictions {
     }
     Column label = functions.col(LABEL);
     Dataset<Row> labeled = scored.filter(label.isNotNull());
-    if (matched.exposure() >= 0) {
+    if (!schema.exposure().isEmpty()) {
       Column exposure = functions.col(ServingPipeline.EXPOSURE);
       return PredictionScores.ofExposures(
           labeled.filter(exposure.gt(0)), label, output("prediction"), exposure);

@@ -2,6 +2,7 @@ package dev.triptych.spark.table;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.Setting;
 import java.util.regex.Pattern;
 
 /**
@@ -19,44 +20,48 @@ final class RowCounters {
   private RowCounters() {}
 
   /** Recognizes an index that pandas' reset_index or R's read.csv turned into a named column. */
-  static boolean isNamedIndex(ProfiledTable table, int c) {
-    return hasName(table, c, INDEX_NAME) && table.raw().width() > 2 && countsFromStart(table, c);
+  static boolean isNamedIndex(ProfiledColumn column) {
+    return hasName(column, INDEX_NAME)
+        && column.table().raw().width() > 2
+        && countsFromStart(column);
   }
 
   /** Returns whether a column has another integer in each row, and may only identify it. */
-  static boolean isCandidate(ProfiledTable table, SampleFit fit, int c) {
-    ColumnProfile.Numbers numbers = table.numbers(c);
+  static boolean isCandidate(ProfiledColumn column, SampleFit fit) {
+    ColumnProfile.Numbers numbers = column.numbers();
     // A counter of which some rows were removed is still dense.
     boolean isDense = numbers.max - numbers.min < 2.0 * (double) numbers.count;
     boolean isUniqueId =
-        hasName(table, c, isDense ? COUNTER_NAME : ID_NAME)
+        hasName(column, isDense ? COUNTER_NAME : ID_NAME)
             && !numbers.hasFractions
             && numbers.count > ColumnProfile.FEW_VALUES
-            && fit.counts(fit.column(c)).values().stream().allMatch(count -> count == 1);
-    return !hasName(table, c, TIME_NAME) && (isUniqueId || countsFromStart(table, c));
+            && fit.counts(fit.column(column)).values().stream().allMatch(count -> count == 1);
+    return !hasName(column, TIME_NAME) && (isUniqueId || countsFromStart(column));
   }
 
   /** Decides on a candidate, after the other columns have been added to {@code fit}. */
-  static boolean isUseless(ProfiledTable table, SampleFit fit, int c, boolean isOnlyFeature) {
-    double[] x = fit.column(c);
-    if (hasName(table, c, COUNTER_NAME)) {
+  static boolean isUseless(ProfiledColumn column, SampleFit fit, boolean isOnlyFeature) {
+    double[] x = fit.column(column);
+    if (hasName(column, COUNTER_NAME)) {
       return fit.sortsLabels(x) || !fit.hasTrend(x);
     }
     require(
         isOnlyFeature || !fit.sortsLabels(x),
-        "%s: column %s counts the rows, which are sorted by the label; list it in --ignore-columns if it is a row number, else in --numeric-columns",
-        table.raw().name(),
-        table.raw().shownName(c));
+        "%s: column %s counts the rows, which are sorted by the label; list it in %s if it is a row number, else in %s",
+        column.table().raw().name(),
+        column.shownName(),
+        Setting.IGNORE_COLUMNS,
+        Setting.NUMERIC_COLUMNS);
     return false;
   }
 
-  private static boolean hasName(ProfiledTable table, int c, Pattern name) {
-    return name.matcher(table.raw().names().get(c)).matches();
+  private static boolean hasName(ProfiledColumn column, Pattern name) {
+    return name.matcher(column.name()).matches();
   }
 
-  private static boolean countsFromStart(ProfiledTable table, int c) {
-    ColumnProfile.Numbers numbers = table.numbers(c);
-    long n = table.profile().numRows;
+  private static boolean countsFromStart(ProfiledColumn column) {
+    ColumnProfile.Numbers numbers = column.numbers();
+    long n = column.table().profile().numRows;
     return n > ColumnProfile.FEW_VALUES
         && numbers.count == n
         && !numbers.hasFractions

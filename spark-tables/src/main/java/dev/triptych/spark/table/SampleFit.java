@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.IntToDoubleFunction;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -27,7 +28,6 @@ final class SampleFit {
   /** The square of a correlation's z-score at a significance of 0.001. */
   private static final double SIGNIFICANT = 11;
 
-  private final ProfiledTable table;
   private final List<LabeledSample.Entry> rows;
   private final int numClasses;
   private final double[] weights;
@@ -42,24 +42,20 @@ final class SampleFit {
 
   private List<double[]> residuals = List.of();
 
-  SampleFit(ProfiledTable table, List<String> classes) {
-    this.table = table;
-    int c = table.profile().sample.label;
+  SampleFit(ProfiledColumn label, List<String> classes) {
     ClassLabels indices = new ClassLabels(classes);
     numClasses = classes.size();
-    rows =
-        table.profile().sample.rows().stream()
-            .filter(
-                row ->
-                    classes.isEmpty()
-                        ? !Double.isNaN(table.number(row, c))
-                        : indices.indexOf(row.labelText) >= 0)
-            .toList();
+    Predicate<LabeledSample.Entry> isLabeled =
+        row ->
+            classes.isEmpty()
+                ? !Double.isNaN(label.numberIn(row))
+                : indices.indexOf(row.labelText) >= 0;
+    rows = label.table().profile().sample.rows().stream().filter(isLabeled).toList();
     weights = rows.stream().mapToDouble(row -> (double) row.count).toArray();
     ones = rows.stream().mapToDouble(unused -> 1).toArray();
     labels =
         classes.isEmpty()
-            ? column(c)
+            ? column(label)
             : rows.stream().mapToDouble(row -> indices.indexOf(row.labelText)).toArray();
   }
 
@@ -67,8 +63,8 @@ final class SampleFit {
     return numClasses > 0;
   }
 
-  double[] column(int c) {
-    return rows.stream().mapToDouble(row -> table.number(row, c) + 0.0).toArray();
+  double[] column(ProfiledColumn column) {
+    return rows.stream().mapToDouble(row -> column.numberIn(row) + 0.0).toArray();
   }
 
   /** Returns the number of rows with each value. */

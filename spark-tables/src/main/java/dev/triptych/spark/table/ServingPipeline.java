@@ -2,13 +2,11 @@ package dev.triptych.spark.table;
 
 import dev.triptych.spark.read.Cells;
 import dev.triptych.spark.read.DecimalMark;
+import dev.triptych.spark.table.FeatureColumn.Kind;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.apache.spark.ml.PipelineModel;
 import org.apache.spark.ml.PredictionModel;
@@ -16,7 +14,6 @@ import org.apache.spark.ml.Transformer;
 import org.apache.spark.ml.classification.ClassificationModel;
 import org.apache.spark.ml.classification.ProbabilisticClassificationModel;
 import org.apache.spark.ml.feature.IndexToString;
-import org.apache.spark.ml.feature.SQLTransformer;
 import org.apache.spark.ml.feature.VectorAssembler;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.ml.util.Identifiable;
@@ -43,122 +40,106 @@ public final class ServingPipeline {
   private static final int MAX_PARSED_COLUMNS = 64;
 
   private final InputSchema schema;
-  private final List<Transformer> stages = new ArrayList<>();
+  private final List<Transformer> stages;
   private final List<String> temporary = new ArrayList<>();
-  private final List<String> features = new ArrayList<>();
+  private final List<String> features;
 
-  private ServingPipeline(InputSchema schema) {
+  /** Starts with the stages from raw columns, or from cleaned and packed ones, to features. */
+  private ServingPipeline(SparkSession spark, InputSchema schema, boolean isCleaned) {
+    EncodingStages encoding = new EncodingStages(spark, schema);
     this.schema = schema;
+    this.stages = encoding.stages;
+    this.features = new ArrayList<>(encoding.outputs(isCleaned));
+    if (!isCleaned) {
+      stages.add(0, cleaning());
+      temporary.addAll(encoding.added);
+    }
   }
 
-  /** Adds the stages from raw columns to features. */
-  private ServingPipeline encodeRaw(SparkSession spark) {
-    Cells cells = new Cells(schema.missingValues());
-    long numNumeric =
-        schema.features().stream()
-            .filter(feature -> feature.kind() == FeatureColumn.Kind.NUMERIC)
-            .count();
+  private Transformer cleaning() {
+    NumberReader reader = new NumberReader(new Cells(schema.missingValues()), schema.decimal());
     boolean castsOnly =
-        numNumeric > MAX_PARSED_COLUMNS
+        schema.indicesOf(Kind.NUMERIC).count() > MAX_PARSED_COLUMNS
             && schema.decimal() == DecimalMark.POINT
-            && cells.numericMarkers().isEmpty();
-    EncodingStages encoding = EncodingStages.of(spark, schema, EncodingStages.Numbers.SEPARATE);
-    Map<String, String> cleaned = new LinkedHashMap<>();
-    Map<String, List<String>> elements = new HashMap<>();
+            && reader.cells().numericMarkers().isEmpty();
+    List<String> selected = new ArrayList<>();
+    BiConsumer<String, String> add =
+        (name, sql) -> {
+          temporary.add(name);
+          selected.add(sql + " AS " + name);
+        };
     for (int f = 0; f < schema.features().size(); f++) {
       FeatureColumn feature = schema.features().get(f);
-      String column = CleaningSql.identifier(feature);
       String name = EncodingStages.input(f);
-      switch (feature.kind()) {
-        case NUMERIC, LEVELS -> {
-          boolean readsRanges = feature.rules().readsRanges();
-          String number =
-              castsOnly && feature.unit().isEmpty() && !readsRanges
-                  ? CleaningSql.plainNumber(column)
-                  : CleaningSql.number(
-                      column, schema.decimal(), cells, feature.unit(), readsRanges);
-          cleaned.put(
-              name,
-              feature.kind() == FeatureColumn.Kind.LEVELS
-                  ? "concat_ws('', string(%s + 0D))".formatted(number)
-                  : "coalesce(%s, %sD)"
-                      .formatted(
-                          CleaningSql.without(number, feature.rules().markers()), feature.mean()));
+      String sql = sql(feature, reader, castsOnly);
+      if (feature.kind() == Kind.ARRAY) {
+        // No MLlib stage accepts arrays, so each element becomes a column.
+        int position = features.indexOf(name);
+        features.remove(position);
+        for (int k = 0; k < feature.size(); k++) {
+          add.accept(name + "_" + k, "CAST(%s[%s] AS DOUBLE)".formatted(sql, k));
+          features.add(position + k, name + "_" + k);
         }
-        case INTEGER_ID ->
-            cleaned.put(
-                name,
-                "coalesce(try_cast(%s AS INT), %s)"
-                    .formatted(CleaningSql.category(column, cells, false), Integer.MIN_VALUE));
-        case ONE_HOT, HASHED, TEXT_ID ->
-            cleaned.put(name, CleaningSql.category(column, cells, feature));
-        case TEXT -> cleaned.put(name, CleaningSql.words(column));
-        case DATE ->
-            cleaned.put(
-                name,
-                feature.hasUnixTimes()
-                    ? UnixTimes.sql(
-                        feature, CleaningSql.number(column, schema.decimal(), cells, "", false))
-                    : CleaningSql.servedDate(feature));
-        case TAGS -> cleaned.put(name, Tags.sql(column, feature.separator()));
-        case VECTOR -> cleaned.put(name, column);
-        case ARRAY -> {
-          // No MLlib stage accepts arrays, so each element becomes a column.
-          elements.put(
-              name, IntStream.range(0, feature.size()).mapToObj(k -> name + "_" + k).toList());
-          IntStream.range(0, feature.size())
-              .forEach(
-                  k -> cleaned.put(name + "_" + k, "CAST(%s[%s] AS DOUBLE)".formatted(column, k)));
-        }
+      } else {
+        add.accept(name, sql);
       }
     }
     if (!schema.exposure().isEmpty()) {
-      cleaned.put(
-          EXPOSURE,
-          CleaningSql.number(
-              CleaningSql.identifier(schema.exposure()), schema.decimal(), cells, "", false));
+      add.accept(
+          EXPOSURE, reader.sql(CleaningSql.identifier(List.of(schema.exposure())), "", false));
     }
-    stages.add(
-        select(
-            "*, "
-                + cleaned.entrySet().stream()
-                    .map(each -> each.getValue() + " AS " + each.getKey())
-                    .collect(Collectors.joining(", "))));
-    stages.addAll(encoding.stages());
-    temporary.addAll(cleaned.keySet());
-    temporary.addAll(encoding.added());
-    encoding.outputs().forEach(name -> features.addAll(elements.getOrDefault(name, List.of(name))));
-    return this;
+    return CleaningSql.select("*, " + String.join(", ", selected));
+  }
+
+  /** Does for a served column what {@link ProfiledColumn#cleaned} does in training. */
+  private static String sql(FeatureColumn feature, NumberReader reader, boolean castsOnly) {
+    String column = feature.identifier();
+    boolean readsRanges = feature.rules().readsRanges();
+    return switch (feature.kind()) {
+      case NUMERIC, LEVELS -> {
+        String number =
+            castsOnly && feature.unit().isEmpty() && !readsRanges
+                ? NumberReader.plainSql(column)
+                : reader.sql(column, feature.unit(), readsRanges);
+        String ordinary = NumberReader.withoutSql(number, feature.rules().markers());
+        yield feature.kind() == Kind.LEVELS
+            ? "concat_ws('', string(%s + 0D))".formatted(number)
+            : "coalesce(%s, %sD)".formatted(ordinary, feature.mean());
+      }
+      case INTEGER_ID -> {
+        String id = CategoryReader.sql(column, reader.cells(), Spellings.BY_VALUE);
+        yield "coalesce(try_cast(%s AS INT), %s)".formatted(id, Integer.MIN_VALUE);
+      }
+      case ONE_HOT, HASHED, TEXT_ID -> CategoryReader.sql(column, reader.cells(), feature);
+      case TEXT -> WordFeatures.sql(column);
+      case DATE ->
+          feature.hasNumericDates()
+              ? NumericDates.sql(feature, reader.sql(column, "", false))
+              : WrittenDates.sql(feature);
+      case TAGS -> Tags.sql(column, feature.separator());
+      case ARRAY, VECTOR -> column;
+    };
   }
 
   /** Wraps a classifier or regression model, whose column params are overwritten. */
   public static PipelineModel of(
       SparkSession spark, InputSchema schema, PredictionModel<?, ?> model) {
-    return predicting(new ServingPipeline(schema).encodeRaw(spark), model);
+    return new ServingPipeline(spark, schema, false).predicting(model);
   }
 
   /** The same for cleaned columns, in which {@link PackedNumbers} and arrays are vectors. */
   static PipelineModel ofCleaned(
       SparkSession spark, InputSchema schema, PredictionModel<?, ?> model) {
-    ServingPipeline pipeline = new ServingPipeline(schema);
-    EncodingStages encoding = EncodingStages.of(spark, schema, EncodingStages.Numbers.PACKED);
-    pipeline.stages.addAll(encoding.stages());
-    pipeline.features.addAll(encoding.outputs());
-    return predicting(pipeline, model);
+    return new ServingPipeline(spark, schema, true).predicting(model);
   }
 
-  private static PipelineModel predicting(ServingPipeline pipeline, PredictionModel<?, ?> model) {
-    InputSchema schema = pipeline.schema;
-    if (pipeline.features.size() == 1
-        && Set.of(FeatureColumn.Kind.VECTOR, FeatureColumn.Kind.HASHED, FeatureColumn.Kind.TEXT)
-            .contains(schema.features().get(0).kind())) {
-      model.setFeaturesCol(pipeline.features.get(0));
+  private PipelineModel predicting(PredictionModel<?, ?> model) {
+    Kind first = schema.features().get(0).kind();
+    if (features.size() == 1 && Set.of(Kind.VECTOR, Kind.HASHED, Kind.TEXT).contains(first)) {
+      model.setFeaturesCol(features.get(0));
     } else {
-      pipeline.add(
-          new VectorAssembler()
-              .setInputCols(pipeline.features.toArray(String[]::new))
-              .setOutputCol(ASSEMBLED),
-          ASSEMBLED);
+      String[] inputs = features.toArray(String[]::new);
+      add(new VectorAssembler().setInputCols(inputs).setOutputCol(ASSEMBLED), ASSEMBLED);
       model.setFeaturesCol(ASSEMBLED);
     }
     model.setPredictionCol(PREDICTED);
@@ -168,20 +149,19 @@ public final class ServingPipeline {
     } else if (model instanceof ClassificationModel<?, ?> classifier) {
       classifier.setRawPredictionCol(schema.outputName("rawPrediction"));
     }
-    pipeline.add(model, PREDICTED);
+    add(model, PREDICTED);
     if (!(model instanceof ClassificationModel<?, ?> classifier)) {
-      return pipeline.finish(
-          schema.exposure().isEmpty() ? PREDICTED : PREDICTED + " * " + EXPOSURE);
+      return finish(schema.exposure().isEmpty() ? PREDICTED : PREDICTED + " * " + EXPOSURE);
     }
     List<String> classes = schema.classes();
     String[] labels =
         IntStream.range(0, classifier.numClasses())
             .mapToObj(k -> k < classes.size() ? classes.get(k) : String.valueOf(k))
             .toArray(String[]::new);
-    pipeline.add(
+    add(
         new IndexToString().setLabels(labels).setInputCol(PREDICTED).setOutputCol(DECODED),
         DECODED);
-    return pipeline.finish(
+    return finish(
         classes.stream().allMatch(name -> name.matches("0|-?[1-9]\\d{0,17}"))
             ? "bigint(" + DECODED + ")"
             : DECODED);
@@ -202,11 +182,11 @@ public final class ServingPipeline {
       double min,
       double max,
       ALSModel... fallbacks) {
-    ServingPipeline pipeline = new ServingPipeline(schema).encodeRaw(spark);
+    ServingPipeline pipeline = new ServingPipeline(spark, schema, false);
     String user = pipeline.features.get(0);
     String item = pipeline.features.get(1);
     pipeline.add(model.setUserCol(user).setItemCol(item).setPredictionCol(PREDICTED), PREDICTED);
-    pipeline.add(select("*, 0 AS " + ANYONE), ANYONE);
+    pipeline.add(CleaningSql.select("*, 0 AS " + ANYONE), ANYONE);
     String prediction = PREDICTED;
     for (int k = 0; k < fallbacks.length; k++) {
       pipeline.add(
@@ -232,12 +212,9 @@ public final class ServingPipeline {
         temporary.size() > MAX_REMOVED_COLUMNS
             ? "*"
             : "* EXCEPT (" + String.join(", ", temporary) + ")";
-    stages.add(select(kept + ", " + prediction + " AS " + schema.outputName("prediction")));
+    stages.add(
+        CleaningSql.select(kept + ", " + prediction + " AS " + schema.outputName("prediction")));
     return new PipelineModel(
         Identifiable.randomUID("triptych"), stages.toArray(Transformer[]::new));
-  }
-
-  private static SQLTransformer select(String expressions) {
-    return new SQLTransformer().setStatement("SELECT " + expressions + " FROM __THIS__");
   }
 }

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -33,8 +34,7 @@ enum Spellings {
   }
 
   String sql(String text) {
-    return "regexp_replace(%s, %s, %s)"
-        .formatted(text, CleaningSql.literal(padded.pattern()), CleaningSql.literal(REPLACEMENT));
+    return CleaningSql.replace(text, padded.pattern(), REPLACEMENT);
   }
 
   String apply(String value) {
@@ -73,6 +73,19 @@ enum Spellings {
   /** Returns a value in Unicode's composed form, and optionally in lower case. */
   static String folded(String value, boolean ignoresCase) {
     return Normalizer.normalize(ignoresCase ? lowerCase(value) : value, Normalizer.Form.NFC);
+  }
+
+  /** Maps the other forms of these values to their {@link #folded} one. */
+  static Map<String, String> aliases(Collection<String> values, boolean ignoresCase) {
+    Map<String, String> aliases = new TreeMap<>();
+    for (String value : values) {
+      Stream.of(value, ignoresCase ? value.toUpperCase(Locale.ROOT) : value)
+          .flatMap(each -> Stream.of(each, Normalizer.normalize(each, Normalizer.Form.NFD)))
+          .map(form -> ignoresCase ? lowerCase(form) : form)
+          .forEach(form -> aliases.put(form, folded(value, ignoresCase)));
+    }
+    values.forEach(value -> aliases.remove(folded(value, ignoresCase)));
+    return aliases;
   }
 
   /** Has only one sigma, because Java and Spark disagree on where a word ends. */

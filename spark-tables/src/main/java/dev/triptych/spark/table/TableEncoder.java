@@ -2,27 +2,19 @@ package dev.triptych.spark.table;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.spark.read.Cells;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadOptions;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.function.Function;
 import java.util.function.IntPredicate;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.apache.spark.sql.Column;
+import java.util.function.IntUnaryOperator;
+import java.util.function.Predicate;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
-import org.apache.spark.sql.functions;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,115 +37,78 @@ public record TableEncoder(
   /** Learns the schema of a training table. Categories and imputed means ignore held-out rows. */
   public Encoded fit(RawTable given, @Nullable Holdout holdout) {
     NestedFields nested = NestedFields.replacing(given, columns.expectedNames());
-    ColumnRoles roles = ColumnRoles.of(nested.table(), columns, false);
-    Set<Integer> declared = declaredNumeric(nested.table(), roles);
-    IntPredicate isPlain = isPlain(nested.table());
-    boolean hasClasses = kind == LabelKind.BINARY || kind == LabelKind.CLASS;
-    Function<RawTable, ProfiledTable> profile =
-        rows ->
-            ProfiledTable.of(
-                rows,
-                new Cells(reading.missingValues()),
-                c ->
-                    c == roles.label()
-                        ? LabelColumn.maxValues(hasClasses)
-                        : roles.dropped().containsKey(c)
-                                || (roles.categorical().contains(c)
-                                    && c != roles.weight()
-                                    && c != roles.exposure())
-                            ? 0
-                            : ColumnProfile.FEW_VALUES,
-                roles.label(),
-                reading,
-                false);
-    ProfiledTable whole = profile.apply(nested.table());
-    RawTable body = TotalsRow.removed(whole, isPlain, notes);
-    ProfiledTable table = body == null ? whole : profile.apply(body);
+    ColumnRoles roles = ColumnRoles.ofFeatures(nested.table(), columns);
+    Predicate<ProfiledColumn> isPlain = columns.keepsNumbers(nested.table());
+    ProfiledTable whole = profiled(nested.table(), roles);
+    ProfiledTable table =
+        TotalsRow.removed(whole, isPlain, notes).map(body -> profiled(body, roles)).orElse(whole);
     RawTable raw = table.raw();
-    require(
-        columns.label() != null || !RowCounters.isNamedIndex(table, roles.label()),
-        "%s: expected a label, but the first column is a row index; set --label-column",
-        raw.name());
-    LabelColumn label = new LabelColumn(table, roles.label());
-    List<String> classes = hasClasses ? label.classes(kind, columns, notes).names() : List.of();
-    Column encodedLabel = label.encoded(classes, kind);
-    label.noteMissing(classes, notes);
+    LabelColumn label = label(table.column(roles.label()));
+
     // Fields often mix numbers and words, which must not make the whole table unusable.
     nested.paths().keySet().stream()
-        .filter(c -> table.column(c).looksNumeric() && table.numbers(c).invalid.count > 0)
-        .forEach(roles.categorical()::add);
-    Map<Integer, FeatureColumn> chosen = ColumnTypes.choose(table, roles, declared, notes);
-    Map<Integer, FeatureColumn> levels =
-        NumericColumns.revise(table, chosen, roles, isPlain, classes);
+        .map(table::column)
+        .filter(field -> field.profile().looksNumeric() && field.numbers().invalid.count > 0)
+        .forEach(field -> roles.of(Setting.CATEGORICAL_COLUMNS).add(field.index()));
+    List<FeatureDraft> features = ColumnTypes.choose(table, roles, notes);
+    NumericColumns.revise(features, label, roles, isPlain);
+    features.forEach(
+        each -> each.path = nested.paths().getOrDefault(each.column.index(), List.of()));
 
-    ExposureColumn exposure = new ExposureColumn(table, roles.exposure());
-    exposure.check("repair the cell, or check --exposure-column");
-    RawTable labeled =
-        raw.withRecords(exposure.exposed(label.labeled(raw.rows(), encodedLabel), notes));
+    RowWeights weights = RowWeights.of(table, roles);
+    weights.checkExposure("repair the cell, or check %s", Setting.EXPOSURE_COLUMN);
+    RawTable labeled = raw.withRecords(weights.exposed(label.labeled(raw.rows()), notes));
     Holdout.Parts<RawTable> parts =
-        holdout == null ? null : LatestRows.split(holdout, labeled, table, chosen, notes);
+        holdout == null ? null : LatestRows.split(holdout, labeled, features, notes);
     Dataset<Row> training = (parts == null ? labeled : parts.training()).records();
-    FeatureFitting fitting =
-        FeatureFitting.of(table, training, chosen, roles, columns.numHashed(), notes);
+
+    int numHashed = FeatureFitting.complete(features, training, roles, columns.numHashed(), notes);
     require(
-        !fitting.features().isEmpty(),
-        "%s: expected feature columns, but all were dropped: %s; --numeric-columns, --categorical-columns or --text-columns keeps a column",
+        !features.isEmpty(),
+        "%s: expected feature columns, but all were dropped: %s; %s, %s or %s keeps a column",
         raw.name(),
-        InputNotes.list(TableSummary.dropped(raw, roles)));
-    List<Map.Entry<Integer, FeatureColumn>> features =
-        Stream.concat(fitting.features().entrySet().stream(), levels.entrySet().stream())
-            .sorted(
-                Comparator.comparing(each -> each.getValue().kind() == FeatureColumn.Kind.HASHED))
-            .toList();
-    InputSchema schema =
-        new InputSchema(
-            raw.names(),
-            raw.hasHeader(),
-            raw.names().get(roles.label()),
-            classes,
-            features.stream()
-                .map(
-                    each ->
-                        each.getValue().at(nested.paths().getOrDefault(each.getKey(), List.of())))
-                .toList(),
-            fitting.numHashed(),
-            table.decimal(),
-            reading.missingValues(),
-            Objects.requireNonNullElse(reading.indexBase(), 1),
-            roles.exposure() < 0 ? "" : raw.names().get(roles.exposure()),
-            raw.notation());
+        InputNotes.list(roles.describeDropped()),
+        Setting.NUMERIC_COLUMNS,
+        Setting.CATEGORICAL_COLUMNS,
+        Setting.TEXT_COLUMNS);
     MatchedTable matched =
-        new MatchedTable(
-            table,
-            schema,
-            features.stream().map(Map.Entry::getKey).toList(),
-            roles.label(),
-            roles.exposure());
+        MatchedTable.ofTraining(table, roles, label.classes, features, numHashed, reading);
     TableSummary.describe(matched, roles, kind, notes);
     return new Encoded(
-        schema,
-        matched.encode(training, encodedLabel, weight(table, roles, training), roles.weight()),
-        parts == null ? null : matched.encodeTest(parts.test().records(), encodedLabel));
+        matched.schema(),
+        matched.encode(training, label.encoded, weights.ofTraining(training)),
+        parts == null
+            ? null
+            : matched.encode(parts.test().records(), label.encoded, weights.ofTest()));
   }
 
-  /** Tells by column whether the user wants its numbers as they stand. */
-  private IntPredicate isPlain(RawTable raw) {
-    Set<Integer> named = columns.numeric().stream().map(raw::indexOf).collect(Collectors.toSet());
-    return c -> named.contains(c) || columns.numeric().contains(ColumnOptions.ALL);
+  private boolean hasClasses() {
+    return kind == LabelKind.BINARY || kind == LabelKind.CLASS;
   }
 
-  private Set<Integer> declaredNumeric(RawTable raw, ColumnRoles roles) {
-    Set<Integer> numeric =
-        columns.numeric().stream()
-            .filter(name -> !name.equals(ColumnOptions.ALL))
-            .map(name -> ColumnRoles.find(raw, name, "--numeric-columns"))
-            .collect(Collectors.toSet());
+  private ProfiledTable profiled(RawTable raw, ColumnRoles roles) {
+    int label = roles.label();
+    IntPredicate isSkipped =
+        c ->
+            roles.dropped.containsKey(c)
+                || (roles.has(c, Setting.CATEGORICAL_COLUMNS) && !roles.weightsRows(c));
+    int ofLabel = LabelColumn.maxValues(hasClasses());
+    IntUnaryOperator maxValues =
+        c -> c == label ? ofLabel : isSkipped.test(c) ? 0 : ColumnProfile.FEW_VALUES;
+    return ProfiledTable.of(raw, reading, maxValues, label, null);
+  }
+
+  private LabelColumn label(ProfiledColumn column) {
     require(
-        Stream.of(roles.categorical(), roles.text(), roles.times())
-            .allMatch(others -> Collections.disjoint(numeric, others)),
-        "%s: expected columns for --numeric-columns that are not listed as categories, text or times",
-        raw.name());
-    return numeric;
+        columns.label() != null || !RowCounters.isNamedIndex(column),
+        "%s: expected a label, but the first column is a row index; set %s",
+        column.table().raw().name(),
+        Setting.LABEL_COLUMN);
+    List<String> classes =
+        hasClasses() ? LabelColumn.classes(column, kind, columns, notes) : List.of();
+    LabelColumn label = new LabelColumn(column, classes, kind);
+    label.noteMissing(notes);
+    return label;
   }
 
   /** Encodes a test table like the training data. Test rows are not weighted. */
@@ -166,21 +121,20 @@ public record TableEncoder(
     InputSchema schema = hasOtherLayout ? byPosition(raw, trained) : trained;
     MatchedTable matched = MatchedTable.of(raw, schema, reading, notes);
     require(
-        matched.label() >= 0,
+        matched.label() != null,
         "%s: expected the label column %s, got %s; to score rows without labels, use predict",
         raw.name(),
         schema.label(),
         raw.shownNames());
-    LabelColumn label = new LabelColumn(matched.table(), matched.label());
-    Column encodedLabel = label.encoded(schema.classes(), kind);
-    label.noteMissing(schema.classes(), notes);
+    LabelColumn label =
+        new LabelColumn(Objects.requireNonNull(matched.label()), schema.classes(), kind);
+    label.noteMissing(notes);
     notes.add("Test gaps", matched.imputed());
     notes.add("Test unseen", matched.unseen(matched::cleaned));
-    RawTable body = TotalsRow.removed(matched.table(), isPlain(raw), notes);
-    Dataset<Row> exposed =
-        new ExposureColumn(matched.table(), matched.exposure())
-            .exposed((body == null ? raw : body).rows(), notes);
-    return matched.encodeTest(label.labeled(exposed, encodedLabel), encodedLabel);
+    RawTable body =
+        TotalsRow.removed(matched.table(), columns.keepsNumbers(raw), notes).orElse(raw);
+    Dataset<Row> rows = label.labeled(matched.weights().exposed(body.rows(), notes));
+    return matched.encode(rows, label.encoded, matched.weights().ofTest());
   }
 
   /** Pairs one feature vector with separate numeric columns, where there are no names to match. */
@@ -197,44 +151,6 @@ public record TableEncoder(
         raw.shownNames());
     notes.warn(
         raw.name() + ": features are matched by position, because a vector has no column names");
-    return new InputSchema(
-        own.columns(),
-        own.hasHeader(),
-        own.label(),
-        trained.classes(),
-        own.features(),
-        0,
-        own.decimal(),
-        own.missingValues(),
-        own.indexBase());
-  }
-
-  /** Returns the product of weight and exposure, scaled to mean 1. */
-  private static Column weight(ProfiledTable table, ColumnRoles roles, Dataset<Row> training) {
-    int c = roles.weight();
-    if (c >= 0) {
-      table.requireFactors(c, "a weight", "repair the cell, or check --weight-column");
-    }
-    Column product =
-        IntStream.of(c, roles.exposure())
-            .filter(each -> each >= 0)
-            .mapToObj(table::number)
-            .reduce(Column::multiply)
-            .orElse(null);
-    if (product == null) {
-      return functions.lit(1.0);
-    }
-    RawTable weights = RawTable.of(table.raw().name(), training.select(product.as("weight")));
-    double mean =
-        TableProfile.of(weights, table.cells(), unused -> ColumnProfile.FEW_VALUES, -1)
-            .columns[0]
-            .withPoint
-            .mean();
-    require(
-        mean > 0,
-        "%s: column %s: expected some weights above 0; check --weight-column",
-        table.raw().name(),
-        table.raw().shownName(c >= 0 ? c : roles.exposure()));
-    return product.divide(mean);
+    return own.withLabel(own.label(), trained.classes());
   }
 }

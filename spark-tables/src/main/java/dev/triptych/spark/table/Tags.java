@@ -10,8 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.commons.lang3.StringUtils;
-import org.apache.spark.ml.Transformer;
-import org.apache.spark.ml.feature.CountVectorizerModel;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -53,7 +51,7 @@ final class Tags {
       String[] tags = StringUtils.split(value, separator);
       Arrays.stream(tags)
           .forEach(tag -> counts.merge(StringUtils.strip(tag, PADDING), 1, Integer::sum));
-      lengths.add(value.equals(CleaningSql.MISSING_CATEGORY) ? -1 : tags.length);
+      lengths.add(value.equals(CategoryReader.MISSING) ? -1 : tags.length);
       total += tags.length;
     }
     lengths.remove(-1);
@@ -84,12 +82,5 @@ final class Tags {
         .stream()
         .map(row -> row.getString(0))
         .toList();
-  }
-
-  static Transformer stage(FeatureColumn feature, String input, String output) {
-    return new CountVectorizerModel(feature.categories().toArray(String[]::new))
-        .setBinary(true)
-        .setInputCol(input)
-        .setOutputCol(output);
   }
 }

@@ -3,10 +3,11 @@ package dev.triptych.spark.table;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import java.util.List;
-import java.util.function.IntPredicate;
+import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.apache.spark.sql.Column;
 import org.apache.spark.sql.functions;
-import org.jspecify.annotations.Nullable;
 
 /** Recognizes a first or last row that holds the sums of the others, in any language. */
 final class TotalsRow {
@@ -18,39 +19,32 @@ final class TotalsRow {
   private TotalsRow() {}
 
   /**
-   * Returns the table without its row of totals, or null if it has none.
+   * Returns the table without its row of totals, if it has one.
    *
    * @param isPlain tells the columns whose numbers are all to be kept
    */
-  static @Nullable RawTable removed(ProfiledTable table, IntPredicate isPlain, InputNotes notes) {
+  static Optional<RawTable> removed(
+      ProfiledTable table, Predicate<ProfiledColumn> isPlain, InputNotes notes) {
     RawTable raw = table.raw();
+    List<ProfiledColumn> all = IntStream.range(0, raw.width()).mapToObj(table::column).toList();
     for (LabeledSample.Entry row : table.profile().firstAndLastRow()) {
-      List<Integer> filled =
-          IntStream.range(0, raw.width()).filter(c -> table.number(row, c) > 0).boxed().toList();
-      List<Integer> sums =
-          filled.stream().filter(c -> isSum(table.numbers(c), table.number(row, c))).toList();
+      List<ProfiledColumn> filled = all.stream().filter(each -> each.numberIn(row) > 0).toList();
+      List<ProfiledColumn> sums =
+          filled.stream().filter(each -> isSum(each.numbers(), each.numberIn(row))).toList();
       // The row's other cells are a title, blanks or averages.
-      boolean hasTitle =
-          IntStream.range(0, raw.width()).anyMatch(c -> Double.isNaN(table.number(row, c)));
+      boolean hasTitle = all.stream().anyMatch(each -> Double.isNaN(each.numberIn(row)));
       if (!sums.isEmpty()
           && (hasTitle ? 4 : 1) * sums.size() >= filled.size()
-          && sums.stream().noneMatch(isPlain::test)) {
-        int c = sums.get(0);
-        notes.add(
-            "Left out",
-            "a row of totals in %s, which sums %s"
-                .formatted(
-                    raw.name(), InputNotes.list(sums.stream().map(raw::shownName).toList())));
-        return raw.withRecords(
-            raw.records()
-                .withColumn(
-                    RawTable.STATUS,
-                    functions.coalesce(
-                        functions.col(RawTable.STATUS),
-                        functions.when(table.number(c).equalTo(table.number(row, c)), ""))));
+          && sums.stream().noneMatch(isPlain)) {
+        String names = InputNotes.list(sums.stream().map(ProfiledColumn::shownName).toList());
+        notes.add("Left out", "a row of totals in %s, which sums %s".formatted(raw.name(), names));
+        Column isTotal = sums.get(0).number().equalTo(sums.get(0).numberIn(row));
+        Column status =
+            functions.coalesce(functions.col(RawTable.STATUS), functions.when(isTotal, ""));
+        return Optional.of(raw.withRecords(raw.records().withColumn(RawTable.STATUS, status)));
       }
     }
-    return null;
+    return Optional.empty();
   }
 
   private static boolean isSum(ColumnProfile.Numbers numbers, double value) {

@@ -29,8 +29,8 @@ final class Units {
     Matcher found = ANY.matcher(text);
     if (!found.find()
         || (!Cells.isNumber(strip(text))
-            && Double.isNaN(Ranges.midpoint(strip(text), DecimalMark.POINT))
-            && Double.isNaN(Ranges.midpoint(strip(text), DecimalMark.COMMA)))) {
+            && Double.isNaN(NumberReader.midpoint(strip(text), DecimalMark.POINT))
+            && Double.isNaN(NumberReader.midpoint(strip(text), DecimalMark.COMMA)))) {
       return "";
     }
     String unit = Objects.requireNonNullElse(found.group(2), found.group(3));
@@ -48,8 +48,7 @@ final class Units {
   /** Returns SQL that removes one given unit. */
   static String stripSql(String text, String unit) {
     String quoted = Pattern.quote(unit) + (unit.length() < MIN_LENGTH_OF_SINGULAR ? "" : "s?");
-    return "regexp_replace(%s, %s, %s)"
-        .formatted(text, CleaningSql.literal(regex(quoted, quoted)), CleaningSql.literal("$1"));
+    return CleaningSql.replace(text, regex(quoted, quoted), "$1");
   }
 
   static boolean isSign(String unit) {

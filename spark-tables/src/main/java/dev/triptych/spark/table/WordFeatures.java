@@ -22,8 +22,21 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.jspecify.annotations.Nullable;
 
-/** Turns free text into hashed TF-IDF vectors of equal length. */
-final class WordFeatures {
+/**
+ * Turns free text into hashed TF-IDF vectors of equal length.
+ *
+ * @param idf by feature, its inverse document frequency plus 1; 0 if no training row has it, so
+ *     that unknown words have no effect
+ * @param length the Euclidean norm of each row's features
+ */
+record WordFeatures(List<Double> idf, double length) {
+  /** Of a column that holds no free text. */
+  static final WordFeatures NONE = new WordFeatures(List.of(), 0);
+
+  /** Of the columns that the stages add, the features last. */
+  static final List<String> SUFFIXES =
+      List.of("_words", "_counts", "_weighted", "_normalized", "_tfidf");
+
   /** Scripts without spaces between words. Their characters and pairs of them count as words. */
   private static final Set<Character.UnicodeScript> UNSPACED =
       EnumSet.of(
@@ -45,8 +58,6 @@ final class WordFeatures {
    * penalty of 1e-4 acts on them like one of 1 / rows.
    */
   private static final double ROWS_OF_FULL_LENGTH = 10_000;
-
-  private WordFeatures() {}
 
   /** Estimates the words of a trimmed cell. Identifiers and URLs count as one. */
   static int count(String text) {
@@ -79,24 +90,21 @@ final class WordFeatures {
             .flatMap(List::stream)
             .collect(Collectors.groupingBy(word -> word, Collectors.counting()));
     counts.values().removeIf(count -> count == 1 || 2 * count > values.size());
-    return 2
-            * phrases.stream()
-                .filter(words -> words.size() > 1 && words.stream().anyMatch(counts::containsKey))
-                .count()
-        > values.size();
+    long numSharing =
+        phrases.stream()
+            .filter(words -> words.size() > 1 && words.stream().anyMatch(counts::containsKey))
+            .count();
+    return 2 * numSharing > values.size();
   }
 
-  /** Returns SQL that prepares lower-case text, which may be null, for the tokenizer. */
-  static String sql(String text) {
+  /** Returns SQL that reads a column as non-null text for the tokenizer. */
+  static String sql(String column) {
     String unspaced =
         UNSPACED.stream()
             .map(script -> "\\p{Is" + script + "}")
             .collect(Collectors.joining("", "[", "]"));
-    return "regexp_replace(coalesce(%s, ''), %s, %s)"
-        .formatted(
-            text,
-            CleaningSql.literal("(" + unspaced + ")(?=(" + unspaced + "?))"),
-            CleaningSql.literal(" $1 $1$2 "));
+    String text = "coalesce(" + CleaningSql.lowerCaseInAnyLocale(column) + ", '')";
+    return CleaningSql.replace(text, "(" + unspaced + ")(?=(" + unspaced + "?))", " $1 $1$2 ");
   }
 
   /**
@@ -104,13 +112,10 @@ final class WordFeatures {
    *
    * @param size the number of features; null derives it from the number of words
    */
-  static Words fit(Dataset<Row> rows, Column text, @Nullable Integer size) {
-    List<String> columns = columns("text");
-    Dataset<Row> counts = rows.select(text.as("text"));
-    for (Transformer stage : counting("text", Objects.requireNonNullElse(size, MAX_FEATURES))) {
-      counts = stage.transform(counts);
-    }
-    IDFModel model = new IDF().setInputCol(columns.get(1)).setOutputCol(columns.get(2)).fit(counts);
+  static WordFeatures fit(Dataset<Row> rows, Column text, @Nullable Integer size) {
+    List<Transformer> counting = counting("text", Objects.requireNonNullElse(size, MAX_FEATURES));
+    Dataset<Row> counts = EncodingStages.apply(counting, rows.select(text.as("text")));
+    IDFModel model = new IDF().setInputCol(column("text", 1)).setOutputCol("idf").fit(counts);
     long[] found = model.docFreq();
     long numWords = Arrays.stream(found).filter(count -> count > 0).count();
     long roomy = Long.highestOneBit(FEATURES_PER_WORD * numWords);
@@ -127,50 +132,35 @@ final class WordFeatures {
                 count -> count == 0 ? 0 : 1 + Math.max(0, Math.log((numRows + 1) / (count + 1.0))))
             .mapToObj(weight -> Math.rint(1e4 * weight) / 1e4)
             .toList();
-    return new Words(idf, Math.min(1, Math.sqrt(numRows / ROWS_OF_FULL_LENGTH)));
+    return new WordFeatures(idf, Math.min(1, Math.sqrt(numRows / ROWS_OF_FULL_LENGTH)));
   }
 
-  /** Returns the columns that the stages add, the features last. */
-  static List<String> columns(String input) {
-    return List.of(
-        input + "_words",
-        input + "_counts",
-        input + "_weighted",
-        input + "_normalized",
-        input + "_tfidf");
-  }
-
-  static List<Transformer> stages(String input, Words words) {
-    List<String> columns = columns(input);
-    List<Transformer> stages = new ArrayList<>(counting(input, words.idf().size()));
-    stages.add(product(words, idf -> idf).setInputCol(columns.get(1)).setOutputCol(columns.get(2)));
-    stages.add(new Normalizer().setInputCol(columns.get(2)).setOutputCol(columns.get(3)));
-    stages.add(
-        product(words, idf -> idf > 0 ? words.length() : 0)
-            .setInputCol(columns.get(3))
-            .setOutputCol(columns.get(4)));
+  List<Transformer> stages(String input) {
+    List<Transformer> stages = new ArrayList<>(counting(input, idf.size()));
+    stages.add(product(weight -> weight, input, 1));
+    stages.add(new Normalizer().setInputCol(column(input, 2)).setOutputCol(column(input, 3)));
+    stages.add(product(weight -> weight > 0 ? length : 0, input, 3));
     return stages;
   }
 
-  private static ElementwiseProduct product(Words words, ToDoubleFunction<Double> factor) {
+  private Transformer product(ToDoubleFunction<Double> factor, String input, int step) {
     return new ElementwiseProduct()
-        .setScalingVec(
-            Vectors.dense(words.idf().stream().mapToDouble(factor).toArray()).compressed());
+        .setScalingVec(Vectors.dense(idf.stream().mapToDouble(factor).toArray()).compressed())
+        .setInputCol(column(input, step))
+        .setOutputCol(column(input, step + 1));
   }
 
   private static List<Transformer> counting(String input, int size) {
-    List<String> columns = columns(input);
     // The tokenizer's own conversion to lower case depends on the JVM's locale.
+    RegexTokenizer words =
+        new RegexTokenizer().setGaps(false).setPattern(WORD).setToLowercase(false);
+    HashingTF counts = new HashingTF().setNumFeatures(size);
     return List.of(
-        new RegexTokenizer()
-            .setGaps(false)
-            .setPattern(WORD)
-            .setToLowercase(false)
-            .setInputCol(input)
-            .setOutputCol(columns.get(0)),
-        new HashingTF()
-            .setNumFeatures(size)
-            .setInputCol(columns.get(0))
-            .setOutputCol(columns.get(1)));
+        words.setInputCol(input).setOutputCol(column(input, 0)),
+        counts.setInputCol(column(input, 0)).setOutputCol(column(input, 1)));
+  }
+
+  private static String column(String input, int step) {
+    return input + SUFFIXES.get(step);
   }
 }

@@ -3,6 +3,7 @@ package dev.triptych.spark.table;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.spark.read.Cells;
+import dev.triptych.spark.table.FeatureColumn.Rules;
 import dev.triptych.testing.SparkSessions;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,24 +32,20 @@ class CategoryReaderIT {
   void agreesWithTheSqlOfASavedPipeline(String markers) {
     Cells cells = new Cells(List.of(markers.split(",")));
     Dataset<Row> table = SparkSessions.local().createDataset(cells(), Encoders.STRING()).toDF("c");
-    String written = CleaningSql.written("c", cells, false);
-
-    assertAgree(table, new CategoryReader(cells, null, CellRules.NONE), written);
+    assertAgree(table, new CategoryReader(cells, null, Rules.NONE));
     for (Spellings spellings : Spellings.values()) {
-      assertAgree(
-          table, new CategoryReader(cells, spellings, CellRules.NONE), spellings.sql(written));
+      assertAgree(table, new CategoryReader(cells, spellings, Rules.NONE));
     }
     for (boolean ignoresCase : List.of(false, true)) {
-      CellRules rules = CellRules.ofCategories(PIECES, ignoresCase);
-      assertAgree(
-          table,
-          new CategoryReader(cells, Spellings.BY_VALUE, rules),
-          rules.categorySql(Spellings.BY_VALUE.sql(written)));
+      Rules rules =
+          new Rules(ignoresCase, Spellings.aliases(PIECES, ignoresCase), List.of(), false);
+      assertAgree(table, new CategoryReader(cells, Spellings.BY_VALUE, rules));
     }
   }
 
-  private static void assertAgree(Dataset<Row> table, CategoryReader reader, String sql) {
-    assertThat(table.select(reader.read("c"), functions.expr(sql)).collectAsList())
+  private static void assertAgree(Dataset<Row> table, CategoryReader reader) {
+    assertThat(
+            table.select(reader.read("c"), functions.expr(reader.sql("c", false))).collectAsList())
         .hasSizeGreaterThan(1000)
         .allSatisfy(row -> assertThat(row.getString(0)).isEqualTo(row.getString(1)));
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.triptych.core.Setting;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
@@ -51,23 +52,12 @@ class ColumnRemediesIT {
 
   private TableEncoder encoder() {
     notes = new InputNotes();
-    List<String> none = List.of();
+
     return new TableEncoder(
         ReadOptions.DETECT,
-        new ColumnOptions(
-            null,
-            null,
-            null,
-            none,
-            categorical,
-            null,
-            null,
-            null,
-            none,
-            null,
-            none,
-            numeric,
-            false),
+        ColumnOptions.ofLabel(null)
+            .with(Setting.CATEGORICAL_COLUMNS, categorical)
+            .with(Setting.NUMERIC_COLUMNS, numeric),
         kind,
         notes);
   }

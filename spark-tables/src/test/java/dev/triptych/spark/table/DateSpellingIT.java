@@ -56,7 +56,7 @@ class DateSpellingIT {
     List<Row> inSql =
         SparkSessions.local()
             .createDataset(CASES.stream().map(each -> each[0]).toList(), Encoders.STRING())
-            .selectExpr("bigint(" + CleaningSql.date("value", DateOrder.DMY, false) + ")")
+            .selectExpr("bigint(" + DateSpelling.sql("value", DateOrder.DMY) + ")")
             .collectAsList();
 
     for (int k = 0; k < CASES.size(); k++) {
@@ -72,7 +72,7 @@ class DateSpellingIT {
     assertThatThrownBy(
             () ->
                 SparkSessions.local()
-                    .sql("SELECT " + CleaningSql.date("'03/04/2024'", null, false))
+                    .sql("SELECT " + DateSpelling.sql("'03/04/2024'", null))
                     .collect())
         .hasMessageContaining("expected an unambiguous date, got 03/04/2024");
   }

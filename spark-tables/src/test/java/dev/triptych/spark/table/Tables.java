@@ -53,7 +53,7 @@ record Tables(Path folder, InputNotes notes, ReadOptions reading) {
   }
 
   List<Double> predict(InputSchema schema, RawTable rows) {
-    return predictions(Predictions.of(pipeline(schema), schema, rows, reading, notes).table());
+    return predictions(new Predictions(pipeline(schema), schema, rows, reading, notes).table());
   }
 
   /** Returns a pipeline whose weights are 1, 2, 3 and so on. */

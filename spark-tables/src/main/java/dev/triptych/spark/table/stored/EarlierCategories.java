@@ -3,10 +3,10 @@ package dev.triptych.spark.table.stored;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import java.math.BigDecimal;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.apache.spark.ml.PipelineModel;
@@ -22,20 +22,22 @@ import org.apache.spark.sql.api.java.UDF1;
 import org.apache.spark.sql.functions;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.DecimalType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Spells categories as a pipeline of release e6d4b57c knows them. If it was trained without ANSI
  * mode, numbers below 1e-6 have an exponent: zero is {@code 0E-15}. The pipeline's own SQL leaves
  * text as it is, in either mode.
  */
-public record EarlierCategories(PipelineModel pipeline, int numFeatures, int numHashed) {
+public record EarlierCategories(
+    @Nullable PredictionModel<?, ?> model, int numFeatures, int numHashed) {
   private static final String EARLIER_SQL = "coalesce(string(try_cast(";
   private static final Pattern WITH_EXPONENT = Pattern.compile("-?\\d(\\.\\d+)?E-([7-9]|[1-3]\\d)");
   private static final String SMALL = "^(0|-?0[.]0{6}[0-9]{1,32})$";
   private static final int MAX_SMALL_VALUES = 100_000;
 
   /** Returns true if the pipeline is of that release. */
-  public boolean areNeeded() {
+  public static boolean areNeeded(PipelineModel pipeline) {
     return pipeline.stages()[0] instanceof SQLTransformer sql
         && sql.getStatement().contains(EARLIER_SQL);
   }
@@ -48,7 +50,7 @@ public record EarlierCategories(PipelineModel pipeline, int numFeatures, int num
   }
 
   /** Respells a cleaned column whose categories the pipeline lists. */
-  public Column listed(Column column, Set<String> categories) {
+  public static Column listed(Column column, Set<String> categories) {
     Map<String, String> spellings = new HashMap<>();
     categories.stream()
         .filter(WITH_EXPONENT.asMatchPredicate())
@@ -105,14 +107,9 @@ public record EarlierCategories(PipelineModel pipeline, int numFeatures, int num
 
   @SuppressWarnings("unchecked") // All models of a pipeline take vectors.
   private Vector score(Vector features) {
-    PredictionModel<Vector, ?> model =
-        (PredictionModel<Vector, ?>)
-            Arrays.stream(pipeline.stages())
-                .filter(PredictionModel.class::isInstance)
-                .findFirst()
-                .orElseThrow();
-    return model instanceof ClassificationModel<Vector, ?> classifier
+    PredictionModel<Vector, ?> scorer = (PredictionModel<Vector, ?>) Objects.requireNonNull(model);
+    return scorer instanceof ClassificationModel<Vector, ?> classifier
         ? classifier.predictRaw(features)
-        : Vectors.dense(new double[] {model.predict(features)});
+        : Vectors.dense(new double[] {scorer.predict(features)});
   }
 }
