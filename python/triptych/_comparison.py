@@ -121,7 +121,7 @@ def _ours(estimator: Any) -> Any:
     if type(estimator) in REPLACEMENTS:
         return estimator._copyValues(REPLACEMENTS[type(estimator)]())
     raise TypeError(
-        "estimator: expected a linear model, a factorization machine, a multilayer perceptron, ALS or Word2Vec, got"
+        "estimator: expected one of Triptych's or its PySpark namesake, got"
         f" {type(estimator).__name__}; of a pipeline, pass the last stage and transformed rows"
     )
 

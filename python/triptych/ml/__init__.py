@@ -1,8 +1,10 @@
 """MLlib's estimators, trained by Triptych: change ``pyspark.ml`` to ``triptych.ml``."""
+import importlib
+import pkgutil
 import sys
 from typing import TYPE_CHECKING
 
-from triptych.ml import _fallback, classification, feature, recommendation, regression, tuning
+from triptych.ml import _fallback
 from triptych.ml._incremental import IncrementalLearner as IncrementalLearner
 from triptych.ml._mode import ModeParams as ModeParams
 
@@ -17,8 +19,11 @@ if TYPE_CHECKING:  # A star import would hide Triptych's modules behind PySpark'
     from pyspark.ml import Transformer as Transformer
     from pyspark.ml import UnaryTransformer as UnaryTransformer
 
+    from triptych.ml import classification, feature, recommendation, regression, tuning  # noqa: F401
+
 _fallback.inherit_names(__name__, extra=["IncrementalLearner", "ModeParams"])
 
 # PySpark looks for the Python class of a saved estimator under the name of its Java class.
-for _module in (classification, feature, recommendation, regression, tuning):
-    sys.modules["dev." + _module.__name__] = _module
+for _module in pkgutil.iter_modules(__path__, f"{__name__}."):
+    if "._" not in _module.name:
+        sys.modules["dev." + _module.name] = importlib.import_module(_module.name)

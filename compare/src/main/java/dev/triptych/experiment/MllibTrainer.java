@@ -10,7 +10,6 @@ import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.ml.WarmStart;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.Versions;
@@ -142,7 +141,8 @@ public final class MllibTrainer implements Trainer<RunSettings> {
       Fit fit,
       double seconds) {
     double[] weights =
-        Objects.requireNonNull(WarmStart.of(model, fit.coefficients(), fit.intercept()));
+        Objects.requireNonNull(
+            dev.triptych.ml.Fit.startFrom(model, fit.coefficients(), fit.intercept()));
     int iterations = Math.max(1, fit.history().length - 1);
     List<TracePoint> ends =
         SnapshotEvaluator.trace(

@@ -14,7 +14,6 @@ import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.ModelFamily;
-import dev.triptych.spark.model.UserDefined;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;

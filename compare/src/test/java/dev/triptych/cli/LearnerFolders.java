@@ -2,8 +2,8 @@ package dev.triptych.cli;
 
 import dev.triptych.core.incremental.FeatureRows;
 import dev.triptych.core.incremental.KeptRows;
-import dev.triptych.core.incremental.LabelMoments;
 import dev.triptych.core.incremental.Totals;
+import dev.triptych.core.incremental.Totals.LabelMoments;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.history.LearnerFolder;
 import dev.triptych.ml.history.Version;

@@ -4,6 +4,7 @@ import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.family.fm.FactorizationMachine;
+import dev.triptych.core.incremental.Totals.LabelMoments;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.training.Decision;

@@ -1,6 +1,8 @@
 package dev.triptych.spark.data;
 
+import dev.triptych.core.data.IndexPermutation;
 import dev.triptych.spark.cluster.TreeReduction;
+import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.read.InternalRows;
 import java.io.Serializable;
 import java.util.ArrayList;
@@ -10,6 +12,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
+import org.apache.commons.collections4.iterators.LazyIteratorChain;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.Column;
@@ -21,6 +24,7 @@ import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.functions;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.storage.StorageLevel;
+import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
 /** The ratings of a table, read once and cached in its own partitions. */
@@ -36,7 +40,7 @@ public final class RatingTable implements AutoCloseable {
   private RatingTable(JavaRDD<int[]> cached, Summary summary) {
     this.cached = cached;
     this.triples =
-        RatingChecksum.verified(cached, summary.checksums.stream().mapToLong(sum -> sum).toArray());
+        Checksum.verified(cached, summary.checksums.stream().mapToLong(sum -> sum).toArray());
     this.summary = summary;
   }
 
@@ -161,7 +165,7 @@ public final class RatingTable implements AutoCloseable {
     final RoaringBitmap users = new RoaringBitmap();
     final RoaringBitmap items = new RoaringBitmap();
 
-    /** The {@link RatingChecksum} of each partition, in order. */
+    /** The {@link Checksum} of each partition, in order. */
     final List<Long> checksums = new ArrayList<>();
 
     long count;
@@ -184,7 +188,7 @@ public final class RatingTable implements AutoCloseable {
           max = rating > max ? rating : max;
         }
         count += chunk.length / 3;
-        checksum += RatingChecksum.of(chunk);
+        checksum += Checksum.of(chunk);
       }
       checksums.add(checksum);
     }
@@ -205,5 +209,51 @@ public final class RatingTable implements AutoCloseable {
   /** Returns the context that holds the ratings. */
   public SparkContext context() {
     return triples.context();
+  }
+
+  /** Detects ratings that change when Spark recomputes a partition. Their order does not matter. */
+  private static final class Checksum {
+    private static final long SEED = 0x9E3779B97F4A7C15L;
+
+    private Checksum() {}
+
+    /**
+     * Hashes a chunk of a {@link RatingTable}. A partition's checksum is the sum over its chunks.
+     */
+    static long of(int[] chunk) {
+      long sum = 0;
+      for (int k = 0; k < chunk.length; k += 3) {
+        long pair = ((long) chunk[k] << 32) | Integer.toUnsignedLong(chunk[k + 1]);
+        sum += IndexPermutation.mix(IndexPermutation.mix(pair + SEED) + chunk[k + 2]);
+      }
+      return sum;
+    }
+
+    /** Returns a view that fails at the end of any partition with another checksum. */
+    static JavaRDD<int[]> verified(JavaRDD<int[]> chunks, long[] checksums) {
+      return new GroupedRdd<int[], int[]>(
+              chunks,
+              GroupedRdd.consecutive(chunks.getNumPartitions(), 1),
+              (partition, members) -> verify(members.get(0).iterator(), checksums[partition]),
+              List.of())
+          .toJavaRDD();
+    }
+
+    private static Iterator<int[]> verify(Iterator<int[]> chunks, long expected) {
+      return new LazyIteratorChain<>() {
+        private long sum;
+
+        @Override
+        protected @Nullable Iterator<int[]> nextIterator(int count) {
+          if (!chunks.hasNext()) {
+            RowChecksum.requireUnchanged(sum == expected);
+            return null;
+          }
+          int[] chunk = chunks.next();
+          sum += of(chunk);
+          return List.of(chunk).iterator();
+        }
+      };
+    }
   }
 }

@@ -86,10 +86,14 @@ public final class TopLists {
         .selectExpr("key", "col AS item", "pos + 1 AS rank", "get(scores, pos) AS score");
   }
 
+  /** Brings a table of IDs and their factors to the driver; a Spark job. */
+  public static List<Tuple2<Integer, float[]>> collect(Dataset<Row> factors) {
+    return UnboundedCollect.toList(
+        InternalRows.external(factors).map(row -> new Tuple2<>(row.getInt(0), floats(row, 1))));
+  }
+
   private static Broadcast<TopItems> shared(Dataset<Row> factors) {
-    List<Tuple2<Integer, float[]>> items =
-        UnboundedCollect.toList(
-            InternalRows.external(factors).map(row -> new Tuple2<>(row.getInt(0), floats(row, 1))));
+    List<Tuple2<Integer, float[]>> items = collect(factors);
     // The context cleaner frees it with the result.
     return JavaSparkContext.fromSparkContext(factors.sparkSession().sparkContext())
         .broadcast(

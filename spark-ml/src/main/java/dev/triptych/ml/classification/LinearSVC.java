@@ -19,7 +19,6 @@ import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.ValidationColumn;
-import dev.triptych.ml.WarmStart;
 import org.apache.spark.ml.classification.LinearSVCModel;
 import org.apache.spark.ml.classification.LinearSVCTrainingSummaryImpl;
 import org.apache.spark.ml.param.ParamMap;
@@ -88,7 +87,7 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
     LinearSVCModel first = initialModel;
     LinearModel model = new LinearModel(loss(), rows.modelWidth(first != null), getFitIntercept());
     double[] start =
-        first == null ? null : WarmStart.of(model, first.coefficients(), first.intercept());
+        first == null ? null : Fit.startFrom(model, first.coefficients(), first.intercept());
     return Fit.linear(this, rows, new Objective(model, getRegParam()), start, getStandardization())
         .map(
             fit ->

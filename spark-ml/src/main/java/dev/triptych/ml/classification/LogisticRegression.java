@@ -19,7 +19,6 @@ import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.ValidationColumn;
-import dev.triptych.ml.WarmStart;
 import java.util.Arrays;
 import java.util.Locale;
 import org.apache.spark.ml.classification.BinaryLogisticRegressionTrainingSummaryImpl;
@@ -157,9 +156,9 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
   private double @Nullable [] start(Model model, double[] classWeights) {
     LogisticRegressionModel first = initialModel;
     if (first != null) {
-      return WarmStart.of(model, first.coefficientMatrix(), first.interceptVector());
+      return Fit.startFrom(model, first.coefficientMatrix(), first.interceptVector());
     }
-    if (!getFitIntercept() || WarmStart.startsAtZero(this)) {
+    if (!getFitIntercept() || Fit.startsAtZero(this)) {
       return null;
     }
     double[] weights = new double[model.numParameters()];

@@ -26,7 +26,7 @@ import org.apache.spark.sql.Dataset;
  * all three operations, and a client without the Python package could not load a pipeline that
  * names a Triptych class. They are public only for the server's service loader.
  */
-public final class Substitutes {
+final class Substitutes {
   private Substitutes() {}
 
   private static <T extends Params> T withParams(Params from, T to) {

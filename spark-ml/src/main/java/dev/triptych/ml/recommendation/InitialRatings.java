@@ -5,15 +5,13 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.family.ratings.ItemFactors;
 import dev.triptych.core.family.ratings.RatingLoss;
-import dev.triptych.spark.cluster.UnboundedCollect;
 import dev.triptych.spark.data.Ratings;
-import dev.triptych.spark.read.InternalRows;
+import dev.triptych.spark.model.TopLists;
 import dev.triptych.sync.AlternatingLeastSquares;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -74,20 +72,7 @@ record InitialRatings(
   }
 
   private static List<Tuple2<Integer, float[]>> collect(Dataset<Row> factors) {
-    JavaRDD<Tuple2<Integer, float[]>> rows =
-        InternalRows.external(factors)
-            .map(
-                row -> {
-                  List<Float> boxed = row.getList(1);
-                  float[] values = new float[boxed.size()];
-                  for (int f = 0; f < values.length; f++) {
-                    values[f] = boxed.get(f);
-                  }
-                  return new Tuple2<>(row.getInt(0), values);
-                });
-    return UnboundedCollect.toList(rows).stream()
-        .sorted(Comparator.comparingInt(Tuple2::_1))
-        .toList();
+    return TopLists.collect(factors).stream().sorted(Comparator.comparingInt(Tuple2::_1)).toList();
   }
 
   /**

@@ -25,7 +25,6 @@ import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.ValidationColumn;
-import dev.triptych.ml.WarmStart;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -166,7 +165,7 @@ public class GeneralizedLinearRegression
             this,
             rows,
             new Objective(model, scale * getRegParam()),
-            WarmStart.at(distribution.predict(statistics.labelMean()), model, this),
+            Fit.startAt(distribution.predict(statistics.labelMean()), model, this),
             isGaussian)
         .map(fit -> withSummary(dataset, fit));
   }
@@ -192,7 +191,7 @@ public class GeneralizedLinearRegression
       return new LeastSquares(getFitIntercept(), 0, getRegParam(), true, stop).fit(rows);
     }
     Deviance deviance =
-        Families.deviance(FamilyAndLink$.MODULE$.apply(this), getLabelCol(), rows.labels());
+        Deviance.of(FamilyAndLink$.MODULE$.apply(this), getLabelCol(), rows.labels());
     return ReweightedLeastSquares.fit(
         rows, deviance, getFitIntercept(), getRegParam(), stop, hessian);
   }
@@ -264,7 +263,7 @@ public class GeneralizedLinearRegression
             estimate.inverseDiagonal(),
             isLeastSquares() ? 1 : estimate.numIterations(),
             getSolver());
-    Families.correct(summary);
+    RegressionSummaries.correct(summary);
     return (GeneralizedLinearRegressionModel) model.setSummary(Option.apply(summary));
   }
 

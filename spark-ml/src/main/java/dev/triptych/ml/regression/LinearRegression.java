@@ -20,7 +20,6 @@ import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
 import dev.triptych.ml.ValidationColumn;
-import dev.triptych.ml.WarmStart;
 import dev.triptych.ml.training.Residuals;
 import java.util.List;
 import java.util.Map;
@@ -163,8 +162,8 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
   private double @Nullable [] start(LinearModel model, double labelMean) {
     LinearRegressionModel first = initialModel;
     return first == null
-        ? WarmStart.at(labelMean, model, this)
-        : WarmStart.of(model, first.coefficients(), first.intercept());
+        ? Fit.startAt(labelMean, model, this)
+        : Fit.startFrom(model, first.coefficients(), first.intercept());
   }
 
   private LinearRegressionModel withSummary(Dataset<?> dataset, FeatureStatistics labels, Fit fit) {

@@ -8,6 +8,8 @@ import java.util.HashMap;
 import java.util.Map;
 import org.apache.commons.lang3.ArrayUtils;
 import org.apache.commons.lang3.reflect.FieldUtils;
+import org.apache.spark.ml.regression.GeneralizedLinearRegression.Tweedie;
+import org.apache.spark.ml.regression.GeneralizedLinearRegressionSummary;
 import org.apache.spark.ml.regression.LinearRegressionModel;
 import org.apache.spark.ml.regression.LinearRegressionTrainingSummary;
 import org.apache.spark.mllib.evaluation.RegressionMetrics;
@@ -17,7 +19,8 @@ import org.objenesis.ObjenesisStd;
 /**
  * Builds MLlib's training summary of a linear regression from sums collected during the fit. Its
  * constructor would compute them by reading the dataset again, which may have changed by then, so
- * the fields are set by reflection. They differ between Spark 4.0 and 4.1.
+ * the fields are set by reflection. They differ between Spark 4.0 and 4.1. Also corrects the
+ * summaries that MLlib constructs.
  */
 final class RegressionSummaries {
   private static final String INCOMPATIBLE =
@@ -84,7 +87,7 @@ final class RegressionSummaries {
   }
 
   /** Overwrites a private field of one of MLlib's summaries. */
-  static void write(Object summary, String field, Object value) {
+  private static void write(Object summary, String field, Object value) {
     try {
       FieldUtils.writeField(summary, field, value, true);
     } catch (IllegalAccessException | IllegalArgumentException e) {
@@ -123,6 +126,26 @@ final class RegressionSummaries {
     @Override
     public long count() {
       return numRows;
+    }
+  }
+
+  /** Corrects a summary's Tweedie deviances, in which MLlib raises labels below 0.1 to 0.1. */
+  static void correct(GeneralizedLinearRegressionSummary summary) {
+    if (summary.family() instanceof Tweedie family && family.name().equals("tweedie")) {
+      write(summary, "family", new ExactTweedie(family.variancePower()));
+    }
+  }
+
+  private static final class ExactTweedie extends Tweedie {
+    private static final long serialVersionUID = 1L;
+
+    ExactTweedie(double variancePower) {
+      super(variancePower);
+    }
+
+    @Override
+    public double deviance(double label, double mean, double weight) {
+      return 2 * weight * new TweedieDeviance(variancePower(), 0).loss(label, mean);
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.triptych.ml.tuning;
 
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Trainable;
+import dev.triptych.ml.tuning.StageTree.SharedStage;
 import dev.triptych.spark.read.InternalRows;
 import java.util.List;
 import java.util.OptionalDouble;
@@ -102,9 +103,7 @@ final class CandidateGroup {
     if (scoring == null) {
       results.setMetric(candidate, OptionalDouble.of(evaluator.evaluate(predictions)));
     } else {
-      ModelBatch alone = new ModelBatch();
-      alone.add(new ModelBatch.Member(candidate, scoring));
-      alone.score(predictions, results);
+      new ModelBatch().add(new ModelBatch.Member(candidate, scoring)).score(predictions, results);
     }
   }
 

@@ -1,12 +1,13 @@
 package dev.triptych.ml.tuning;
 
+import dev.triptych.ml.tuning.Metric.Scores;
 import java.io.Serializable;
 import java.util.OptionalDouble;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 
 /** The metrics of {@code MulticlassClassificationEvaluator} that compare predictions and labels. */
-final class ClassSums implements MetricSums<ClassSums> {
+final class ClassSums implements Metric.Sums<ClassSums> {
   private static final long serialVersionUID = 1L;
 
   private final String name;

@@ -45,16 +45,7 @@ public class CrossValidator extends org.apache.spark.ml.tuning.CrossValidator {
   public CrossValidatorModel fit(Dataset<?> dataset) {
     transformSchema(dataset.schema(), true);
     try (var unused = new SessionSettings(dataset.sparkSession());
-        Search search =
-            new Search(
-                uid(),
-                dataset.sparkSession(),
-                getEstimator(),
-                List.of(getEstimatorParamMaps()),
-                getEvaluator(),
-                getNumFolds(),
-                getParallelism(),
-                getCollectSubModels())) {
+        Search search = Search.of(this, dataset, getNumFolds())) {
       Dataset<Row> rows = search.cacheAsPlanned(dataset);
       for (Tuple2<Dataset<Row>, Dataset<Row>> fold : folds(rows)) {
         search.evaluate(fold._1(), fold._2());

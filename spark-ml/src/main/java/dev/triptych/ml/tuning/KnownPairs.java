@@ -4,6 +4,7 @@ import static org.apache.spark.sql.functions.col;
 import static org.apache.spark.sql.functions.isnan;
 import static org.apache.spark.sql.functions.not;
 
+import dev.triptych.ml.tuning.StageTree.SharedStage;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;

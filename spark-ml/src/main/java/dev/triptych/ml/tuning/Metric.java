@@ -1,8 +1,12 @@
 package dev.triptych.ml.tuning;
 
+import dev.triptych.spark.cluster.TreeReduction;
+import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalDouble;
 import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.function.Function0;
 import org.apache.spark.ml.evaluation.BinaryClassificationEvaluator;
 import org.apache.spark.ml.evaluation.Evaluator;
 import org.apache.spark.ml.evaluation.MulticlassClassificationEvaluator;
@@ -31,14 +35,72 @@ interface Metric {
       double label = multiclass.getMetricLabel();
       double beta = multiclass.getBeta();
       return name.equals("logLoss")
-          ? MetricSums.metric(() -> new RegressionSums(RegressionSums.MEAN_SCORE, false))
-          : MetricSums.metric(() -> new ClassSums(name, label, beta));
+          ? summed(() -> new RegressionSums(RegressionSums.MEAN_SCORE, false))
+          : summed(() -> new ClassSums(name, label, beta));
     } else if (evaluator.getClass() == RegressionEvaluator.class) {
       var regression = (RegressionEvaluator) evaluator;
       String name = regression.getMetricName();
       boolean isThroughOrigin = regression.getThroughOrigin();
-      return MetricSums.metric(() -> new RegressionSums(name, isThroughOrigin));
+      return summed(() -> new RegressionSums(name, isThroughOrigin));
     }
     return null;
+  }
+
+  /** One model's scores for consecutive validation rows. */
+  final class Scores implements Serializable {
+    private static final long serialVersionUID = 1L;
+
+    final int modelIndex;
+    final double[] values;
+    final double[] labels;
+    final double[] weights;
+
+    Scores(int modelIndex, double[] values, double[] labels, double[] weights) {
+      this.modelIndex = modelIndex;
+      this.values = values;
+      this.labels = labels;
+      this.weights = weights;
+    }
+  }
+
+  /** Returns the metric that takes one Spark job. */
+  private static <S extends Sums<S>> Metric summed(Function0<S> empty) {
+    return (scores, numModels) -> {
+      JavaRDD<List<S>> partitions =
+          scores.mapPartitions(
+              blocks -> {
+                List<S> sums = new ArrayList<>();
+                for (int k = 0; k < numModels; k++) {
+                  sums.add(empty.call());
+                }
+                blocks.forEachRemaining(block -> sums.get(block.modelIndex).add(block));
+                return List.of(sums).iterator();
+              });
+      List<S> totals =
+          TreeReduction.reduce(
+              partitions,
+              (sums, others) -> {
+                for (int k = 0; k < numModels; k++) {
+                  sums.get(k).merge(others.get(k));
+                }
+                return sums;
+              },
+              numModels * Sums.TYPICAL_BYTES,
+              TreeReduction.DEFAULT_DEPTH);
+      return totals.stream().map(Sums::value).toList();
+    };
+  }
+
+  /** The sufficient statistics of a metric, for one model. */
+  interface Sums<S extends Sums<S>> extends Serializable {
+    /** A rough size, which only decides whether executors merge the sums first. */
+    long TYPICAL_BYTES = 4096;
+
+    void add(Scores scores);
+
+    void merge(S other);
+
+    /** See {@link Metric#compute}. */
+    OptionalDouble value();
   }
 }

@@ -1,20 +1,27 @@
 package dev.triptych.ml.tuning;
 
+import dev.triptych.ml.tuning.Metric.Scores;
+import dev.triptych.ml.tuning.Scoring.Scorer;
 import dev.triptych.spark.rdd.LocalClasses;
 import dev.triptych.spark.read.InternalRows;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.OptionalDouble;
+import java.util.Queue;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
+import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.network.util.JavaUtils;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.catalyst.InternalRow;
 import scala.reflect.ClassTag$;
 
 /** Models that are scored in one pass over the validation rows. */
@@ -50,9 +57,10 @@ final class ModelBatch {
     return members.isEmpty() || members.get(0).columns.equals(member.columns);
   }
 
-  void add(Member member) {
+  ModelBatch add(Member member) {
     members.add(member);
     numBytes += member.scorer.length;
+    return this;
   }
 
   boolean isFull() {
@@ -102,5 +110,69 @@ final class ModelBatch {
                 serializer.deserialize(
                     ByteBuffer.wrap(bytes), loader, ClassTag$.MODULE$.<Scorer>apply(Scorer.class)))
         .toList();
+  }
+
+  /** Scores the rows of a partition with several models, one block of rows at a time. */
+  private static final class ScoreIterator implements Iterator<Scores> {
+    private static final int SCORES_PER_BLOCK = 1 << 18;
+
+    private final Iterator<InternalRow> rows;
+    private final Scoring.Columns columns;
+    private final List<Scorer> scorers;
+    private final Queue<Scores> block = new ArrayDeque<>();
+
+    /** The rows have the layout of {@link Scoring.Columns#select}. */
+    ScoreIterator(Iterator<InternalRow> rows, Scoring.Columns columns, List<Scorer> scorers) {
+      this.rows = rows;
+      this.columns = columns;
+      this.scorers = scorers;
+    }
+
+    @Override
+    public boolean hasNext() {
+      return !block.isEmpty() || rows.hasNext();
+    }
+
+    @Override
+    public Scores next() {
+      if (block.isEmpty() && rows.hasNext()) {
+        scoreBlock();
+      }
+      return block.remove();
+    }
+
+    private void scoreBlock() {
+      int capacity = Math.max(1, SCORES_PER_BLOCK / scorers.size());
+      double[] labels = new double[capacity];
+      double[] weights = new double[capacity];
+      double[][] values = new double[scorers.size()][capacity];
+      int numRows = 0;
+      for (; numRows < capacity && rows.hasNext(); numRows++) {
+        InternalRow row = rows.next();
+        Vector input = columns.input(row);
+        labels[numRows] = columns.label(row);
+        weights[numRows] = columns.weight(row);
+        for (int k = 0; k < values.length; k++) {
+          values[k][numRows] = scorers.get(k).score(input, labels[numRows]);
+        }
+      }
+      labels = Arrays.copyOf(labels, numRows);
+      weights = Arrays.copyOf(weights, numRows);
+      for (int k = 0; k < values.length; k++) {
+        double[] scores = Arrays.copyOf(values[k], numRows);
+        block.add(
+            new Scores(
+                k,
+                scores,
+                labels,
+                scorers.get(k).dropsNaN() ? withoutNaN(weights, scores) : weights));
+      }
+    }
+
+    private static double[] withoutNaN(double[] weights, double[] scores) {
+      double[] kept = new double[weights.length];
+      Arrays.setAll(kept, row -> Double.isNaN(scores[row]) ? 0 : weights[row]);
+      return kept;
+    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.triptych.ml.tuning;
 
+import dev.triptych.ml.tuning.Scoring.Scorer;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.read.InternalRows;
 import java.io.Serializable;

@@ -1,12 +1,13 @@
 package dev.triptych.ml.tuning;
 
+import dev.triptych.ml.tuning.Metric.Scores;
 import java.util.OptionalDouble;
 
 /**
  * The metrics of {@code RegressionEvaluator}. None depends on the unit of the weights; MLlib's R²
  * does, because it takes their sum for a number of rows.
  */
-final class RegressionSums implements MetricSums<RegressionSums> {
+final class RegressionSums implements Metric.Sums<RegressionSums> {
   private static final long serialVersionUID = 1L;
 
   /** The name of a further metric, for scores that are losses. */

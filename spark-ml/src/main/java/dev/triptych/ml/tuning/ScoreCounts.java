@@ -1,5 +1,6 @@
 package dev.triptych.ml.tuning;
 
+import dev.triptych.ml.tuning.Metric.Scores;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.List;

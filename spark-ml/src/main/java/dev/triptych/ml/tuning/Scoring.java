@@ -247,4 +247,18 @@ record Scoring(Columns columns, Scorer scorer, Metric metric) {
     double p = label < probabilities.size() ? probabilities.apply((int) label) : 0;
     return p > 1 - eps ? -Math.log1p(-eps) : -Math.log(Math.max(p, eps));
   }
+
+  /** Computes the number that an evaluator would read from a model's output for one row. */
+  @FunctionalInterface
+  interface Scorer extends Serializable {
+    /** The input is a feature vector, a user and an item, or the model's output. */
+    double score(Vector input, double label);
+
+    /**
+     * Returns true if a score of NaN marks a row that the model cannot score, which is left out.
+     */
+    default boolean dropsNaN() {
+      return false;
+    }
+  }
 }

@@ -15,6 +15,9 @@ import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.Model;
 import org.apache.spark.ml.evaluation.Evaluator;
 import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.ml.param.shared.HasCollectSubModels;
+import org.apache.spark.ml.param.shared.HasParallelism;
+import org.apache.spark.ml.tuning.ValidatorParams;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -63,6 +66,20 @@ public final class Search implements AutoCloseable {
     this.keepsModels = keepsModels;
     this.progress = new Progress(uid, spark, numFolds, this.grid.size());
     this.threads = new FitThreads(session, Math.min(parallelism, this.grid.size()));
+  }
+
+  /** Starts the search that a validator's params describe. */
+  static <V extends ValidatorParams & HasParallelism & HasCollectSubModels> Search of(
+      V validator, Dataset<?> dataset, int numFolds) {
+    return new Search(
+        validator.uid(),
+        dataset.sparkSession(),
+        validator.getEstimator(),
+        List.of(validator.getEstimatorParamMaps()),
+        validator.getEvaluator(),
+        numFolds,
+        validator.getParallelism(),
+        validator.getCollectSubModels());
   }
 
   /** Returns the rows, cached until this is closed, in the partitions of {@code dataset.cache}. */

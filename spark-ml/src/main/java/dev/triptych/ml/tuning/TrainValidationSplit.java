@@ -2,7 +2,6 @@ package dev.triptych.ml.tuning;
 
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.spark.read.SessionSettings;
-import java.util.List;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.evaluation.Evaluator;
 import org.apache.spark.ml.param.ParamMap;
@@ -36,16 +35,7 @@ public class TrainValidationSplit extends org.apache.spark.ml.tuning.TrainValida
   public TrainValidationSplitModel fit(Dataset<?> dataset) {
     transformSchema(dataset.schema(), true);
     try (var unused = new SessionSettings(dataset.sparkSession());
-        Search search =
-            new Search(
-                uid(),
-                dataset.sparkSession(),
-                getEstimator(),
-                List.of(getEstimatorParamMaps()),
-                getEvaluator(),
-                1,
-                getParallelism(),
-                getCollectSubModels())) {
+        Search search = Search.of(this, dataset, 1)) {
       // The parts are cached instead of the whole, because every scan of one sorts the rows.
       Dataset<Row>[] parts =
           dataset

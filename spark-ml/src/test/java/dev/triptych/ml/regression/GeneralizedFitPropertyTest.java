@@ -88,7 +88,7 @@ class GeneralizedFitPropertyTest {
         return table.leastSquares(hasIntercept, 0);
       }
       RegressionRows rows = table.rows();
-      Deviance deviance = Families.deviance(distribution(), "label", rows.labels());
+      Deviance deviance = Deviance.of(distribution(), "label", rows.labels());
       return ReweightedLeastSquares.fit(
           rows,
           deviance,

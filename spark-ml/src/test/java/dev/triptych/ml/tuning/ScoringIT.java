@@ -11,6 +11,7 @@ import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.ml.regression.GeneralizedLinearRegression;
 import dev.triptych.ml.regression.LinearRegression;
+import dev.triptych.ml.tuning.Metric.Scores;
 import dev.triptych.testing.SparkSessions;
 import java.util.ArrayList;
 import java.util.List;

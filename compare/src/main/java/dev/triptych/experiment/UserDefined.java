@@ -1,4 +1,4 @@
-package dev.triptych.spark.model;
+package dev.triptych.experiment;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.loss.Loss;
@@ -16,9 +16,9 @@ import java.util.Comparator;
  * Model}. It needs a public constructor without arguments or one that takes the number of features,
  * {@code int}. Workers and servers need it on their class path too.
  */
-public final class UserDefined {
+final class UserDefined {
   /** What a problem's name starts with when it names a class. */
-  public static final String PREFIX = "class:";
+  static final String PREFIX = "class:";
 
   private final String problem;
   private final Constructor<?> constructor;
@@ -34,7 +34,7 @@ public final class UserDefined {
    * @throws InvalidInputException one line: no such class, neither a loss nor a model, no such
    *     constructor
    */
-  public static UserDefined named(String problem) {
+  static UserDefined named(String problem) {
     Class<?> found;
     try {
       ClassLoader loader = Thread.currentThread().getContextClassLoader();
@@ -68,13 +68,13 @@ public final class UserDefined {
   }
 
   /** Which labels it is made for. */
-  public LabelKind labelKind() {
+  LabelKind labelKind() {
     Object made = make(1);
     return made instanceof Loss loss ? loss.labelKind() : ((Model) made).labelKind();
   }
 
   /** Returns its model, before the number of features is known. */
-  public Model smallest() {
+  Model smallest() {
     Object made = make(1);
     return made instanceof Loss loss ? new LinearModel(loss, 1, false) : (Model) made;
   }
@@ -85,7 +85,7 @@ public final class UserDefined {
    * @param intercept of the linear model when the class is a loss; a model decides by itself
    * @throws InvalidInputException when the class has another number of features
    */
-  public Model model(int numFeatures, boolean intercept) {
+  Model model(int numFeatures, boolean intercept) {
     Object made = make(numFeatures);
     if (made instanceof Loss loss) {
       return new LinearModel(loss, numFeatures, intercept);
