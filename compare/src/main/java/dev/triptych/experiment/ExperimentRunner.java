@@ -18,7 +18,6 @@ import dev.triptych.spark.read.RowLimit;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +29,6 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
 
   /** Share of the budget for one scan of the raw input. */
   private static final double SCAN_SHARE = 0.08;
-
-  private static final double MAX_SECONDS_FOR_CANCELLED_TASKS = 5;
 
   /** Enough to tell the architectures apart. More would leave each worker few rows. */
   private static final int MAX_LOCAL_RACERS = 4;
@@ -65,40 +62,16 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
    * @throws RunStoppedException if the budget ends before any run has finished
    */
   public RunsFile run(Experiment experiment, LoadedProblem loaded, ResultSink sink) {
-    if (loaded.fitter() != null && experiment.timesWholeFits()) {
-      return new FitTrials(this, experiment, loaded, loaded.fitter(), sink).run();
-    }
     boolean isSimulated = experiment.simulated() != null;
     LoadedProblem problem = isSimulated ? loaded.gathered(experiment) : loaded;
-    Experiment resolved = experiment.withWorkers(problem.layout().numTrainers());
-    try (TrainingSession session = problem.newSession(resolved)) {
-      RunLog log = new RunLog(resolved, problem, budget, sink, null);
-      return log.end(new Trials(this, resolved, problem, session, sink, log, null).run());
+    try {
+      Trials trials = new Trials(this, experiment, problem, sink);
+      Fitter fitter = experiment.timesWholeFits() ? problem.fitter() : null;
+      return trials.run(fitter == null ? null : new FitMeasure(trials, experiment, fitter));
     } finally {
       if (isSimulated) {
         problem.close();
       }
-    }
-  }
-
-  /**
-   * Runs work for at most these seconds of the budget.
-   *
-   * @throws TimeBudget.Expired once its cancelled tasks have freed their slots
-   */
-  <T extends @Nullable Object> T within(Experiment experiment, double seconds, Supplier<T> work) {
-    SparkContext context = spark.sparkContext();
-    try {
-      return budget.within(Math.min(seconds, budget.trainingSecondsLeft()), context, work::get);
-    } catch (TimeBudget.Expired e) {
-      // This wait expires in the same way.
-      budget.within(
-          Math.min(MAX_SECONDS_FOR_CANCELLED_TASKS, budget.trainingSecondsLeft()),
-          context,
-          () ->
-              TaskSlots.awaitFree(
-                  context, TaskSlots.now(context), experiment.settings().get(Keys.MAX_WAIT)));
-      throw e;
     }
   }
 

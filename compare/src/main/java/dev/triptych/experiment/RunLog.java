@@ -5,26 +5,26 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.ml.settings.Settings;
 import dev.triptych.ml.training.GossipRunner;
-import dev.triptych.report.Contest;
 import dev.triptych.report.GraphPicture;
-import dev.triptych.report.Level;
 import dev.triptych.report.Runs;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.RunsFile.Protocol;
 import dev.triptych.report.RunsFile.Recipe;
+import dev.triptych.report.RunsFile.Run;
 import dev.triptych.report.RunsFile.Slowdown;
-import dev.triptych.report.Verdict;
 import dev.triptych.report.WholeFits;
 import dev.triptych.spark.cluster.TaskSlots;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.commons.collections4.ListUtils;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.apache.spark.SparkContext;
@@ -33,23 +33,57 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The finished runs and the failures of an experiment, in the form of {@code runs.json}. Whole fits
- * precede the runs whose training steps are timed. Not thread-safe.
+ * The finished runs, models and failures of an experiment, in the form of {@code runs.json}. Not
+ * thread-safe.
  */
 final class RunLog {
-  static final String BEFORE_ANY_RUN = "before any run had finished";
-
   private static final Logger LOG = LoggerFactory.getLogger(RunLog.class);
+
+  /** One finished run. */
+  final class Entry {
+    final Variant variant;
+    private Run run;
+    private @Nullable Trained trained;
+    private boolean isKept;
+    private boolean isSaved;
+
+    private Entry(
+        Variant variant, Trained trained, @Nullable Slowdown slowdown, @Nullable Recipe recipe) {
+      this.variant = variant;
+      this.trained = trained;
+      this.run = convert(trained.run(), null, slowdown, recipe);
+    }
+
+    /** Adds all test metrics, where the trace has only one; Spark jobs. */
+    void addTestMetrics() {
+      if (trained != null) {
+        run = convert(trained.run(), trained.model(), run.slowdown(), run.recipe());
+      }
+    }
+
+    private Run convert(
+        TrainingRun result,
+        @Nullable Model tested,
+        @Nullable Slowdown slowdown,
+        @Nullable Recipe recipe) {
+      RunsFile.Graph graph = null;
+      if (variant.mode() == Mode.GOSSIP && !result.trace().isEmpty()) {
+        Settings asked = variant.settings(experiment);
+        Settings used = result.hasReplicas() ? GossipRunner.ofReplicas(asked) : asked;
+        graph = GraphPicture.of(GossipRunner.graph(used, result.workers().size()).mixing());
+      }
+      Map<String, Double> metrics = TestMetrics.of(problem, result, tested);
+      return Runs.of(result, experiment.target().objective(), metrics, graph, slowdown, recipe);
+    }
+  }
 
   private final Experiment experiment;
   private final LoadedProblem problem;
-  private final TimeBudget budget;
   private final ResultSink sink;
-  private final @Nullable FitLog fits;
 
-  private final List<RunsFile.Run> runs = new ArrayList<>();
-  private final List<Variant> variants = new ArrayList<>();
-  private List<Variant> planned = List.of();
+  private final List<Entry> entries = new ArrayList<>();
+  private List<Variant> expected = List.of();
+  private @Nullable WholeFits fits;
   private RunsFile.Problem facts;
   private boolean isOptimumApproximate;
   private @Nullable String likeForLike;
@@ -59,26 +93,19 @@ final class RunLog {
   private final Set<String> reported = new HashSet<>();
   private @Nullable Exception firstFailure;
 
-  RunLog(
-      Experiment experiment,
-      LoadedProblem problem,
-      TimeBudget budget,
-      ResultSink sink,
-      @Nullable FitLog fits) {
+  RunLog(Experiment experiment, LoadedProblem problem, ResultSink sink) {
     this.experiment = experiment;
     this.problem = problem;
-    this.budget = budget;
     this.sink = sink;
-    this.fits = fits;
     this.facts = problem.problem();
-    if (experiment.estimator() != null && fits == null) {
+    if (experiment.estimator() != null && !experiment.timesWholeFits()) {
       failures.putAll(experiment.estimator().refusals());
     }
   }
 
   /** Names the variants whose steps are to be timed; those without a run count as unfinished. */
-  void expect(List<Variant> all) {
-    planned = all;
+  void expect(List<Variant> variants) {
+    expected = variants;
   }
 
   /** Records what the times of those variants refer to. */
@@ -88,59 +115,72 @@ final class RunLog {
     likeForLike = sameOptimizer;
   }
 
-  /** Returns true if no training steps have been timed. */
+  /** Records the times of the whole fits so far. */
+  void describe(WholeFits known) {
+    fits = known;
+  }
+
   boolean isEmpty() {
-    return runs.isEmpty();
+    return entries.isEmpty();
   }
 
-  boolean has(Variant variant) {
-    return variants.contains(variant);
+  /** Returns the position of a variant's first run, or -1. */
+  int indexOf(Variant variant) {
+    return ListUtils.indexOf(entries, each -> each.variant.equals(variant));
   }
 
-  /** Records a run and returns its position. */
-  int add(Variant variant, RunsFile.Run run) {
-    runs.add(run);
-    variants.add(variant);
-    return runs.size() - 1;
+  Variant variantAt(int position) {
+    return entries.get(position).variant;
   }
 
-  /** Makes a run the first of its variant, where readers look for the saved model's figures. */
-  int moveToFront(int position) {
-    int first = variants.indexOf(variants.get(position));
-    Collections.swap(runs, first, position);
-    return first;
-  }
-
-  /** Adds all test metrics to a recorded run; Spark jobs. */
-  void addTestMetrics(int position, Trained trained) {
-    runs.set(position, withTestMetrics(variants.get(position), runs.get(position), trained));
-  }
-
-  /** Converts a run, with only the test metric of its trace. */
-  RunsFile.Run entry(
-      Variant variant, TrainingRun run, @Nullable Slowdown slowdown, @Nullable Recipe recipe) {
-    return entry(variant, run, null, slowdown, recipe);
-  }
-
-  /** Returns an entry with all test metrics of its model; Spark jobs. */
-  RunsFile.Run withTestMetrics(Variant variant, RunsFile.Run entry, Trained trained) {
-    return entry(variant, trained.run(), trained.model(), entry.slowdown(), entry.recipe());
-  }
-
-  private RunsFile.Run entry(
-      Variant variant,
-      TrainingRun run,
-      @Nullable Model tested,
-      @Nullable Slowdown slowdown,
-      @Nullable Recipe recipe) {
-    RunsFile.Graph graph = null;
-    if (variant.mode() == Mode.GOSSIP && !run.trace().isEmpty()) {
-      Settings asked = variant.settings(experiment);
-      Settings used = run.hasReplicas() ? GossipRunner.ofReplicas(asked) : asked;
-      graph = GraphPicture.of(GossipRunner.graph(used, run.workers().size()).mixing());
+  /** Records a run, in place of the variant's earlier one with the same seed. */
+  Entry add(
+      Variant variant, Trained trained, @Nullable Slowdown slowdown, @Nullable Recipe recipe) {
+    // Only the latest run can still be tested or kept, and weights can be large.
+    entries.stream().filter(each -> !each.isKept).forEach(each -> each.trained = null);
+    Entry entry = new Entry(variant, trained, slowdown, recipe);
+    int earlier =
+        ListUtils.indexOf(
+            entries, each -> each.variant.equals(variant) && each.run.seed() == entry.run.seed());
+    if (earlier < 0) {
+      entries.add(entry);
+    } else {
+      entries.set(earlier, entry);
     }
-    Map<String, Double> metrics = TestMetrics.of(problem, run, tested);
-    return Runs.of(run, experiment.target().objective(), metrics, graph, slowdown, recipe);
+    return entry;
+  }
+
+  /**
+   * Makes the latest run's model that of its mode. The run becomes the first of its variant, where
+   * readers look for the model's figures.
+   *
+   * @param isSaved false if the model is only tested
+   */
+  void keep(Entry entry, boolean isSaved) {
+    for (Entry other : entries) {
+      other.isKept &= !other.variant.label().equals(entry.variant.label());
+    }
+    entry.isKept = true;
+    entry.isSaved = isSaved;
+    Collections.swap(entries, indexOf(entry.variant), entries.indexOf(entry));
+  }
+
+  /** Sends the models that were kept since the last call to the sink, and returns their runs. */
+  List<Entry> handOver() {
+    List<Entry> kept = entries.stream().filter(each -> each.isKept).toList();
+    for (Entry entry : kept) {
+      entry.isKept = false;
+      if (entry.isSaved) {
+        Objects.requireNonNull(entry.trained)
+            .handOver(sink, entry.variant.label(), entries.indexOf(entry));
+      }
+    }
+    return kept;
+  }
+
+  /** Forgets the runs and the model of a variant. */
+  void remove(Variant variant) {
+    entries.removeIf(each -> each.variant.equals(variant));
   }
 
   boolean hasFailed(Variant variant) {
@@ -148,12 +188,12 @@ final class RunLog {
   }
 
   /** Records a failure, or throws it if the sink does not tolerate it. */
-  void fail(String label, Exception failure) {
-    failures.put(label, sink.tolerate(failure));
+  void fail(Variant variant, Exception failure) {
+    failures.put(variant.label(), sink.tolerate(failure));
     firstFailure = firstFailure == null ? failure : firstFailure;
   }
 
-  /** Warns of the new failures at once, because the other variants may take minutes. */
+  /** Warns of the new failures, because the other variants may take minutes. */
   void reportFailures() {
     failures.forEach(
         (label, reason) -> {
@@ -163,92 +203,50 @@ final class RunLog {
         });
   }
 
-  /** Throws the first failure unless a whole fit has finished, or else blames the budget. */
-  RuntimeException noResult() {
-    return firstFailure != null && (fits == null || fits.isEmpty())
-        ? ExceptionUtils.rethrow(firstFailure)
-        : budget.endedEarly(BEFORE_ANY_RUN);
-  }
-
-  /** Returns the place of each variant that has run, as the verdict would give it now. */
-  Map<Variant, RoundPlanner.Rank> ranks() {
-    Map<Variant, RoundPlanner.Rank> ranks = new HashMap<>();
-    for (Contest contest : verdict().contests()) {
-      for (Contest.Entry entry : contest.entries()) {
-        ranks.merge(
-            variants.get(entry.runs().get(0)),
-            new RoundPlanner.Rank(contest.leastRatio(entry), entry.settled()),
-            RoundPlanner.Rank::and);
-      }
+  /** Throws the first failure if there is no run. */
+  void throwIfOnlyFailed() {
+    if (firstFailure != null && entries.isEmpty()) {
+      ExceptionUtils.<RuntimeException>rethrow(firstFailure);
     }
-    return ranks;
-  }
-
-  /** Returns how much of its training time each variant needed to reach the level, if it did. */
-  Map<Variant, Double> sharesToLevel() {
-    Map<Variant, Double> shares = new HashMap<>();
-    for (Contest contest : verdict().contests()) {
-      for (Contest.Entry entry : contest.entries()) {
-        if (entry.seconds() != null) {
-          shares.put(
-              variants.get(entry.run()), entry.seconds() / runs.get(entry.run()).trainSeconds());
-        }
-      }
-    }
-    return shares;
-  }
-
-  /** Returns the held-out loss that the runs so far make the level, or null if none ranks them. */
-  @Nullable Double nearBestLoss() {
-    Level level = verdict().level();
-    return level == null || level.objective() != null || experiment.hasTarget()
-        ? null
-        : (Double) level.value();
-  }
-
-  private Verdict verdict() {
-    return Verdict.of(file(Protocol.INTERRUPTED, null));
   }
 
   /** Sends the runs so far to the sink. */
   void publish() {
-    sink.update(file(Protocol.INTERRUPTED, fits));
+    sink.update(file(Protocol.INTERRUPTED));
   }
 
-  /** Returns all runs; {@code isComplete} unless more were needed than the budget allowed. */
-  RunsFile end(boolean isComplete) {
-    String ending = isComplete ? Protocol.COMPLETE : Protocol.OUT_OF_TIME;
-    return file(budget.isStopped() ? Protocol.INTERRUPTED : ending, fits);
-  }
-
-  private RunsFile file(String ending, @Nullable FitLog whole) {
-    List<WholeFits.Candidate> candidates = whole == null ? List.of() : whole.ranking().candidates();
-    Set<String> unfinished = new LinkedHashSet<>();
-    candidates.stream()
-        .filter(each -> each.run() == null)
+  /** Returns all runs, of which there must be one. */
+  RunsFile file(String ending) {
+    Stream<String> withoutFit =
+        fits == null
+            ? Stream.empty()
+            : fits.candidates().stream()
+                .filter(each -> each.run() == null)
+                .map(WholeFits.Candidate::label);
+    Set<String> unfinished = new LinkedHashSet<>(withoutFit.toList());
+    expected.stream()
+        .filter(each -> !hasFailed(each))
         .forEach(each -> unfinished.add(each.label()));
-    planned.stream().filter(each -> !hasFailed(each)).forEach(each -> unfinished.add(each.label()));
-    variants.forEach(each -> unfinished.remove(each.label()));
+    entries.forEach(each -> unfinished.remove(each.variant.label()));
+    Duration budget = experiment.budget();
+    Protocol protocol =
+        new Protocol(
+            ending,
+            budget == null ? null : (Double) ((double) budget.toMillis() / 1e3),
+            problem.notes().sample(),
+            isOptimumApproximate,
+            List.copyOf(unfinished),
+            likeForLike,
+            new LinkedHashMap<>(failures));
     return new RunsFile(
         RunsFile.SCHEMA,
         experiment.estimator() == null ? experiment.arguments().command() : null,
         environment(),
-        runs.isEmpty() ? problem.problem() : facts,
+        facts,
         problem.facts(),
-        !experiment.compares()
-            ? null
-            : new Protocol(
-                ending,
-                experiment.budget() == null
-                    ? null
-                    : (Double) ((double) experiment.budget().toMillis() / 1e3),
-                problem.notes().sample(),
-                isOptimumApproximate && !runs.isEmpty(),
-                List.copyOf(unfinished),
-                likeForLike,
-                new LinkedHashMap<>(failures)),
-        ListUtils.union(whole == null ? List.of() : whole.runs(), runs),
-        whole == null ? null : whole.ranking());
+        experiment.compares() ? protocol : null,
+        entries.stream().map(each -> each.run).toList(),
+        fits);
   }
 
   private RunsFile.Environment environment() {

@@ -209,7 +209,7 @@ public record Contest(
   }
 
   /** Returns the entries that are ranked, fastest first. */
-  List<Entry> contenders() {
+  public List<Entry> contenders() {
     return entries.stream()
         .filter(Entry::contends)
         .sorted(Comparator.comparingDouble(Entry::orNever))

@@ -2,9 +2,13 @@ package dev.triptych.experiment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.experiment.Scheduler.Need;
+import dev.triptych.experiment.Scheduler.Round;
+import dev.triptych.report.Question;
 import dev.triptych.report.WholeFits;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -12,7 +16,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class FitRoundsTest {
+class FitMeasureTest {
   private static Candidate candidate(String label, double seconds, int numRounds) {
     return new Candidate(
         label,
@@ -25,12 +29,34 @@ class FitRoundsTest {
             .toList());
   }
 
+  /** Returns the labels of a round, after earlier ones with all candidates. */
+  private static String next(WholeFits fits, int round, double left, double spare) {
+    Map<Variant, Need> needs = new LinkedHashMap<>();
+    Scheduler scheduler =
+        new Scheduler(fits.candidates().stream().map(FitMeasureTest::variant).toList(), false);
+    fits.candidates().forEach(each -> needs.put(variant(each), Need.DECISIVE));
+    fits.candidates().forEach(each -> scheduler.expect(variant(each), FitMeasure.cost(each)));
+    for (int k = 1; k < round; k++) {
+      assertThat(scheduler.next(needs, 1e6, 1e6).variants()).hasSameSizeAs(fits.candidates());
+    }
+    needs.clear();
+    FitMeasure.needs(fits, round - 1).forEach((each, need) -> needs.put(variant(each), need));
+    Round next = scheduler.next(needs, left, spare);
+    return next == null
+        ? ""
+        : next.variants().stream().map(Variant::label).collect(Collectors.joining());
+  }
+
+  private static Variant variant(Candidate candidate) {
+    return new Variant(Mode.SYNC, "", candidate.label(), false, Question.BEST_EFFORT);
+  }
+
   @ParameterizedTest
   @CsvSource({"90, false", "110, true"})
   void warmFitsComeBeforeFurtherCandidates(double left, boolean expected) {
     WholeFits ranking = new WholeFits(List.of(candidate("a", 60, 1), candidate("b", 20, 1)), null);
 
-    assertThat(FitRounds.affordsAnother(ranking, left)).isEqualTo(expected);
+    assertThat(FitMeasure.affordsAnother(ranking, left)).isEqualTo(expected);
   }
 
   @ParameterizedTest
@@ -44,7 +70,7 @@ class FitRoundsTest {
     WholeFits ranking =
         new WholeFits(List.of(new Candidate("a", true, 0, "", null, timings)), null);
 
-    assertThat(FitRounds.next(ranking, seconds.length, left, 0)).hasSize(expected);
+    assertThat(next(ranking, seconds.length, left, 0)).hasSize(expected);
   }
 
   @ParameterizedTest
@@ -57,7 +83,7 @@ class FitRoundsTest {
     "1.05, 1, 0.6, 0, a",
     "1.05, 4, 99, 0, ''",
     "1.05, 6, 99, 99, ''",
-    "0.3, 2, 99, 0, ab",
+    "0.3, 2, 99, 0, ba",
     "3, 2, 99, 0, ''",
     "3, 4, 99, 99, ''"
   })
@@ -69,11 +95,7 @@ class FitRoundsTest {
                 candidate("a", 1, round), candidate("b", second, round), candidate("c", 5, round)),
             null);
 
-    assertThat(
-            FitRounds.next(ranking, round, left, spare).stream()
-                .map(Candidate::label)
-                .collect(Collectors.joining()))
-        .isEqualTo(expected);
+    assertThat(next(ranking, round, left, spare)).isEqualTo(expected);
   }
 
   @ParameterizedTest
@@ -82,6 +104,6 @@ class FitRoundsTest {
       double seconds, int numRounds, double growth, boolean expected) {
     Candidate rival = candidate("b", seconds, numRounds);
     WholeFits ranking = new WholeFits(List.of(candidate("a", 1, 2), rival), null);
-    assertThat(FitRounds.couldLead(ranking, rival, growth)).isEqualTo(expected);
+    assertThat(FitMeasure.couldLead(ranking, rival, growth)).isEqualTo(expected);
   }
 }

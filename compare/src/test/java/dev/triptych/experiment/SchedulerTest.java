@@ -2,15 +2,17 @@ package dev.triptych.experiment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.experiment.Scheduler.Need;
+import dev.triptych.experiment.Scheduler.Round;
 import dev.triptych.report.Question;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-class RoundPlannerTest {
+class SchedulerTest {
   private static final Variant FAST =
       new Variant(Mode.SYNC, "tree", "sync", false, Question.BEST_EFFORT);
   private static final Variant CLOSE =
@@ -21,8 +23,8 @@ class RoundPlannerTest {
   private static final Map<String, Double> SECONDS =
       Map.of("sync", 1.0, "async", 1.05, "gossip", 10.0, SHARED.label(), 3.0);
 
-  private final RoundPlanner planner =
-      new RoundPlanner(
+  private final Scheduler scheduler =
+      new Scheduler(
           Stream.of(FAST, CLOSE, SLOW, SHARED)
               .flatMap(each -> Stream.of(each, slowed(each)))
               .toList(),
@@ -35,23 +37,32 @@ class RoundPlannerTest {
 
   /** Plays a comparison in which the close pair needs nine runs, and returns its duration. */
   private double play(double budget) {
-    Map<Variant, RoundPlanner.Rank> ranks = new HashMap<>();
+    Map<Variant, Need> needs = new LinkedHashMap<>();
     double used = 0;
-    for (Round round; (round = planner.next(ranks, budget - used)) != null; ) {
+    for (Round round; (round = next(needs, budget - used)) != null; ) {
       rounds.add(round);
       for (Variant variant : round.variants()) {
         double ratio = SECONDS.get(variant.label());
-        double seconds = ratio * (round.isDeep(variant) ? 2 : variant.slowed() ? 1.5 : 1);
+        double seconds = ratio * (round.isDeep() ? 2 : variant.slowed() ? 1.5 : 1);
         used += seconds;
-        planner.record(variant, round.isDeep(variant), seconds);
-        ranks.put(variant, new RoundPlanner.Rank(ratio, count(variant) >= (ratio > 2 ? 3 : 9)));
+        if (!round.isDeep()) {
+          scheduler.expect(variant, seconds);
+        }
+        Need ofClose = count(variant) < 9 ? Need.DECISIVE : Need.CLOSE;
+        needs.put(variant, ratio < 2 ? ofClose : count(variant) < 3 ? Need.OPEN : Need.NONE);
       }
     }
     return used;
   }
 
+  private Round next(Map<Variant, Need> needs, double secondsLeft) {
+    return scheduler.next(needs, secondsLeft, secondsLeft);
+  }
+
   private long count(Variant variant) {
-    return rounds.stream().filter(round -> round.variants().contains(variant)).count();
+    return rounds.stream()
+        .filter(round -> !round.isDeep() && round.variants().contains(variant))
+        .count();
   }
 
   @Test
@@ -60,12 +71,11 @@ class RoundPlannerTest {
 
     assertThat(List.of(count(FAST), count(CLOSE), count(SLOW), count(slowed(SLOW))))
         .containsExactly(9L, 9L, 5L, 5L);
-    assertThat(planner.isOutOfTime()).isFalse();
+    assertThat(scheduler.isOutOfTime()).isFalse();
     assertThat(rounds)
-        .map(Round::deep)
-        .filteredOn(deep -> !deep.isEmpty())
+        .filteredOn(Round::isDeep)
         .hasSize(2)
-        .containsOnly(List.of(FAST, CLOSE, SLOW));
+        .allSatisfy(round -> assertThat(round.variants()).containsOnly(FAST, CLOSE, SLOW));
     assertThat(rounds.subList(2, 5))
         .as("each mode starts a round")
         .map(round -> round.variants().get(0).label())
@@ -90,41 +100,30 @@ class RoundPlannerTest {
     assertThat(play(22)).isLessThanOrEqualTo(22);
 
     assertThat(List.of(count(FAST), count(CLOSE), count(SLOW), count(slowed(FAST))))
-        .containsExactly(5L, 5L, 1L, 0L);
-    assertThat(planner.isOutOfTime()).isTrue();
+        .containsExactly(6L, 5L, 1L, 0L);
+    assertThat(scheduler.isOutOfTime()).isTrue();
   }
 
   @Test
   void aSkippedStragglerRunsBeforeATieIsRepeated() {
-    Map<Variant, RoundPlanner.Rank> ranks = new HashMap<>();
-    for (Variant variant : planner.next(ranks, 10).variants()) {
-      planner.record(variant, false, 1);
-      ranks.put(variant, new RoundPlanner.Rank(1, false));
+    Map<Variant, Need> needs = new LinkedHashMap<>();
+    for (Variant variant : next(needs, 10).variants()) {
+      scheduler.expect(variant, 1);
+      needs.put(variant, Need.DECISIVE);
     }
     // The time left covers two more rounds and nothing else, but they turn out to be short.
-    assertThat(planner.next(ranks, 7).variants()).containsExactlyInAnyOrder(FAST, CLOSE, SLOW);
-    ranks.keySet().forEach(variant -> planner.record(variant, false, 0.1));
-    assertThat(planner.next(ranks, 6).variants())
+    assertThat(next(needs, 7).variants()).containsExactlyInAnyOrder(FAST, CLOSE, SLOW);
+    needs.keySet().forEach(variant -> scheduler.expect(variant, 0.1));
+    assertThat(next(needs, 6).variants())
         .contains(SHARED, slowed(FAST), slowed(CLOSE), slowed(SLOW));
   }
 
   @Test
   void theFinerLevelWaitsUntilTheRankingIsSettledIfTimeIsShort() {
     play(200);
-    assertThat(planner.isOutOfTime()).isFalse();
-    assertThat(rounds.stream().filter(round -> !round.deep().isEmpty()))
+    assertThat(scheduler.isOutOfTime()).isFalse();
+    assertThat(rounds.stream().filter(round -> round.isDeep()))
         .containsExactly(rounds.get(rounds.size() - 1));
-  }
-
-  @Test
-  void runsThatWillStopAtTheLevelAreRepeatedAfterALongFirstRound() {
-    Map<Variant, RoundPlanner.Rank> ranks = new HashMap<>();
-    for (Variant variant : planner.next(ranks, 80).variants()) {
-      planner.record(variant, false, 20);
-      planner.shorten(variant, 0.05);
-      ranks.put(variant, new RoundPlanner.Rank(1, false));
-    }
-    assertThat(planner.next(ranks, 13).variants()).containsExactlyInAnyOrder(FAST, CLOSE, SLOW);
   }
 
   @Test
@@ -132,13 +131,13 @@ class RoundPlannerTest {
     play(115);
     assertThat(List.of(count(FAST), count(SHARED), count(slowed(FAST))))
         .containsExactly(9L, 3L, 2L);
-    assertThat(planner.isOutOfTime()).isFalse();
+    assertThat(scheduler.isOutOfTime()).isFalse();
   }
 
   @Test
   void noBudgetIsExceededOnceTheFirstRoundFits() {
     for (double budget = 13; budget < 400; budget += 7) {
-      assertThat(new RoundPlannerTest().play(budget)).isLessThanOrEqualTo(budget);
+      assertThat(new SchedulerTest().play(budget)).isLessThanOrEqualTo(budget);
     }
   }
 }
